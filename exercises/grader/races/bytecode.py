@@ -14,11 +14,12 @@ COMPREHENSIONS = frozenset(("<listcomp>", "<setcomp>", "<dictcomp>"))
 
 
 class Reassigned(NamedTuple):
-    """The names that a program may bind again while its threads run. All others keep their first value."""
+    """The names that a program may bind again. All others keep their first value."""
 
     attributes: set[str]  # set or deleted outside `__init__`, on whatever object
     global_names: set[str]  # set or deleted by a function
     any_attribute: bool  # whether the program uses `setattr` or the like
+    set_in_init: set[str]  # the attributes that any `__init__` sets or deletes, on whatever object
 
 
 def find_reassigned(codes: Sequence[CodeType]) -> Reassigned:
@@ -26,18 +27,22 @@ def find_reassigned(codes: Sequence[CodeType]) -> Reassigned:
 
     >>> program = compile("def poll(self): self.count = self.limit", "answer.py", "exec")
     >>> find_reassigned(list(with_nested_code(program)))
-    Reassigned(attributes={'count'}, global_names=set(), any_attribute=False)
+    Reassigned(attributes={'count'}, global_names=set(), any_attribute=False, set_in_init=set())
     """
     attributes = set()
     global_names = set()
+    set_in_init = set()
     for code in codes:
         for instruction in dis.get_instructions(code):
-            if instruction.opname in {"STORE_ATTR", "DELETE_ATTR"} and code.co_name != "__init__":
-                attributes.add(instruction.argval)
+            if instruction.opname in {"STORE_ATTR", "DELETE_ATTR"}:
+                if code.co_name == "__init__":
+                    set_in_init.add(instruction.argval)
+                else:
+                    attributes.add(instruction.argval)
             elif instruction.opname in {"STORE_GLOBAL", "DELETE_GLOBAL"}:
                 global_names.add(instruction.argval)
     any_attribute = any(INDIRECT_WRITES & set(code.co_names) for code in codes)
-    return Reassigned(attributes, global_names, any_attribute)
+    return Reassigned(attributes, global_names, any_attribute, set_in_init)
 
 
 def with_nested_code(code: CodeType) -> Iterator[CodeType]:

@@ -2,7 +2,7 @@
 
 Each run gets a new object of the answer's class. But a global list, or a counter on the class, would survive
 the run and change the next one. For such an answer, `service.py` executes the file again before each run. That
-is slower, so it's only done where needed.
+is slower, so it's only done where needed. State in a closure or on a function's attribute isn't noticed.
 """
 
 from collections.abc import Mapping
@@ -18,21 +18,34 @@ STATELESS_TYPES = (
     int, str, bytes, float, type(None), frozenset, Lock, FunctionType, BuiltinFunctionType, ModuleType,
     property, staticmethod, classmethod, MemberDescriptorType, type, Enum,
 )  # fmt: skip
-# Their objects hold no state of a queue: type hints, `from __future__ import`, loggers and compiled patterns.
-STATELESS_MODULES = frozenset({"typing", "__future__", "logging", "re"})
+# Their objects hold no state of a queue: type hints, `from __future__ import`, loggers, compiled patterns, and
+# the marker that stands for a `default_factory` among the default arguments of a dataclass.
+STATELESS_MODULES = frozenset({"typing", "__future__", "logging", "re", "dataclasses"})
 
 
 def keeps_state(module_globals: Mapping[str, object], reassigned: Reassigned) -> bool:
-    """Return whether a global or a class attribute of the answer is reassigned, or holds something mutable."""
-    if reassigned.global_names & set(module_globals):
+    """Return whether a global, a class attribute or a default argument of the answer may change."""
+    if reassigned.any_attribute or reassigned.global_names & set(module_globals):
         return True
-    for value in module_globals.values():
-        if isinstance(value, type) and value.__module__ == ANSWER_MODULE:
-            if _class_attributes(value) & reassigned.attributes:
-                return True
-            if not issubclass(value, Enum) and _holds_mutable_value(vars(value)):
-                return True
+    assigned_attributes = reassigned.attributes | reassigned.set_in_init
+    for cls in _answers_classes(module_globals):
+        if _class_attributes(cls) & assigned_attributes:
+            return True
+        if not issubclass(cls, Enum) and _holds_mutable_value(vars(cls)):
+            return True
     return _holds_mutable_value(module_globals)
+
+
+def _answers_classes(module_globals: Mapping[str, object]) -> list[type]:
+    """Return the classes that the answer defines, also those inside other classes."""
+    classes: list[type] = []
+    unvisited = list(module_globals.values())
+    while unvisited:
+        value = unvisited.pop()
+        if isinstance(value, type) and value.__module__ == ANSWER_MODULE and value not in classes:
+            classes.append(value)
+            unvisited += vars(value).values()
+    return classes
 
 
 def _class_attributes(cls: type) -> set[str]:
@@ -42,7 +55,23 @@ def _class_attributes(cls: type) -> set[str]:
 
 
 def _holds_mutable_value(namespace: Mapping[str, object]) -> bool:
-    return any(not name.startswith("__") and not _is_stateless(value) for name, value in namespace.items())
+    for name, value in namespace.items():
+        is_pythons_own = name.startswith("__")  # such as `__annotations__`
+        if not is_pythons_own and not _is_stateless(value):
+            return True
+        if not _is_stateless(_default_arguments(value)):
+            return True
+    return False
+
+
+def _default_arguments(value: object) -> tuple[object, ...]:
+    """Return the default arguments of a function or method of the answer; () for any other value."""
+    function = value.__func__ if isinstance(value, staticmethod | classmethod) else value
+    if not isinstance(function, FunctionType) or function.__module__ != ANSWER_MODULE:
+        return ()
+    positional = function.__defaults__ or ()
+    keyword_only = function.__kwdefaults__ or {}
+    return (*positional, *keyword_only.values())
 
 
 def _is_stateless(value: object) -> bool:

@@ -1,0 +1,41 @@
+"""Which answers are executed again for each run of a race test."""
+
+import pytest
+
+from exercises.grader.races.bytecode import find_reassigned, with_nested_code
+from exercises.grader.races.module_state import ANSWER_MODULE, keeps_state
+
+
+def is_executed_again(source: str) -> bool:
+    code = compile(source, "answer.py", "exec")
+    module_globals = {"__name__": ANSWER_MODULE}
+    exec(code, module_globals)  # noqa: S102
+    return keeps_state(module_globals, find_reassigned(list(with_nested_code(code))))
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "jobs = []",
+        "def lock(*, locks={}): ...",
+        "class Q:\n n = 0\n def __init__(self): Q.n += 1",
+        "class Q:\n n = 0\n def poll(self): setattr(Q, 'n', 1)",
+        "class Q:\n def __init__(self, jobs=[]): ...",
+        "class Q:\n @staticmethod\n def lock(locks={}): ...",
+        "class Q:\n class Shared:\n  jobs = []",
+    ],
+)
+def test_state_that_outlives_an_object_is_noticed(source: str) -> None:
+    assert is_executed_again(source)
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "class Q:\n LIMIT = 3\n def __init__(self, name='', types=()): self.jobs = []",
+        "import enum\nclass Q:\n class Status(enum.Enum):\n  DONE = 1",
+        "import dataclasses as d\n@d.dataclass\nclass Q:\n jobs: list = d.field(default_factory=list)",
+    ],
+)
+def test_state_in_the_object_alone_needs_no_fresh_module(source: str) -> None:
+    assert not is_executed_again(source)
