@@ -37,7 +37,7 @@ def compare(kind: str, folder: Path) -> None:
     fill(queue, kind)
     service = Service(queue, Access([], is_configured=False))
     begin = time.perf_counter()
-    service.snapshots.now()
+    service.snapshots.current()
     print(f"{kind}: one snapshot takes {(time.perf_counter() - begin) * 1000:.0f} ms")
     client = create_app({}, service).test_client()
     for name, url in PAGES.items():

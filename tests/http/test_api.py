@@ -248,7 +248,7 @@ def test_workers_are_remembered(api: Api) -> None:
     """Who claims is known by name, however little it got."""
     api.claim(workerId="one")
     api.claim(workerId="two")
-    assert list(api.service.workers.seen()) == ["two", "one"]
+    assert list(api.service.workers.recently_seen()) == ["two", "one"]
 
 
 def test_an_unexpected_error_is_told_only_to_the_log(caplog: pytest.LogCaptureFixture) -> None:

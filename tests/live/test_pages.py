@@ -265,7 +265,7 @@ def filled(text: str) -> Live:
     live.store.redrive(leases[1].job_id, actor=name, note=text)
     live.store.complete(leases[2].job_id, leases[2].token, text)
     live.store.pause(name)
-    live.service.workers.saw(name)
+    live.service.workers.note_worker(name)
     return live
 
 
@@ -352,7 +352,7 @@ def test_a_type_that_no_worker_takes_is_named(live: Any) -> None:
     live.store.submit_many(["runs", "short", "runs", "short", "asked", "<b>maiil"])
     live.store.poll("w", 60_000)
     live.store.complete("J2", live.store.poll("w", 60_000).token)
-    live.service.workers.serves(["asked"])
+    live.service.workers.note_served_types(["asked"])
     assert "no worker has taken" not in live.page()
     live.clock.advance(5000)
     assert "in the last minute. <b>maiil, such as J6 Check the spelling" in spaced(live.page())

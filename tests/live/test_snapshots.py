@@ -90,7 +90,7 @@ def test_nobody_is_told_to_start_a_worker_that_may_be_running(store: JobQueue, c
     assert "Idle workers may be running" in page
     assert "If no worker is running yet, start one" in page
 
-    live.service.workers.saw("bo", polls=True)
+    live.service.workers.note_worker("bo", polls=True)
     page = spaced(live.page())
     assert "Workers 1 idle" in page
     assert "jobkit worker" not in page
@@ -142,7 +142,7 @@ def test_a_worker_that_polls_here_is_idle_and_then_silent(store: JobQueue, clock
     """It is seen without a lease as long as it polls; 30 s without a poll are too long for one that lives."""
     watch = Stopwatch()
     live = Live(store, clock, monotonic=watch)
-    live.service.workers.saw("bob", polls=True)
+    live.service.workers.note_worker("bob", polls=True)
     watch.at = 29_999
     assert "Workers 1 idle bob idle Last poll 29 s ago." in spaced(live.page())
     watch.at = 30_000

@@ -26,8 +26,8 @@ It leaves room for the jobs leased before it, and for 200,000 characters of othe
 def claim(call: Call) -> Response:
     """Hand out up to `limit` jobs of the tenants that the token covers, in the scheduler's order."""
     fields = call.fields
-    call.service.workers.saw(fields["workerId"], polls=True)
-    call.service.workers.serves(fields["capabilities"])
+    call.service.workers.note_worker(fields["workerId"], polls=True)
+    call.service.workers.note_served_types(fields["capabilities"])
     poll = partial(
         call.queue.poll_many,
         fields["workerId"],

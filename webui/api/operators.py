@@ -78,14 +78,14 @@ def _type(call: Call) -> str:
 def stats(call: Call) -> Response:
     """Respond with the queue's statistics and paused types, from the latest shared snapshot."""
     call.need_all_tenants()
-    snapshot = call.service.snapshots.now()
+    snapshot = call.service.snapshots.current()
     return json_response(Figures(snapshot.stats, list(snapshot.paused)))
 
 
 def metrics(call: Call) -> Response:
     """Respond with the queue's statistics in Prometheus's text format."""
     call.need_all_tenants()
-    return Response(exposition(call.service.snapshots.now()), content_type=CONTENT_TYPE)
+    return Response(exposition(call.service.snapshots.current()), content_type=CONTENT_TYPE)
 
 
 def healthz(call: Call) -> Response:

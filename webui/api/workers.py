@@ -16,7 +16,7 @@ def renew(call: Call) -> Response:
     """Extend a lease."""
     job_id, token = _id_and_token(call)
     lease = call.queue.renew(job_id, token, call.fields["leaseMillis"], call.fields["checkpoint"])
-    call.service.workers.saw(lease.worker_id)
+    call.service.workers.note_worker(lease.worker_id)
     return json_response(handed_out(lease))
 
 

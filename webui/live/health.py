@@ -101,7 +101,7 @@ class Health:
         # Only a queue in a database has transactions.
         oldest_transaction_millis = getattr(self._queue, "oldest_transaction_millis", lambda: None)
         try:
-            lag = self._snapshots.now().stats.at - self._wall.now()
+            lag = self._snapshots.current().stats.at - self._wall.now()
             transaction_age = oldest_transaction_millis()
         except JobQueueError as error:
             return [*found, Problem("the store does not answer", is_outage=True, error=str(error))]

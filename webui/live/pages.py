@@ -30,7 +30,7 @@ def overview() -> str:
     shared = service()
     return render_template(
         "live/overview.html",
-        view=overview_of(shared.snapshots.now(), shared.workers.seen()),
+        view=overview_of(shared.snapshots.current(), shared.workers.recently_seen()),
         complaints=shared.health.complaints(),
         notice=current_notice(),
         here=url_for("live.overview"),
@@ -59,7 +59,7 @@ def _list_page(template: str, endpoint: str, filters: dict[str, str], *, only_de
     query = filters | {"status": "DEAD"} if only_dead else filters
     page = service().page(operator(), **query, after=after or None, limit=ON_PAGE)
 
-    snapshot = service().snapshots.now()
+    snapshot = service().snapshots.current()
     now = _now(snapshot)
     return render_template(
         template,
@@ -88,7 +88,7 @@ def job(job_id: str) -> str:
     view = job_or_404(job_id)
     history = queue.history(view.id)
     redrives = queue.redrives(view.id)
-    now = _now(service().snapshots.now())
+    now = _now(service().snapshots.current())
     is_ready = view.status is JobStatus.PENDING and view.next_run_at <= now
     page_number = _attempts_page_number()
     return render_template(
@@ -112,7 +112,7 @@ def job(job_id: str) -> str:
 def _why_it_waits(view: JobView) -> str:
     """Explain why a ready job isn't running: the queue's reason, and what is known about the workers."""
     reason = with_dates(service().queue.why_not(view.id))
-    if view.type in service().snapshots.now().untaken:
+    if view.type in service().snapshots.current().untaken:
         return f"{reason}, but no worker has taken type {view.type} in the last minute"
     if reason == "it is next":  # the exact words of `why_not`, which doesn't know which types workers take
         return f"{reason} for a worker that takes type {view.type}"

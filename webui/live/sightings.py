@@ -55,7 +55,7 @@ class Sightings:
         self._workers: OrderedDict[str, _Sighting] = OrderedDict()
         self._type_served_at: OrderedDict[str | None, int] = OrderedDict()
 
-    def saw(self, worker_id: str, *, polls: bool = False) -> None:
+    def note_worker(self, worker_id: str, *, polls: bool = False) -> None:
         """Record that a worker was seen now. `polls` means that it polled through this server."""
         with self._lock:
             earlier = self._workers.pop(worker_id, None)
@@ -64,13 +64,13 @@ class Sightings:
             if len(self._workers) > MOST_WORKERS:
                 self._workers.popitem(last=False)
 
-    def lost(self, worker_id: str, job_id: str) -> None:
+    def note_lost_lease(self, worker_id: str, job_id: str) -> None:
         """Record that a worker's lease expired without a report."""
         with self._lock:
             if worker_id in self._workers:
                 self._workers[worker_id] = replace(self._workers[worker_id], lost_job=job_id)
 
-    def seen(self) -> dict[str, Seen]:
+    def recently_seen(self) -> dict[str, Seen]:
         """Return the workers seen within `FORGOTTEN_MILLIS`, by name, the latest first."""
         with self._lock:
             now = self._time.now()
@@ -80,7 +80,7 @@ class Sightings:
                 if now - sighting.at < FORGOTTEN_MILLIS
             }
 
-    def serves(self, types: Iterable[str] | None) -> None:
+    def note_served_types(self, types: Iterable[str] | None) -> None:
         """Record that a worker asks for these types, or runs them; None for all."""
         with self._lock:
             for job_type in [_EVERY_TYPE] if types is None else types:

@@ -86,7 +86,7 @@ class Snapshots:
         self._queue = queue
         self._time = time
         self._tick_millis = tick_millis
-        self._workers = workers
+        self._sightings = workers
         self._lock = threading.Lock()  # guards all fields below
         self._cached: Snapshot | None = None
         self._cached_until = 0
@@ -95,7 +95,7 @@ class Snapshots:
         self._recent = Recent(self._history)
         self._untaken = UntakenFinder(queue, workers)
 
-    def now(self) -> Snapshot:
+    def current(self) -> Snapshot:
         """Return the cached snapshot, or take a new one if it has expired."""
         with self._lock:  # a second caller waits for the snapshot that is being taken
             started = self._time.now()
@@ -121,8 +121,8 @@ class Snapshots:
         running = tuple(self._queue.list_jobs(status="RUNNING", limit=MOST_RUNNING))
         self._note_leases(running, stats.at)
         for expired in self._recent.note(stats, running):
-            self._workers.lost(expired.worker_id or "", expired.id)
-        self._workers.serves({job.type for job in running})
+            self._sightings.note_lost_lease(expired.worker_id or "", expired.id)
+        self._sightings.note_served_types({job.type for job in running})
 
         next_up = tuple(self._queue.next_up(MOST_NEXT))
         return Snapshot(
@@ -148,7 +148,7 @@ class Snapshots:
             if lease is None or lease.until != until:
                 lease = _SeenLease(until, length_millis=max(1, until - now))  # a card divides by it
                 if job.worker_id is not None:
-                    self._workers.saw(job.worker_id)
+                    self._sightings.note_worker(job.worker_id)
             leases[job.id] = lease
         self._leases = leases
 

@@ -52,13 +52,13 @@ def _events(shared: Service) -> Iterator[str]:
         elif quiet_ticks >= KEEP_ALIVE_TICKS:
             quiet_ticks = 0
             # A worker's "last seen" grows older even if nothing else changes.
-            shows_workers = snapshot is not None and shared.workers.seen()
+            shows_workers = snapshot is not None and shared.workers.recently_seen()
             yield "data: workers\n\n" if shows_workers else ": nothing new\n\n"
         previous = snapshot
 
 
 def _snapshot_or(shared: Service, fallback: Snapshot | None) -> Snapshot | None:
     try:
-        return shared.snapshots.now()
+        return shared.snapshots.current()
     except StoreError:  # the next request for a page reports the error
         return fallback
