@@ -32,20 +32,15 @@ class Note:
 
 @dataclass(slots=True)
 class EmptyPolls:
-    """A series of one worker's polls that got nothing, from `at` to `until`, one every `every` ms.
-
-    These aren't entries of the chronicle, since a poll that changes nothing isn't logged. `after` is the number
-    of entries before the first poll, `why` the reason that it got nothing, and `is_held` whether a ready job
-    was held back.
-    """
+    """A series of one worker's polls that got nothing. They change nothing, so they aren't entries."""
 
     worker: str
-    at: int
-    until: int
-    every: int
-    after: int
-    why: str
-    is_held: bool
+    at: int  # the first poll
+    until: int  # the latest one; the chronicle moves it on while the series lasts
+    every_millis: int
+    entries_before: int  # how many entries the chronicle had at the first poll
+    why: str  # the reason that the first poll got nothing
+    is_held: bool  # whether a ready job was held back
 
 
 Entry = Event | Note
@@ -86,23 +81,29 @@ class Chronicle:
         insort_right(self._by_instant, entry, key=lambda filed: filed.at)
 
     def add_empty_poll(
-        self, worker: str, at: int, every: int, why: Callable[[], str], *, is_held: bool = False
+        self, worker: str, at: int, every_millis: int, why: Callable[[], str], *, is_held: bool = False
     ) -> None:
         """Record a poll that got no job. Consecutive ones are merged into one `EmptyPolls`.
 
         Args:
             worker: who polled.
             at: when.
-            every: how long until its next poll.
+            every_millis: how long until its next poll.
             why: says why, and is asked only for the first poll of a series.
             is_held: whether a ready job was held back.
         """
         series = self._latest_series.get(worker)
-        if series is not None and series.until + every == at and series.is_held == is_held:
+        if series is not None and series.until + every_millis == at and series.is_held == is_held:
             series.until = at  # it's the very next poll of that series
             return
         series = EmptyPolls(
-            worker, at=at, until=at, every=every, after=len(self._by_arrival), why=why(), is_held=is_held
+            worker,
+            at=at,
+            until=at,
+            every_millis=every_millis,
+            entries_before=len(self._by_arrival),
+            why=why(),
+            is_held=is_held,
         )
         self._latest_series[worker] = series
         self.empty_polls.append(series)

@@ -6,7 +6,6 @@ It knows nothing of queues or workers.
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from heapq import heappop, heappush
-from itertools import count
 
 from jobqueue.clock import ManualClock
 
@@ -26,6 +25,10 @@ class Planned:
     background: bool = field(compare=False)
     over: bool = field(default=False, compare=False)
 
+    def cancel(self) -> None:
+        """Keep the action from running, if it hasn't run yet."""
+        self.over = True
+
 
 class Engine:
     """A discrete-event loop: it runs planned actions in time order, and advances a manual clock.
@@ -41,19 +44,18 @@ class Engine:
     def __init__(self, clock: ManualClock) -> None:
         self._clock = clock
         self._heap: list[Planned] = []
-        self._order = count()
-        self.planned = 0  # how many actions were ever planned, including those that are over
+        self.total_planned = 0  # including the actions that are over
 
     def plan(self, at: int, action: Action, *, background: bool = False) -> Planned:
-        """Schedule an action and return its `Planned` record; set that record's `over` to cancel it.
+        """Schedule an action and return its `Planned` record, with which it can be cancelled.
 
         Args:
             at: the instant; one that is past already means now.
             action: what to do then.
             background: the action alone changes nothing worth stopping for, such as a poll while idle.
         """
-        self.planned += 1
-        planned = Planned(max(at, self._clock.now()), next(self._order), action, background)
+        planned = Planned(max(at, self._clock.now()), self.total_planned, action, background)
+        self.total_planned += 1
         heappush(self._heap, planned)
         return planned
 

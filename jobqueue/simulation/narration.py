@@ -54,8 +54,7 @@ def breaks(entry: Entry, violations: Iterable[Violation]) -> str:
     if isinstance(entry, Note):
         return ""
     for violation in violations:
-        # An invariant without a `judge` isn't checked on single events.
-        if violation.seq == entry.seq and violation.invariant.judge is not None:
+        if violation.seq == entry.seq and violation.invariant.check_event is not None:
             return violation.invariant.title
     return ""
 
@@ -79,12 +78,12 @@ _DONE_BY_THE_QUEUE = {
 _DONE_BY_AN_OPERATOR = {EventKind.PAUSED, EventKind.RESUMED, EventKind.REDRIVEN, EventKind.CANCELLED}
 
 
-def narrate(entry: Entry, max_attempts: int, flaw: Flaw | None = None) -> Sentence:
+def narrate(entry: Entry, max_attempts: int | None, flaw: Flaw | None = None) -> Sentence:
     """Return an entry of the chronicle as a sentence.
 
     Args:
         entry: an event of the queue, or a note.
-        max_attempts: how many attempts the policy allows, for "attempt 2 of 3".
+        max_attempts: how many attempts the policy allows, for "attempt 2 of 3"; None if that is unknown.
         flaw: what is wrong with the queue: it cites no rule that it doesn't keep.
     """
     if isinstance(entry, Note):
@@ -151,10 +150,15 @@ def due(job_ids: Sequence[str]) -> str:
     return f"{listed(job_ids)} {verb} due: ready for the next worker that polls."
 
 
+def _attempt_of(event: Event, max_attempts: int | None) -> str:
+    """Return "2 of 3" for an event of the second attempt; only "2" if the maximum is unknown."""
+    return str(event.attempt) if max_attempts is None else f"{event.attempt} of {max_attempts}"
+
+
 # One function for each kind of event. It takes the event and the policy's attempts, and returns the text.
 
 
-def _submitted(event: Event, _: int) -> str:
+def _submitted(event: Event, _: int | None) -> str:
     detail = event.detail
     traits = [detail["type"]]
     if detail["priority"]:
@@ -172,35 +176,35 @@ def _submitted(event: Event, _: int) -> str:
     return text
 
 
-def _leased(event: Event, max_attempts: int) -> str:
+def _leased(event: Event, max_attempts: int | None) -> str:
     until = seconds(event.detail["lease_until"])
     return (
-        f"polls and gets {event.job_id}: attempt {event.attempt} of {max_attempts}, "
+        f"polls and gets {event.job_id}: attempt {_attempt_of(event, max_attempts)}, "
         f"token {event.detail['token']}, lease until {until}"
     )
 
 
-def _renewed(event: Event, _: int) -> str:
+def _renewed(event: Event, _: int | None) -> str:
     until = seconds(event.detail["lease_until"])
     return f"renews its lease on {event.job_id} until {until}"
 
 
-def _completed(event: Event, _: int) -> str:
+def _completed(event: Event, _: int | None) -> str:
     return f"completes {event.job_id} with token {event.detail['token']}"
 
 
-def _failed(event: Event, max_attempts: int) -> str:
-    attempt = f"attempt {event.attempt} of {max_attempts}"
+def _failed(event: Event, max_attempts: int | None) -> str:
+    attempt = f"attempt {_attempt_of(event, max_attempts)}"
     return f'reports that {event.job_id} failed, {attempt}: "{event.detail["error"]}"'
 
 
-def _lease_expired(event: Event, max_attempts: int) -> str:
-    attempt = f"attempt {event.attempt} of {max_attempts}"
+def _lease_expired(event: Event, max_attempts: int | None) -> str:
+    attempt = f"attempt {_attempt_of(event, max_attempts)}"
     # `animation/beat_texts.py` looks for " expires:" in this text.
     return f"{event.worker_id}'s lease on {event.job_id} expires: {attempt} failed"
 
 
-def _retry_scheduled(event: Event, _: int) -> str:
+def _retry_scheduled(event: Event, _: int | None) -> str:
     run_at = event.detail["run_at"]
     if run_at <= event.at:
         return f"{event.job_id} can be retried at once"
@@ -208,10 +212,10 @@ def _retry_scheduled(event: Event, _: int) -> str:
     return f"{event.job_id} backs off for {backoff}; it can be retried from {seconds(run_at)}"
 
 
-def _dead_lettered(event: Event, max_attempts: int) -> str:
+def _dead_lettered(event: Event, max_attempts: int | None) -> str:
     why = {
         lifecycle.PERMANENT: ": its failure is permanent",
-        lifecycle.ATTEMPTS_EXHAUSTED: f" after attempt {event.attempt} of {max_attempts}",
+        lifecycle.ATTEMPTS_EXHAUSTED: f" after attempt {_attempt_of(event, max_attempts)}",
         lifecycle.DEADLINE: ": its next attempt would start after its deadline",
     }[event.detail["reason"]]
     if event.worker_id is None and event.detail["reason"] == lifecycle.DEADLINE:
@@ -219,37 +223,37 @@ def _dead_lettered(event: Event, max_attempts: int) -> str:
     return f"{event.job_id} becomes a dead letter{why}"
 
 
-def _released(event: Event, _: int) -> str:
+def _released(event: Event, _: int | None) -> str:
     return f"releases {event.job_id} unstarted: the job keeps its place and its attempt"
 
 
-def _paused(event: Event, _: int) -> str:
+def _paused(event: Event, _: int | None) -> str:
     return f"pauses {event.detail['type']}: no job of this type is handed out"
 
 
-def _resumed(event: Event, _: int) -> str:
+def _resumed(event: Event, _: int | None) -> str:
     return f"resumes {event.detail['type']}"
 
 
-def _redriven(event: Event, max_attempts: int) -> str:
+def _redriven(event: Event, max_attempts: int | None) -> str:
     run_at = event.detail["run_at"]
     ready = "ready now" if run_at <= event.at else f"ready at {seconds(run_at)}"
     if event.attempt:  # only a flawed queue keeps the count
-        attempts = f"but {event.attempt} of {max_attempts} attempts are used already"
+        attempts = f"but {_attempt_of(event, max_attempts)} attempts are used already"
     else:
         attempts = "with a new set of attempts"
     return f"redrives {event.job_id}: {ready}, {attempts}"
 
 
-def _cancelled(event: Event, _: int) -> str:
+def _cancelled(event: Event, _: int | None) -> str:
     return f"cancels {event.job_id}"
 
 
-def _dropped(event: Event, _: int) -> str:
+def _dropped(event: Event, _: int | None) -> str:
     return f"{event.job_id} is deleted: only the newest finished jobs are kept"
 
 
-def _refused(event: Event, _: int) -> str:
+def _refused(event: Event, _: int | None) -> str:
     return f"{_refused_call(event)}. Refused: {_refusal_reason(event)}"
 
 
@@ -280,7 +284,7 @@ def _refusal_reason(event: Event) -> str:
     return f"the job is {detail['status']}"
 
 
-_TEXTS: dict[EventKind, Callable[[Event, int], str]] = {
+_TEXTS: dict[EventKind, Callable[[Event, int | None], str]] = {
     EventKind.SUBMITTED: _submitted,
     EventKind.LEASED: _leased,
     EventKind.RENEWED: _renewed,

@@ -273,12 +273,12 @@ class SimulatedWorker:
     def _cancel_recovery(self) -> None:
         """Cancel the scheduled restart or wake-up, because the worker's state has changed in another way."""
         if self._recovery is not None:
-            self._recovery.over = True
+            self._recovery.cancel()
             self._recovery = None
 
     def _cancel_plans(self) -> None:
         for planned in self._plans:
-            planned.over = True
+            planned.cancel()
         self._plans.clear()
 
     def work_millis(self, job_id: str, type: str, generation: int) -> int:

@@ -39,7 +39,7 @@ P = ParamSpec("P")
 R = TypeVar("R")
 
 
-def _intervention(act: Callable[Concatenate["World", P], R]) -> Callable[Concatenate["World", P], R]:
+def _also_in_twin(act: Callable[Concatenate["World", P], R]) -> Callable[Concatenate["World", P], R]:
     """Decorate a `World` method so that a user's action is also applied to the correct comparison queue.
 
     The scenario's own scripted actions aren't repeated, since both worlds play those themselves.
@@ -99,12 +99,12 @@ class World:
         self.queue.subscribe(self.chronicle.add)
         self.queue.subscribe(self.watch.see)
 
-        self.is_running_script = False  # whether the scenario itself is acting; see `_intervention`
+        self.is_running_script = False  # whether the scenario itself is acting; see `_also_in_twin`
         self._is_down_by_user: dict[str, bool] = {}  # by job type; overrides the scenario's outages
-        self._submitted = 0
+        self._jobs_submitted = 0
         # Each step asks for these several times.
-        self._next_at = _Cache[int | None]()
-        self._jobs = _Cache[list[JobView]]()
+        self._next_at_cache = _Cache[int | None]()
+        self._jobs_cache = _Cache[list[JobView]]()
 
         # Producers are planned before workers: at one instant a job is there before somebody asks for it.
         for task in scenario.tasks:
@@ -128,17 +128,21 @@ class World:
 
     def jobs(self) -> list[JobView]:
         """Return all jobs in submission order."""
-        return list(self._jobs.get((*self.state(), self._submitted), self._view_jobs))
+        return list(self._jobs_cache.get((*self.state(), self._jobs_submitted), self._view_jobs))
 
     def _view_jobs(self) -> list[JobView]:
-        return [self.queue.view(id_of(number)) for number in range(1, self._submitted + 1)]
+        return [self.queue.view(id_of(number)) for number in range(1, self._jobs_submitted + 1)]
 
     def outcome_of(self, lease: Lease) -> str | None:
         """Return the error if the work on this job would fail now, as in an outage; otherwise None."""
-        if lease.type in self._is_down_by_user:
-            return DOWN if self._is_down_by_user[lease.type] else None
+        return self._outage_error(lease.type)
+
+    def _outage_error(self, type: str) -> str | None:
+        """Return the error of the outage that a job type is in; None if it isn't in one."""
+        if type in self._is_down_by_user:
+            return DOWN if self._is_down_by_user[type] else None
         for outage in self.scenario.outages:
-            if outage.type == lease.type and outage.is_on(self.now()):
+            if outage.type == type and outage.is_on(self.now()):
                 return outage.error
         return None
 
@@ -152,11 +156,11 @@ class World:
         A poll that gets nothing cannot be seen, so an idle worker's polls count only while there is a job for
         it: with every ready job paused, or held back by a limit, the steps would never come to an end.
         """
-        return self._next_at.get(self.state(), self._find_next_at)
+        return self._next_at_cache.get(self.state(), self._find_next_at)
 
     def state(self) -> tuple[int, ...]:
         """Return a cache key that changes whenever time moves, or anything is recorded or scheduled."""
-        own = (self.now(), len(self.chronicle), self.engine.planned)
+        own = (self.now(), len(self.chronicle), self.engine.total_planned)
         return own if self.twin is None else own + self.twin.state()
 
     def _find_next_at(self) -> int | None:
@@ -215,7 +219,7 @@ class World:
 
     # -- what a user can do; `saved_runs/recipe.py` lists these by name ---------------------------------
 
-    @_intervention
+    @_also_in_twin
     def submit(
         self,
         type: str,
@@ -233,50 +237,50 @@ class World:
         job_id = self.queue.submit(
             type, payload, priority, run_at, tenant=tenant, cost=cost, deadline_millis=deadline
         )
-        self._submitted += 1
+        self._jobs_submitted += 1
         return job_id
 
-    @_intervention
+    @_also_in_twin
     def cancel(self, job_id: str) -> None:
         """Cancel a PENDING job."""
         self.queue.cancel(job_id)
 
-    @_intervention
+    @_also_in_twin
     def redrive(self, job_id: str) -> None:
         """Redrive a dead letter."""
         self.queue.redrive(job_id, actor="operator", note="looked at it, and wants it tried again")
 
-    @_intervention
+    @_also_in_twin
     def pause_type(self, type: str) -> None:
         """Pause a job type: none of its jobs is handed out."""
         self.queue.pause(type)
 
-    @_intervention
+    @_also_in_twin
     def resume_type(self, type: str) -> None:
         """Resume a paused job type."""
         self.queue.resume(type)
 
-    @_intervention
+    @_also_in_twin
     def crash(self, worker: str) -> bool:
         """Crash a worker; return False if it had already crashed."""
         return self._worker(worker).crash()
 
-    @_intervention
+    @_also_in_twin
     def restart(self, worker: str) -> bool:
         """Restart a crashed worker."""
         return self._worker(worker).restart()
 
-    @_intervention
+    @_also_in_twin
     def freeze(self, worker: str) -> bool:
         """Freeze a worker; return False if it's already frozen or has crashed."""
         return self._worker(worker).freeze()
 
-    @_intervention
+    @_also_in_twin
     def thaw(self, worker: str) -> bool:
         """Wake a frozen worker; return False if it wasn't frozen."""
         return self._worker(worker).thaw()
 
-    @_intervention
+    @_also_in_twin
     def fail(self, job_id: str) -> bool:
         """Make the worker that holds a job report it as failed now; return whether a worker did."""
         self.queue.view(job_id)  # raises if there is no such job
@@ -289,15 +293,14 @@ class World:
 
     def is_down(self, type: str) -> bool:
         """Return whether all work of a type fails now."""
-        by_story = any(outage.type == type and outage.is_on(self.now()) for outage in self.scenario.outages)
-        return self._is_down_by_user.get(type, by_story)
+        return self._outage_error(type) is not None
 
-    @_intervention
+    @_also_in_twin
     def take_down(self, type: str) -> bool:
         """Start an outage: all jobs of this type fail until `bring_up`. Return False if one is already on."""
         return self._set_down(type, down=True)
 
-    @_intervention
+    @_also_in_twin
     def bring_up(self, type: str) -> bool:
         """End a type's outage and override its scripted ones from now on; return False if it wasn't down."""
         return self._set_down(type, down=False)

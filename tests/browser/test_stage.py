@@ -18,7 +18,7 @@ from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
 from tests.browser.conftest import ALL_LOOKS, check_access, served, tinker, visit
 from tests.cases import one_in
 from webui.board.boards import Board
-from webui.board.payload import MOST_STEPS
+from webui.board.payload import STEPS_PER_BATCH
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Locator
@@ -497,7 +497,7 @@ def test_a_long_story_arrives_in_parts(page: Page, site: str) -> None:
         ),
     )
     steps = len(animation_of(changed).steps)
-    assert steps > MOST_STEPS  # a story with captions is sent whole
+    assert steps > STEPS_PER_BATCH  # a story with captions is sent whole
     visit(page, f"{site}/b/{Board.start((changed,)).code}")
     until = time.monotonic() + 20
     while time.monotonic() < until:

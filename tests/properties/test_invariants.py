@@ -50,7 +50,7 @@ class UnderWatch(OperatorsWalk):
             any(limit is not None for limit in limiting),
             LONGEST_LEASE,
         )
-        self.met.update(one.name for one in INVARIANTS if one.promised(promises))
+        self.met.update(one.name for one in INVARIANTS if one.applies_to(promises))
         if promises.bands is not None:
             self.met[type(promises.bands.tenants).__name__] += 1
         return GuaranteeChecker(promises)

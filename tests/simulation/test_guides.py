@@ -96,7 +96,7 @@ def test_every_number_in_the_texts_is_that_of_the_run(name):
 @every_story
 def test_a_headline_answers_in_the_terms_of_the_right_option(name):
     placed = place_guide(story(name))
-    answer, right = placed.guide.answer, placed.guide.options[placed.right]
+    answer, right = placed.guide.answer, placed.guide.options[placed.right_option]
     if answer.decided_by:  # the options stand for something other than the number
         assert answer.lead
     assert answer.lead.lower().removeprefix("it ") in right.text.lower()
@@ -116,7 +116,7 @@ def test_the_run_picks_one_option_and_each_option_says_what_it_stands_for(name):
     placed = place_guide(story(name))
     options = placed.guide.options
     assert 2 <= len(options) == len({option.value for option in options}) <= 4
-    assert placed.right in range(len(options))
+    assert placed.right_option in range(len(options))
     for option in options:
         if isinstance(option.value, int):
             slack = 0.05 if option.text.startswith("About") else 0
@@ -126,7 +126,7 @@ def test_the_run_picks_one_option_and_each_option_says_what_it_stands_for(name):
 
 
 def test_neither_its_place_nor_its_length_gives_the_right_option_away():
-    picks = [(GUIDES[name].options, place_guide(story(name)).right) for name in GUIDES]
+    picks = [(GUIDES[name].options, place_guide(story(name)).right_option) for name in GUIDES]
     places = Counter(right for _, right in picks)
     last = sum(right == len(options) - 1 for options, right in picks)
     longest = sum(
@@ -171,7 +171,7 @@ def test_each_stop_of_a_knob_is_another_run(name):
 @every_story
 def test_a_flawed_story_has_one_caption_where_it_diverges(name):
     cracks = [pin.position for pin in place_guide(story(name)).pins if pin.caption.is_crack]
-    assert cracks == ([story(name).parts + 1] if SCENARIOS[name].flaw else [])
+    assert cracks == ([story(name).diverging_step + 1] if SCENARIOS[name].flaw else [])
 
 
 def test_a_caption_can_stand_between_two_steps_or_at_the_twins():

@@ -139,8 +139,8 @@ def test_rests() -> None:
 def test_a_redrive_forgets_the_last_backoff() -> None:
     """Decorrelated jitter grows from it, so a right queue would seem to break the policy."""
     story = retried(held(), 5000, 6000)
-    assert story.watch.ledger.jobs["J1"].rest_millis == 1000
-    assert story.tell(9000, "redriven", run_at=9000).watch.ledger.jobs["J1"].rest_millis is None
+    assert story.watch.ledger.jobs["J1"].last_backoff_millis == 1000
+    assert story.tell(9000, "redriven", run_at=9000).watch.ledger.jobs["J1"].last_backoff_millis is None
 
 
 def test_looks() -> None:

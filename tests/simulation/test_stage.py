@@ -95,7 +95,11 @@ def test_a_worker_is_a_zombie_until_it_is_told() -> None:
 def test_a_flawed_queue_stands_beside_the_right_one() -> None:
     """Alike up to the report of the zombie; then one believes it, and says which guarantee that breaks."""
     story = animation_of(Recipe("flawed_by_id"))
-    assert (story.names, story.parts, len(story.steps)) == (("The flawed queue", "The right queue"), 9, 19)
+    assert (story.names, story.diverging_step, len(story.steps)) == (
+        ("The flawed queue", "The right queue"),
+        9,
+        19,
+    )
     here, there = story.steps[9]
     assert here is not None
     assert there is not None
@@ -213,9 +217,9 @@ def test_a_flawed_queue_cites_no_rule_that_it_overrides(name: str) -> None:
     """Not even while nothing is broken yet; the right one does. They part where it can be read."""
     flaw, story = SCENARIOS[name].flaw, animation_of(Recipe(name))
     assert flaw is not None
-    assert story.parts is not None
+    assert story.diverging_step is not None
     steps = story.steps
-    assert len({beat.text if beat else "" for beat in steps[story.parts]}) == 2
+    assert len({beat.text if beat else "" for beat in steps[story.diverging_step]}) == 2
     here, there = (
         {beat.rule.source.__name__ for step in steps if (beat := step[run]) and beat.rule} for run in (0, 1)
     )

@@ -151,11 +151,11 @@ def test_a_fork_is_the_same_up_to_now_and_stands_beside(app: Flask) -> None:
     """And what is done then is done in one of them."""
     client = BoardClient(app, "zombie", 8)
     fork = client.do("fork")
-    assert (fork.position, fork.beside, fork.story.parts) == (8, 1, None)
+    assert (fork.position, fork.beside, fork.story.diverging_step) == (8, 1, None)
     board = client.do("crash", target="B")
     assert board.beside == 1
-    assert board.story.parts is not None
-    assert board.story.at(board.story.parts + 1) == client.at
+    assert board.story.diverging_step is not None
+    assert board.story.at(board.story.diverging_step + 1) == client.at
     assert [client.do("compare", target=number).beside for number in "01"] == [0, 1]
     assert client.do("switch", target="1").recipes[0].interventions == ()
     assert len(client.do("drop", target="1").recipes) == 1

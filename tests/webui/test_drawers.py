@@ -93,7 +93,7 @@ def test_the_events_say_what_the_simulation_says(app: Flask, name: str) -> None:
     client.do("bring_up" if client.board.world.is_down(type_) else "take_down", target=type_)
     for client.position, client.at in ((position, 0) for position in range(0, 30, 6)):
         board = client.board
-        after = board.after_instant
+        after = board.at_replay_end
         assert (type_ in board.story.outages(after.position, board.at)) is board.world.is_down(type_)
         rebuilt, simulated = after.queue.stats(), board.world.queue.stats()
         assert rebuilt.actual_share == simulated.actual_share
@@ -109,7 +109,7 @@ def test_the_log_says_what_the_trace_says(app: Flask, name: str) -> None:
         if entry.kind not in submits:
             said = in_stage_words(narrate(entry, world.scenario.policy.max_attempts).text)
             assert said[1:].rstrip(".") in text
-    assert ("Breaks:" in text) is bool([v for v in world.watch.violations if v.invariant.judge])
+    assert ("Breaks:" in text) is bool([v for v in world.watch.violations if v.invariant.check_event])
 
 
 @pytest.mark.parametrize("position", [1, 2, 5, 6, 8, 14, 19])

@@ -193,7 +193,7 @@ def test_a_mission_shows_its_rule_and_mends_it_after_the_win(name: str) -> None:
     assert not any(line.has_run for line in played[0])
     assert not any(line.change for lines in played[:-1] for line in lines)
     assert any(line.has_run for lines in played for line in lines)
-    won, right = played[-1], rule_of(staged(mission, (), right=True))
+    won, right = played[-1], rule_of(staged(mission, (), on_right_queue=True))
     assert any(line.change for line in won)
     assert [line.text for line in won if line.change != "missing"] == [line.text for line in played[0]]
     assert [line.text for line in won if line.change != "wrong"] == [line.text for line in right]

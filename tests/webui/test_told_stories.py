@@ -55,7 +55,7 @@ def test_a_story_is_whole_in_one_payload_and_a_twin_adds_no_steps(app, name):
     sent = payload(app, story)
     assert len(sent["steps"]) == sent["of"] == len(story.steps)
     assert sent["told"]["moments"][-1]["position"] <= sent["of"]
-    assert sent["stops"] == ([story.parts] if SCENARIOS[name].flaw else [])
+    assert sent["stops"] == ([story.diverging_step] if SCENARIOS[name].flaw else [])
     if beside:
         alone = animation_of(Recipe(beside))
         assert [step["runs"][0]["moves"] for step in sent["twin"]["steps"]] == [

@@ -25,7 +25,6 @@ from exercises.grader.judging.catalogue import Exercise, find
 from exercises.playback.interfaces import STORIES
 from exercises.playback.player import play_check, play_scenario, shown_check
 from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.animation.animation import Animation
 from webui.answers.recording import story_of_recording
 from webui.answers.runs import Recordings, Run
 from webui.board.drawers import TITLES, render_story_drawer
@@ -83,7 +82,7 @@ def play(name: str) -> Response | BaseResponse:
 
     story = story_of_recording(recording)
     # Open the page at the interesting step: a check's script at its end, a story where a guarantee breaks.
-    position = len(story.steps) - 1 if check else _first_broken_step(story)
+    position = len(story.steps) - 1 if check else (story.first_broken_step() or 0)
     run_id = _recordings().keep(Run(story, exercise.short, recording.printed))
     return redirect(url_for("answers.run", run_id=run_id, position=max(position, 0)), 303)
 
@@ -112,14 +111,6 @@ def drawer(run_id: str, name: str) -> str:
     if found is None:
         abort(410, "This recording was dropped to make room, or the program was restarted.")
     return render_story_drawer(found.story, url_for("answers.run", run_id=run_id), name)
-
-
-def _first_broken_step(story: Animation) -> int:
-    """Return the index of the first step that breaks a guarantee; 0 if none does."""
-    for number, (beat,) in enumerate(story.steps):  # one queue is shown, so each step has one beat
-        if beat is not None and beat.broken:
-            return number
-    return 0
 
 
 def _exercise(name: str) -> Exercise:

@@ -4,15 +4,16 @@ A recording is a list of frames. Each says how many log entries and violations e
 `BeatWriter` reads the frames as it reads a simulation, and writes the beats: the animation's steps.
 """
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Sequence
+from dataclasses import dataclass
 
 from exercises.playback.recording import Frame, Recording
 from jobqueue import Event, EventLog, RetryPolicy
 from jobqueue.simulation import Habits, Scenario
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat, BeatWriter
-from jobqueue.simulation.chronicle import EmptyPolls, Entry
+from jobqueue.simulation.animation.source import Source
+from jobqueue.simulation.chronicle import Entry
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.narration import Sentence, narrate
 
@@ -33,12 +34,10 @@ def story_of_recording(recording: Recording) -> Animation:
         workers=tuple(Habits(name) for name in _workers(recording)),
         tasks=(),
     )
-    return Animation(
+    return Animation.of_one_queue(
         scenario,
-        names=("Your queue",),
-        steps=tuple((beat,) for beat in _beats(recording)),  # a step has a beat for each queue shown
-        parts=None,
-        questions={},
+        _beats(recording),
+        queue_name="Your queue",
         ending=recording.ending or "The story is over.",
         log=EventLog(),
     )
@@ -46,18 +45,16 @@ def story_of_recording(recording: Recording) -> Animation:
 
 def _beats(recording: Recording) -> list[Beat]:
     """Show the frames to a `BeatWriter` one by one, and return the beats that it writes."""
-    source = _Frames(recording, Frame(at=0, words="", entries=0, violations=0, statuses={}))
+    source = _RecordingSource(recording, Frame(at=0, words="", entries=0, violations=0, statuses={}))
     writer = BeatWriter(source)
     for frame in recording.frames:
         has_new_entries = frame.entries != source.frame.entries
-        beats_before = len(writer.beats)
         source.frame = frame
-        writer.update()
-        has_new_beats = len(writer.beats) != beats_before
-        if frame.words and not has_new_entries and not has_new_beats:
+        new_beats = writer.update()
+        if frame.words and not has_new_entries and not new_beats:
             # Nothing moves in this frame, so its caption needs a beat of its own.
-            writer.beats.append(Beat(at=frame.at, applied=0, moves=(), text=frame.words))
-    return writer.beats
+            writer.add_extra(Beat(at=frame.at, user_actions=0, moves=(), text=frame.words))
+    return writer.finish()
 
 
 def _workers(recording: Recording) -> tuple[str, ...]:
@@ -67,11 +64,8 @@ def _workers(recording: Recording) -> tuple[str, ...]:
 
 
 @dataclass(slots=True)
-class _Frames:
-    """Presents a recording, up to its current `frame`, as the source from which an animation is built.
-
-    `BeatWriter` also asks what only a simulation knows, such as which job is next. Those answers are empty.
-    """
+class _RecordingSource(Source):
+    """Lets a `BeatWriter` read a recording up to `frame`, which `_beats` moves on."""
 
     recording: Recording
     frame: Frame
@@ -79,30 +73,11 @@ class _Frames:
     def now(self) -> int:
         return self.frame.at
 
-    def since(self, number: int) -> Sequence[Entry]:
-        return self.recording.entries[number : self.frame.entries]
-
-    def empty_polls(self) -> Sequence[EmptyPolls]:
-        return ()
+    def entries_after(self, count: int) -> Sequence[Entry]:
+        return self.recording.entries[count : self.frame.entries]
 
     def violations(self) -> Sequence[Violation]:
         return self.recording.violations[: self.frame.violations]
 
     def sentence(self, entry: Entry) -> Sentence:
-        """Return the sentence for a log entry, without "of N" attempts: the queue's maximum is unknown."""
-        sentence = narrate(entry, 0)  # with a maximum of 0, "attempt 2 of 0" becomes "attempt 2" below
-        return replace(sentence, text=sentence.text.replace(" of 0", ""))
-
-    def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
-        del worker, job_id, generation
-        return None
-
-    def next_up(self) -> list[str]:
-        return []
-
-    def bands(self) -> Iterable[tuple[str, str, int]]:
-        return ()
-
-    def aged(self, job_id: str) -> str | None:
-        del job_id
-        return None
+        return narrate(entry, max_attempts=None)

@@ -16,7 +16,7 @@ A simulation:
 Its page:
 
     story_page.py   renders it, with the links that work without JavaScript
-    payload.py      its animation as JSON, for `static/js/stage/`
+    payload.py      its animation as JSON, for `static/js/stage/`; payload_steps.py converts the steps
     plan.py         which rows and regions its stage has; plan_times.py measures their scales
     cards.py        its question and its answer; knob.py draws the answer, and card_links.py leads onward
     catalogue.py    which stories have a card, and which are listed under each

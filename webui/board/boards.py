@@ -64,7 +64,7 @@ class Board:
         if position is None:  # a link without a position says in its recipe how far it was played
             played = recipes[0]
             has_begun = played.at > 0 or played.applied > 0
-            position = board.steps_until(played.at, played.applied) if has_begun else 0
+            position = board.position_after(played.at, played.applied) if has_begun else 0
         return _nearest_to(board, position, at=query_number(query.get("at", "")) or 0)
 
     @classmethod
@@ -126,17 +126,18 @@ class Board:
     # -- other steps of the same story -------------------------------------------------------------------
 
     @cached_property
-    def after_instant(self) -> "Board":
+    def at_replay_end(self) -> "Board":
         """This board at the step where a replay of `recipe_so_far` really stops.
 
         A replay plays an instant up to the next intervention, so it can be some steps ahead of the display.
         """
         replay_end = (self.at, self.recipe_so_far.applied)
-        position = 0
-        for number, (played_beat, *_) in enumerate(self.story.steps, 1):
-            if played_beat and (played_beat.at, played_beat.applied) <= replay_end:
-                position = number
-        return replace(self, position=position)
+        replayed = [
+            position
+            for position, beat in self.story.first_queue_beats().items()
+            if (beat.at, beat.user_actions) <= replay_end
+        ]
+        return replace(self, position=max(replayed, default=0))
 
     def at_instant(self, at: int) -> "Board":
         """Return this board at the last step at or before an instant."""
@@ -144,7 +145,7 @@ class Board:
         reached = [position for position in positions if self.story.at(position) <= at]
         return replace(self, position=len(reached), at=at)
 
-    def steps_until(self, at: int, applied: int) -> int:
+    def position_after(self, at: int, applied: int) -> int:
         """Return how many steps the story has up to the instant `at`, with `applied` interventions made.
 
         That's every step of an earlier instant, and those of this instant that need no further intervention.

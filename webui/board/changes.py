@@ -84,7 +84,7 @@ def fork(board: Board) -> Board:
     # A position also counts the steps of the branch beside the played one, and that's another branch now.
     # So find the position at which the played branch has shown as many beats as before.
     beats_shown = len(board.story.beats(board.position))
-    positions = [position for position, (played_beat, *_) in enumerate(forked.story.steps, 1) if played_beat]
+    positions = list(forked.story.first_queue_beats())
     return replace(forked, position=max(positions[:beats_shown], default=0))
 
 
@@ -122,7 +122,7 @@ def _with_branches(board: Board, recipes: tuple[Recipe, ...], beside: int) -> Bo
     """Return a board with these branches, at the instant of `board` and just before its first new step."""
     _check_size(recipes)
     changed = Board.start(recipes, beside)
-    position = changed.steps_until(board.at, board.recipe_so_far.applied)
+    position = changed.position_after(board.at, board.recipe_so_far.applied)
     if position == 0:  # the new story has no step up to here, so keep the position if it's that long
         position = min(board.position, len(changed.story.steps))
     return replace(changed, position=position, at=board.at)

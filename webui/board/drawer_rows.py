@@ -106,7 +106,7 @@ def log_rows(story: Animation) -> list[LogRow]:
 def _first_broken_title(beat: Beat) -> str:
     if not beat.broken:
         return ""
-    name, _sentence = beat.broken[0]
+    name = beat.broken[0].name
     return next((invariant.title for invariant in INVARIANTS if invariant.name == name), "")
 
 
@@ -126,7 +126,7 @@ def _guarantee_row(story: Animation, invariant: Invariant) -> GuaranteeRow:
 def type_rows(board: Board) -> list[TypeRow]:
     """Return each job type in the state in which the user's next action will find it."""
     paused = board.queue.paused()
-    down = board.story.outages(board.after_instant.position, board.at)
+    down = board.story.outages(board.at_replay_end.position, board.at)
     names = sorted({*paused, *(job.type for job in board.scene.jobs.values())})
     return [TypeRow(name, is_paused=name in paused, is_down=name in down) for name in names]
 
@@ -165,7 +165,7 @@ def _divergence(board: Board, index: int) -> str:
     if index == 0:
         return ""
     story = board.story if index == board.beside else animation_of(board.recipes[0], board.recipes[index])
-    if story.parts is None:
+    if story.diverging_step is None:
         return "the same so far"
-    # `parts` is the index of the first step that differs, so that step is shown at position `parts + 1`.
-    return f"differs from {seconds(story.at(story.parts + 1))} on"
+    differs_at = story.at(position=story.diverging_step + 1)  # once that step has been played
+    return f"differs from {seconds(differs_at)} on"

@@ -5,14 +5,14 @@ table is named after its table, row and parameter, such as "task2_type". The par
 `jobqueue/simulation/saved_runs/`, and `templates/free.html` renders the sections.
 
 The *free lab* is the page on which a user builds a simulation, and a `Recipe` holds such a simulation. A `Task`
-is a group of jobs to submit, and `Habits` describe one worker. `PARTS` are the fields of the search for moves
-that break a guarantee, which has its own place on the page.
+is a group of jobs to submit, and `Habits` describe one worker. The `MISSION_PARTS` have their own place on
+the page.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from jobqueue.simulation.missions.own import PARTS
+from jobqueue.simulation.missions.own import MISSION_PARTS
 from jobqueue.simulation.saved_runs.free_lab import (
     DURATIONS,
     FREE,
@@ -23,7 +23,7 @@ from jobqueue.simulation.saved_runs.free_lab import (
     WORKERS,
     FreeLab,
 )
-from jobqueue.simulation.saved_runs.parameters import SOME_SEED, Parameter, Unit
+from jobqueue.simulation.saved_runs.parameters import LARGEST_SEED, Parameter, Unit
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RETRIES, TURNS, RuleSettings
 from jobqueue.simulation.scenario import Habits, Outage, Task
@@ -37,7 +37,7 @@ SEED = (
         Unit.NUMBER,
         default=1,
         low=0,
-        high=SOME_SEED,
+        high=LARGEST_SEED,
     ),
 )
 OPENING = Recipe(
@@ -156,7 +156,11 @@ def form_of_recipe(recipe: Recipe | None) -> dict[str, str]:
     lab = (recipe and recipe.free) or FreeLab()
     rules = (recipe and recipe.rules) or RuleSettings()
     seed = 1 if recipe is None or recipe.seed is None else recipe.seed
-    form = {"seed": str(seed), **form_of(rules, OPTION_FIELDS), **{part.name: part.default for part in PARTS}}
+    form = {
+        "seed": str(seed),
+        **form_of(rules, OPTION_FIELDS),
+        **{part.name: part.default for part in MISSION_PARTS},
+    }
 
     records: dict[str, Sequence[object]] = {
         "task": lab.tasks,

@@ -15,7 +15,7 @@ from werkzeug.wrappers import Response as BaseResponse
 
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.missions import Play
-from jobqueue.simulation.missions.own import PARTS, example_of, own_mission, parts_of
+from jobqueue.simulation.missions.own import MISSION_PARTS, example_of, own_mission, parts_of
 from jobqueue.simulation.saved_runs.link import BadLinkError, decode
 from webui.board.boards import Board
 from webui.board.forms import fields
@@ -111,7 +111,7 @@ def _render(form: Mapping[str, str], errors: Mapping[str, str], **variables: obj
     return render_template(
         "free.html",
         sections=sections(form, errors),
-        search=fields(PARTS, form, errors),
+        search=fields(MISSION_PARTS, form, errors),
         errors=len(errors),
         **variables,
     )

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from itertools import chain
 from typing import Any, NamedTuple
 
-from jobqueue.simulation.missions.own import PARTS, own_name
+from jobqueue.simulation.missions.own import MISSION_PARTS, own_name
 from jobqueue.simulation.saved_runs.free_lab import (
     FREE,
     FreeLab,
@@ -86,7 +86,7 @@ def parse_search(form: Mapping[str, str]) -> str:
         BadFormError: a field is invalid.
     """
     recipe = parse_recipe(form)
-    values, errors = parse(PARTS, form)
+    values, errors = parse(MISSION_PARTS, form)
     if errors:
         raise BadFormError(errors)
     try:

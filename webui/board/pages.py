@@ -15,7 +15,8 @@ from jobqueue.simulation.scenarios import VARIANTS
 from webui.board import catalogue
 from webui.board.boards import Board
 from webui.board.forms import query_number
-from webui.board.payload import MOST_STEPS, steps_of
+from webui.board.payload import STEPS_PER_BATCH
+from webui.board.payload_steps import steps_of
 from webui.board.story_page import render_board
 from webui.course import learner
 from webui.failures import problem
@@ -58,7 +59,7 @@ def steps(code: str) -> Response:
     """Return the next batch of an animation's steps as JSON, starting at the query parameter `from`."""
     story = Board.from_code(code, request.args).story
     first = query_number(request.args.get("from", "")) or 0
-    return jsonify(steps_of(story, first, MOST_STEPS))
+    return jsonify(steps_of(story, first, STEPS_PER_BATCH))
 
 
 @pages.get("/code/jobqueue/<path:name>")

@@ -1,91 +1,131 @@
 """Converts an `Animation` to the JSON that the story player reads, with all its texts, links and numbers.
 
-`static/js/stage/` reads these keys by name, so rename them in both places. The terms:
-
-    step    one frame of the animation; it has a *beat* for each queue that is shown
-    beat    the *moves* that one queue makes together, such as a lease, with their narration
-    guide   a story's question, captions and answer; a changed story has none
-    twin    a contrasting story that the guide plays below this one
+`static/js/stage/` reads the keys of `Payload` by name, so rename them in both places. An animation is a list of
+*steps* (`payload_steps.py`), and a *position* is how many of them have been played.
 """
 
-import re
-from collections.abc import Mapping
-from itertools import chain
-from typing import Any
+from typing import NotRequired, TypedDict
 
 from flask import url_for
 
 from jobqueue.simulation.animation.animation import Animation, animation_of
-from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.placed_captions import PlacedGuide, place_guide
 from jobqueue.simulation.citations import Rule
 from jobqueue.simulation.guarantees.checker import guarantees_after
 from jobqueue.simulation.guarantees.invariants import Invariant
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.scenario import Promises
-from webui.board.plan import plan_of
+from webui.board.payload_steps import StepJson, numbered_rules, steps_of, unnarrated_beat
+from webui.board.plan import Plan, plan_of
 
-MOST_STEPS = 200
-"""How many steps are sent at once; the page asks for more while it plays."""
+STEPS_PER_BATCH = 200
+"""A payload has the first batch of steps, or more. The page asks for further batches while it plays."""
+_STEPS_AHEAD = 100
+"""How many steps a payload has beyond the position at which the page opens."""
 
 
-def payload_of(story: Animation, position: int = 0) -> dict[str, Any]:
+class CaptionJson(TypedDict):
+    """A text, and when it's shown. A story's question and its answer have only the first four keys."""
+
+    position: int
+    at: int
+    claim: str  # the headline
+    sentence: str
+    about: NotRequired[list[str]]  # the jobs and workers to point out
+    twin: NotRequired[bool]  # whether those are in the lower picture
+    crack: NotRequired[bool]  # whether a flawed queue goes wrong here
+
+
+class GuideJson(TypedDict):
+    """The texts that lead a reader through a story."""
+
+    moments: list[CaptionJson]  # what Back and Next move between: the question, the captions, the answer
+    opening: int  # the position that is drawn behind the question
+    asks: bool  # whether the reader can guess the answer
+
+
+class TwinStepJson(StepJson):
+    """A step of the twin."""
+
+    after: int  # the position of the upper story from which it can be shown
+
+
+class TwinJson(TypedDict):
+    """A contrasting story that a guide plays below its own. Its steps don't count in a position."""
+
+    steps: list[TwinStepJson]
+
+
+class Payload(TypedDict):
+    """All that the player knows of a story."""
+
+    name: str  # of the scenario
+    workers: list[str]
+    names: list[str]  # of the one or two queues
+    labels: list[str]  # of the one or two pictures
+    flawed: bool  # whether a flawed queue is shown with the right one
+    plan: Plan  # the layout
+    end: int  # the last instant
+    ending: str  # the sentence that says why nothing more happens
+    steps: list[StepJson]  # the first ones
+    of: int  # how many steps there are in all
+    stops: list[int]  # the indexes of the steps after which playback pauses
+    lamps: list[dict[str, str]]  # the guarantees that the queue gives; each has an indicator lamp
+    rules: list[dict[str, str]]  # the rules that the steps cite, with links to their code
+    told: GuideJson | None  # only an unchanged story from the catalogue has a guide
+    twin: TwinJson | None
+
+
+def payload_of(story: Animation, position: int = 0) -> Payload:
     """Return an animation as JSON values, with enough of its steps to start playing at `position`.
 
     For its last position that is the whole story, which then plays without a server.
     """
     placed = place_guide(story)
     twin = animation_of(Recipe(placed.guide.beside)) if placed and placed.guide.beside else None
-    steps_to_send = max(MOST_STEPS, position + MOST_STEPS // 2)
-    return {
-        "name": story.scenario.name,
-        "workers": list(story.workers),
-        "names": list(story.names),  # of the queues
-        "labels": list(placed.guide.labels if placed and twin else story.names),
-        "flawed": story.is_flawed,
-        "plan": plan_of([story, twin] if twin else [story]),  # the layout
-        "end": max(story.end, twin.end if twin else 0),  # the last instant
-        "ending": story.ending,  # the sentence that says why nothing more happens
-        "steps": steps_of(story, 0, steps_to_send),
-        "of": len(story.steps),  # how many steps there are in all
-        "stops": _pauses(story, placed),
-        "lamps": [
-            {"name": invariant.name, "title": invariant.title} for invariant in promised_invariants(story)
-        ],
-        "rules": [{"text": rule.text, "href": source_url(rule)} for rule in _rule_indexes(story)],
-        "told": placed and _key_moments(story, placed),
-        "twin": twin and _twin(story, twin),
-    }
+    return Payload(
+        name=story.scenario.name,
+        workers=list(story.workers),
+        names=list(story.names),
+        labels=list(placed.guide.labels if placed and twin else story.names),
+        flawed=story.is_flawed,
+        plan=plan_of([story, twin] if twin else [story]),
+        end=max(story.end, twin.end if twin else 0),
+        ending=story.ending,
+        steps=steps_of(story, first=0, count=max(STEPS_PER_BATCH, position + _STEPS_AHEAD)),
+        of=len(story.steps),
+        stops=_steps_that_go_wrong(story, placed),
+        lamps=[{"name": invariant.name, "title": invariant.title} for invariant in promised_invariants(story)],
+        rules=[{"text": rule.text, "href": source_url(rule)} for rule in numbered_rules(story)],
+        told=_guide_json(story, placed) if placed else None,
+        twin=_twin_json(story.scenario.name, twin.scenario.name) if twin else None,
+    )
 
 
-def _key_moments(story: Animation, placed: PlacedGuide) -> dict[str, Any]:
-    """Return the moments that Back and Next move between: the question, the captions, and the answer."""
+def _guide_json(story: Animation, placed: PlacedGuide) -> GuideJson:
     guide = placed.guide
-    question = {"position": 0, "at": 0, "claim": guide.question, "sentence": guide.setup}
+    question = CaptionJson(position=0, at=0, claim=guide.question, sentence=guide.setup)
     captions = [
-        {
-            "position": pin.position,
-            "at": pin.at,
-            "claim": pin.caption.claim,
-            "sentence": pin.caption.sentence,
-            "about": list(pin.about),  # the jobs and workers to point out
-            "twin": pin.caption.on.twin,
-            "crack": pin.caption.is_crack,  # whether a flawed queue goes wrong here
-        }
+        CaptionJson(
+            position=pin.position,
+            at=pin.at,
+            claim=pin.caption.claim,
+            sentence=pin.caption.sentence,
+            about=list(pin.about),
+            twin=pin.caption.on.twin,
+            crack=pin.caption.is_crack,
+        )
         for pin in placed.pins
     ]
-    end_position, end_at = placed.end
-    answer = {
-        "position": end_position,
-        "at": end_at,
-        "claim": guide.answer.headline,
-        "sentence": guide.answer.reason,
-    }
-    return {
-        "opening": _opening_position(story),
-        "asks": bool(guide.options),
-        "moments": [question, *captions, answer],
-    }
+    answer = CaptionJson(
+        position=placed.end.position,
+        at=placed.end.at,
+        claim=guide.answer.headline,
+        sentence=guide.answer.reason,
+    )
+    return GuideJson(
+        moments=[question, *captions, answer], opening=_opening_position(story), asks=bool(guide.options)
+    )
 
 
 def _opening_position(story: Animation) -> int:
@@ -96,87 +136,29 @@ def _opening_position(story: Animation) -> int:
     return len(story.steps)
 
 
-def _pauses(story: Animation, placed: PlacedGuide | None) -> list[int]:
-    """Return the indexes of the steps after which playback pauses, because a queue goes wrong there."""
+def _steps_that_go_wrong(story: Animation, placed: PlacedGuide | None) -> list[int]:
+    """Return the indexes of the steps at which a queue goes wrong. If there is a guide, it says which."""
     if placed:
-        return [pin.position - 1 for pin in placed.pins if pin.caption.is_crack]
+        return [pin.step_index for pin in placed.pins if pin.caption.is_crack]
 
-    pauses = set()
-    for index, step in enumerate(story.steps):
-        if any(beat and beat.broken for beat in step):
-            pauses.add(index)
-            break
-    if story.is_flawed and story.parts is not None:  # where it first differs from the right queue
-        pauses.add(story.parts)
-    return sorted(pauses)
+    indexes = {story.first_broken_step()}
+    if story.is_flawed:
+        indexes.add(story.diverging_step)  # where it first differs from the right queue
+    return sorted(index for index in indexes if index is not None)
 
 
-def _twin(story: Animation, twin: Animation) -> dict[str, Any]:
-    """Return the twin's steps. Each one's `after` is how many steps of the upper story come before it.
-
-    The twin's steps are sent apart from the story's, so that they don't count in a link's position.
-    """
+def _twin_json(story_name: str, twin_name: str) -> TwinJson:
+    """Return the twin's steps. They have no texts, since the page narrates only the upper story."""
+    # Neither story's own animation says how their steps interleave, so play the two side by side.
+    side_by_side = animation_of(Recipe(story_name), Recipe(twin_name))
     steps = []
-    story_steps = 0
-    for story_beat, twin_beat in animation_of(Recipe(story.scenario.name), Recipe(twin.scenario.name)).steps:
+    story_position = 0
+    for story_beat, twin_beat in side_by_side.steps:
         if story_beat is not None:
-            story_steps += 1
+            story_position += 1
         if twin_beat is not None:
-            beat = _beat(twin_beat, rule_indexes={})
-            del beat["text"]
-            steps.append({"at": twin_beat.at, "after": story_steps, "runs": [beat]})
-    return {"steps": steps}
-
-
-def steps_of(story: Animation, first: int, count: int) -> list[dict[str, Any]]:
-    """Return up to `count` steps of an animation as JSON values, starting at index `first`."""
-    rule_indexes = _rule_indexes(story)
-    end = min(first + count, len(story.steps))
-    return [_step(story, index, rule_indexes) for index in range(first, end)]
-
-
-def _rule_indexes(story: Animation) -> dict[Rule, int]:
-    """Number the rules that a story's beats name, in the order of their first use."""
-    beats = chain.from_iterable(story.steps)
-    rules = dict.fromkeys(beat.rule for beat in beats if beat and beat.rule)
-    return {rule: index for index, rule in enumerate(rules)}
-
-
-def _step(story: Animation, index: int, rule_indexes: Mapping[Rule, int]) -> dict[str, Any]:
-    beats = story.steps[index]
-    step: dict[str, Any] = {"at": max(beat.at for beat in beats if beat)}
-    if story.is_quiet(index):
-        step["quiet"] = True
-    if question := story.questions.get(index):
-        step["ask"] = {"text": question.text, "options": list(question.options), "right": question.right}
-
-    # One entry for each queue, or a single one if all queues do the same.
-    runs = [None if beat is None else _beat(beat, rule_indexes) for beat in beats]
-    step["runs"] = runs[:1] if all(run == runs[0] for run in runs) else runs
-    return step
-
-
-def _beat(beat: Beat, rule_indexes: Mapping[Rule, int]) -> dict[str, Any]:
-    """Return a beat as JSON values, without the empty ones. `Beat` explains the fields."""
-    values = {
-        "moves": list(beat.moves),
-        "text": beat.text,
-        "rule": rule_indexes.get(beat.rule) if beat.rule else None,  # an index in the payload's "rules"
-        "mark": beat.mark or None,
-        "broken": [list(broken) for broken in beat.broken] or None,
-        "damage": _damaged_jobs(beat) if beat.broken else None,
-        "line": list(beat.line) or None,
-        "slots": list(beat.slots) or None,
-        "credit": None if beat.credit is None else dict(beat.credit),
-    }
-    return {name: value for name, value in values.items() if value is not None}
-
-
-def _damaged_jobs(beat: Beat) -> list[str] | None:
-    """Return the job ids that a broken guarantee's message names, or else those of the jobs that move."""
-    named = re.findall(r"\bJ\d+\b", " ".join(sentence for _name, sentence in beat.broken))
-    moved = [move["job"] for move in beat.moves if "job" in move]
-    return list(dict.fromkeys(named or moved)) or None
+            steps.append(TwinStepJson(at=twin_beat.at, after=story_position, runs=[unnarrated_beat(twin_beat)]))
+    return TwinJson(steps=steps)
 
 
 def promised_invariants(story: Animation) -> list[Invariant]:

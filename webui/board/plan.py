@@ -1,7 +1,7 @@
 """Decides what a story's stage shows: which rows, labels and scales. So nothing shifts during playback.
 
 A *story* is a simulation, and the *stage* is its animated picture on the board. `plan_of` looks at the whole
-story in advance, and returns one flat dict. `payload.py` sends it to the page, and `static/js/stage/` reads its
+story in advance, and returns a flat `Plan`. `payload.py` sends it to the page, and `static/js/stage/` reads its
 keys by name. One function below fills in each region of the stage.
 
     move   one thing that happens, as a dict such as `{"kind": "lease", "job": "J1", ...}`
@@ -14,7 +14,7 @@ keys by name. One function below fills in each region of the stage.
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import chain
-from typing import Any
+from typing import TypedDict
 
 from jobqueue import EventKind, StrictPriority
 from jobqueue.model import BANDS, band_of
@@ -22,13 +22,52 @@ from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.cycle import cycle_of, has_credit
 from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.captions.model import Subject
-from jobqueue.simulation.drawing.icons import kind_of
+from jobqueue.simulation.drawing.icons import JobKind, kind_of
 from jobqueue.simulation.saved_runs.free_lab import FREE
 from jobqueue.simulation.scenario import Promises, Scenario, Task
-from webui.board.plan_times import Run, delay_scale, longest_wait, outage_periods, runs_of
+from webui.board.plan_times import Period, Run, delay_scale, longest_wait, outage_periods, runs_of
 
 _MOST_TENANT_ROWS = 4  # more tenants than this share one row
 _BAND_NAMES = {"H": "High", "N": "Normal", "L": "Low"}
+
+
+class _JobsPlan(TypedDict):
+    types: dict[str, JobKind]  # each type's icon and wording
+    poison: list[str]  # the ids of the jobs that get the broken icon
+    tag: str  # what the label on a job names: "tenant", "band" or ""
+    costs: bool  # whether a job shows its cost
+    follow: list[str]  # the ids of the jobs that stand out
+    followAs: str  # their label, such as "low"; it's pink
+    pink: str | None  # without that label, this tenant's jobs are pink
+
+
+class _QueuePlan(TypedDict):
+    rows: list[dict[str, str]]  # of ready jobs; each has a "name", and can be for one "band" or "tenant"
+    cycle: str  # the bands' turns, such as "HHHNNL"
+    holds: bool  # whether ready jobs can be held back
+    shelf: int  # the scale of the jobs that aren't due yet, in milliseconds
+    wait: int  # the scale of the followed jobs' waits, in milliseconds; with 0 they aren't drawn
+
+
+class _WorkersPlan(TypedDict):
+    leases: bool  # whether a lease's remaining time is drawn
+    tokens: bool  # whether its token is drawn
+    check: str  # when two tokens are shown being compared: "always", "if wrong", or never ("")
+    starts: dict[str, int]  # the instant of each worker's first poll
+    gap: int  # milliseconds between choosing a job and leasing it; only the flawed `ChecksThenActs` has any
+
+
+class _OutsidePlan(TypedDict):
+    outages: list[Period]
+    served: list[str]  # the job types that need the service
+    service: str  # the name of what can be down, or ""
+    receiver: str  # or else the name of what gets the jobs' effects, or ""
+
+
+class Plan(_JobsPlan, _QueuePlan, _WorkersPlan, _OutsidePlan):
+    """A stage's layout: the keys of all its regions."""
+
+    subject: str  # what the story is about, as the value of a `Subject`
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +90,7 @@ class Survey:
         return any(move["kind"] in kinds for move in self.moves)
 
 
-def plan_of(stories: Sequence[Animation]) -> dict[str, Any]:
+def plan_of(stories: Sequence[Animation]) -> Plan:
     """Return the layout for a story and its contrasting twin, if any. Both get the same regions and scales."""
     survey = _survey(stories)
     return {
@@ -106,7 +145,7 @@ def _guess_subject(scenario: Scenario, tenants: Sequence[str], bands: Sequence[s
     return Subject.RETRIES if scenario.outages else Subject.LEASES
 
 
-def _plan_jobs(survey: Survey) -> dict[str, object]:
+def _plan_jobs(survey: Survey) -> _JobsPlan:
     """Return how each job is drawn."""
     guide = survey.scenario.guide
     has_tenants = len(survey.tenants) > 1
@@ -116,13 +155,13 @@ def _plan_jobs(survey: Survey) -> dict[str, object]:
     elif len(survey.bands) > 1:
         tag = "band"
     return {
-        "types": {job["type"]: kind_of(job["type"]) for job in survey.jobs},  # each type's icon and wording
-        "poison": _poison_jobs(survey.stories[0]),  # these get the broken icon
-        "tag": tag,  # what the label on a job names
-        "costs": survey.has_costs,  # whether a job shows its cost
+        "types": {job["type"]: kind_of(job["type"]) for job in survey.jobs},
+        "poison": _poison_jobs(survey.stories[0]),
+        "tag": tag,
+        "costs": survey.has_costs,
         "follow": survey.followed,
-        "followAs": guide.follow_as if guide else "",  # the followed jobs' label, such as "low"; it's pink
-        "pink": survey.tenants[-1] if has_tenants else None,  # without that label, this tenant's jobs are pink
+        "followAs": guide.follow_as if guide else "",
+        "pink": survey.tenants[-1] if has_tenants else None,
     }
 
 
@@ -133,7 +172,7 @@ def _poison_jobs(story: Animation) -> list[str]:
     return [str(event.job_id) for event in submits if event.detail["payload"] in payloads]
 
 
-def _plan_queue(survey: Survey) -> dict[str, object]:
+def _plan_queue(survey: Survey) -> _QueuePlan:
     """Return the queue's half of the stage: its rows of ready jobs, and its time scales."""
     guide = survey.scenario.guide
     rows = _ready_rows(survey)
@@ -143,10 +182,9 @@ def _plan_queue(survey: Survey) -> dict[str, object]:
     has_limits = any(Promises.of(story.scenario).has_limits for story in survey.stories)
     return {
         "rows": rows,
-        "cycle": cycle_of(survey.scenario) if shows_cycle else "",  # the bands' turns, such as "HHHNNL"
-        "holds": survey.has_move("pause") or has_limits,  # whether ready jobs can be held back
-        "shelf": delay_scale(survey.runs),  # the scale of the jobs that aren't due yet
-        # The scale of the followed jobs' waits, in milliseconds; with 0 they aren't drawn.
+        "cycle": cycle_of(survey.scenario) if shows_cycle else "",
+        "holds": survey.has_move("pause") or has_limits,
+        "shelf": delay_scale(survey.runs),
         "wait": longest_wait(survey.runs, survey.followed) if guide and guide.follow_as else 0,
     }
 
@@ -163,18 +201,17 @@ def _ready_rows(survey: Survey) -> list[dict[str, str]]:
     return [{"name": ""}]
 
 
-def _plan_workers(survey: Survey) -> dict[str, object]:
+def _plan_workers(survey: Survey) -> _WorkersPlan:
     """Return what is drawn of the workers' leases and tokens."""
     scenario = survey.scenario
     leases_matter = survey.has_move("expire", "renew") or any(habits.mishap for habits in scenario.workers)
     is_token_refused = any(move["kind"] == "refuse" and "token" in move for move in survey.moves)
     is_about_leases = scenario.guide is not None and survey.subject is Subject.LEASES
     return {
-        "leases": leases_matter or scenario.name == FREE,  # whether a lease's remaining time is drawn
+        "leases": leases_matter or scenario.name == FREE,
         "tokens": leases_matter or is_token_refused or is_about_leases,
-        "check": "always" if any(map(_has_stale_report, survey.runs)) else "",  # when a token check is drawn
+        "check": "always" if any(map(_has_stale_report, survey.runs)) else "",
         "starts": {habits.name: habits.first_poll_at for habits in scenario.workers},
-        # The time between choosing a job and leasing it. Only the flawed queue `ChecksThenActs` has any.
         "gap": getattr(scenario.flaw.queue, "gap_millis", 0) if scenario.flaw else 0,
     }
 
@@ -195,7 +232,7 @@ def _has_stale_report(run: Run) -> bool:
     return False
 
 
-def _plan_outside_world(survey: Survey) -> dict[str, object]:
+def _plan_outside_world(survey: Survey) -> _OutsidePlan:
     """Return what the jobs act on: a service that can be down, or else a receiver of their effects."""
     scenario = survey.scenario
     outages = outage_periods(scenario.outages, survey.runs[0])
@@ -212,7 +249,7 @@ def _plan_outside_world(survey: Survey) -> dict[str, object]:
     is_service = bool(outages) and survey.subject is not Subject.EFFECTS
     return {
         "outages": outages,
-        "served": sorted(types_with_outages),  # the job types that need the service
+        "served": sorted(types_with_outages),
         "service": name if is_service else "",
         "receiver": "" if is_service else name,
     }

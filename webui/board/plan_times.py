@@ -9,7 +9,7 @@ from itertools import chain
 from typing import NamedTuple
 
 from jobqueue.simulation.animation.animation import Animation
-from jobqueue.simulation.animation.moves import Move
+from jobqueue.simulation.animation.moves import Move, begins_delay, types_down
 from jobqueue.simulation.scenario import Outage
 
 _SCALES = (1000, 2000, 3000, 4000, 6000, 8000, 10_000, 12_000, 16_000, 20_000, 30_000, 60_000, 120_000, 300_000)
@@ -41,7 +41,7 @@ def runs_of(story: Animation) -> list[Run]:
     runs: list[Run] = []
     for queue_index in range(len(story.names)):
         run: list[TimedMove] = []
-        for beat in story.beats(number=queue_index):
+        for beat in story.beats(queue_index=queue_index):
             run += [TimedMove(beat.at, move) for move in beat.moves]
         runs.append(run)
     return runs
@@ -49,11 +49,7 @@ def runs_of(story: Animation) -> list[Run]:
 
 def delay_scale(runs: Iterable[Run]) -> int:
     """Return the shortest of `_SCALES` that fits every delay and backoff; 0 if no job is ever delayed."""
-    delays = [
-        move["until"] - at
-        for at, move in chain.from_iterable(runs)
-        if move["kind"] in {"submit", "rest", "redrive"} and "until" in move  # "rest" is a backoff
-    ]
+    delays = [move["until"] - at for at, move in chain.from_iterable(runs) if begins_delay(move)]
     if not delays:
         return 0
     return next((scale for scale in _SCALES if scale >= max(delays)), _SCALES[-1])
@@ -82,7 +78,8 @@ def outage_periods(planned: Sequence[Outage], run: Run) -> list[Period]:
     periods = []
     down_since = None
     for now in sorted(instants):
-        is_down = _is_any_type_down(planned, switches, now)
+        switches_so_far = [switch.move for switch in switches if switch.at <= now]
+        is_down = bool(types_down(planned, switches_so_far, now))
         if is_down and down_since is None:
             down_since = now
         elif not is_down and down_since is not None:
@@ -91,11 +88,3 @@ def outage_periods(planned: Sequence[Outage], run: Run) -> list[Period]:
     if down_since is not None:
         periods.append(Period(down_since, None))
     return periods
-
-
-def _is_any_type_down(planned: Iterable[Outage], switches: Run, now: int) -> bool:
-    is_down = {outage.type: True for outage in planned if outage.is_on(now)}
-    for at, move in switches:  # the user's latest switch overrides the plan
-        if at <= now:
-            is_down[move["type"]] = move["kind"] == "down"
-    return any(is_down.values())

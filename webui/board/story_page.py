@@ -1,8 +1,8 @@
 """Renders the page that plays an animation: `templates/board.html`, or a template that extends it.
 
 The page works in two ways. With JavaScript, it plays the JSON from `payload.py`. Without, it shows one *moment*
-as plain lists, with links to other moments. A moment is a pair: how many steps are shown (the position), and
-the instant in milliseconds. Pairs compare in the order in which they are played.
+as plain lists, with links to other moments. A moment has a position, which is how many steps are shown, and
+an instant.
 
 A *guide* is a story's question, captions and answer. Only an unchanged story from the catalogue has one.
 
@@ -62,14 +62,14 @@ class Navigation:
         previous: the moment behind "Back"; None at the start.
         following: the moment behind "Next"; None at the end.
         step_back: the position behind "Step back".
-        step: the position behind "Step".
+        step_forward: the position behind "Step".
     """
 
     marks: list[Mark]
     previous: Moment | None
     following: Moment | None
     step_back: int
-    step: int
+    step_forward: int
 
 
 def base_address_of(board: Board) -> str:
@@ -113,14 +113,14 @@ def _stage_variables(view: View, *, is_whole: bool) -> dict[str, object]:
     """Return the variables that `templates/partials/stage.html` needs."""
     story = view.story
     at = max(view.at, story.at(view.position))
-    moment = (view.position, at)
+    moment = Moment(view.position, at)
     guide = place_guide(story)
     cards = guide and cards_of(story.scenario, guide, guess=query_number(request.args.get("guess", "")))
     pins = guide.pins if guide else ()
-    steps_to_send = len(story.steps) if guide or is_whole else view.position
+    sent_up_to = len(story.steps) if guide or is_whole else view.position
     return {
         "story": story,
-        "payload": payload_of(story, steps_to_send),
+        "payload": payload_of(story, sent_up_to),
         "base": view.base,
         "position": view.position,
         "at": at,
@@ -150,25 +150,28 @@ def _link(view: View, kept_guess: int | None, position: int, at: int = 0, **para
     return f"{view.base}?{urlencode(query | parameters)}"
 
 
-def _navigation(story: Animation, guide: PlacedGuide | None, now: Moment) -> Navigation:
+def _navigation(story: Animation, guide: PlacedGuide | None, current: Moment) -> Navigation:
     """Return the links' targets. Back and Next go from caption to caption, or without a guide step by step."""
     step_count = len(story.steps)
     marks = _marks(story, guide)
-    marked_positions = {position for (position, _at), _label in marks}
+    marked_positions = {mark.moment.position for mark in marks}
     # Stepping passes over the steps that have only empty polls, unless they're marked.
-    stops = [stop for stop in range(1, step_count) if stop in marked_positions or not story.is_quiet(stop - 1)]
+    stops = [
+        stop
+        for stop in range(1, step_count)
+        if stop in marked_positions or not story.is_quiet(step_index=stop - 1)
+    ]
     if guide:
-        moments = [(0, 0), *(pin.moment for pin in guide.pins), guide.end]
+        moments = [Moment(0, 0), *(pin.moment for pin in guide.pins), guide.end]
     else:
-        moments = [(0, 0), *((stop, story.at(stop)) for stop in stops), (step_count, story.end)]
+        moments = [Moment(0, 0), *(Moment(stop, story.at(stop)) for stop in [*stops, step_count])]
 
-    position, _at = now
     return Navigation(
         marks,
-        previous=max((moment for moment in moments if moment < now), default=None),
-        following=min((moment for moment in moments if moment > now), default=None),
-        step_back=max((stop for stop in stops if stop < position), default=0),
-        step=min((stop for stop in stops if stop > position), default=step_count),
+        previous=max((moment for moment in moments if moment < current), default=None),
+        following=min((moment for moment in moments if moment > current), default=None),
+        step_back=max((stop for stop in stops if stop < current.position), default=0),
+        step_forward=min((stop for stop in stops if stop > current.position), default=step_count),
     )
 
 
@@ -177,7 +180,7 @@ def _marks(story: Animation, guide: PlacedGuide | None) -> list[Mark]:
     if guide:
         return [Mark(pin.moment, pin.caption.claim.removesuffix(".")) for pin in guide.pins]
     beats = enumerate(_main_beats(story), 1)
-    return [Mark((position, beat.at), beat.mark) for position, beat in beats if beat and beat.mark]
+    return [Mark(Moment(position, beat.at), beat.mark) for position, beat in beats if beat and beat.mark]
 
 
 def _main_beats(story: Animation) -> list[Beat | None]:

@@ -84,7 +84,7 @@ def _story_question(name: str) -> Question | None:
         setup=guide.setup,
         text=guide.question,
         options=options,
-        answer=options[placed.right],
+        answer=options[placed.right_option],
         because=because,
         why_not={},
     )

@@ -107,4 +107,4 @@ def _cached_replay(name: str, made: str, *, right: bool) -> StagedPlay:
     instead of the flawed one. The result is cached, so don't change it.
     """
     mission = find_mission(name)
-    return staged(mission, moves_of(mission, made), right=right)
+    return staged(mission, moves_of(mission, made), on_right_queue=right)

@@ -4,9 +4,8 @@ A `Play` is a mission after some moves, on the flawed queue or, if `play.right`,
 *hint level* is how much help the learner has asked for: 0 for none, 1 for a nudge and the number of moves that
 are needed, 2 for the next move.
 
-In a mission, the learner wins by breaking a guarantee of the flawed queue. A `StagedPlay` is a play with its
-animation (`story`), in which the last move `begins` after that many steps. The *rule* is the listing of the
-queue's code that the page shows beside it. The *outlook* says whether the mission can still be won.
+In a mission, the learner wins by breaking a guarantee of the flawed queue. The *rule* is the listing of the
+queue's code that the page shows. The *outlook* says whether the mission can still be won.
 """
 
 import re
@@ -26,7 +25,7 @@ from jobqueue.simulation.missions.words import (
     code_of,
     job_words,
     refusal,
-    words_of,
+    terms_of,
     worker_words,
 )
 from jobqueue.simulation.units import seconds
@@ -70,7 +69,7 @@ def render_play(staged_play: StagedPlay, hint_level: int) -> str:
         "missions/play.html",
         mission=play.mission,
         play=play,
-        words=words_of(play.mission),
+        words=terms_of(play.mission),
         rule=[(line, _split_at_keywords(line.text)) for line in rule],
         is_long=any(len(line.text) > _WIDEST_RULE for line in rule),
         **_stage_variables(staged_play, rule),
@@ -95,20 +94,17 @@ def _split_at_keywords(line: str) -> list[str]:
 def _stage_variables(staged_play: StagedPlay, rule: Sequence[Line]) -> dict[str, object]:
     """Return the variables for the picture, its caption, and the list that replaces it without JavaScript."""
     play = staged_play.play
-    story = staged_play.story
+    animation = staged_play.animation
     summary = {job.id: job_words(play, job) for job in play.jobs()}
-    workers = play.hands.keys()  # `hands` has the leases that each worker believes it holds
-    summary |= {f"Worker {worker}": worker_words(play, worker) for worker in workers}
-    # `play.steps` has the moves. `story.steps` has the animation's frames, each with a beat for each queue.
-    last_beat = story.steps[-1][0] if play.steps else None
+    summary |= {f"Worker {worker}": worker_words(play, worker) for worker in play.mission.workers}
     return {
-        "story": story,
-        "scene": story.scene(len(story.steps)),
-        "begins": staged_play.begins,
+        "story": animation,
+        "scene": animation.scene(len(animation.steps)),
+        "begins": staged_play.beats_before_last_move,
         "payload": stage_payload(staged_play, rule, summary),
         "summary": summary,
         "now": seconds(play.now()),
-        "said": last_beat.text if last_beat else play.mission.story,
+        "said": animation.beats()[-1].text if moves_made(play) else play.mission.story,
     }
 
 

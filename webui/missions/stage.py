@@ -7,16 +7,27 @@ are on offer. `board/plan.py` explains the plan's keys.
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Any
 
 from jobqueue.simulation.missions.rules import Line, is_about_tokens
 from jobqueue.simulation.missions.staged import StagedPlay
-from webui.board.payload import payload_of
+from webui.board.payload import Payload, payload_of
+from webui.board.plan import Plan
 
 _SECOND = 1000
 
 
-def stage_payload(staged_play: StagedPlay, rule: Sequence[Line], summary: Mapping[str, str]) -> dict[str, Any]:
+class _MissionPlan(Plan):
+    isMission: bool  # noqa: N815 - the page's name for it
+
+
+class MissionPayload(Payload):
+    """A story's payload, and the texts that only a mission has."""
+
+    summary: Mapping[str, str]  # a sentence on each job and each worker
+    setup: str  # the caption before the first move; empty after it
+
+
+def stage_payload(staged_play: StagedPlay, rule: Sequence[Line], summary: Mapping[str, str]) -> MissionPayload:
     """Return a play's animation as JSON values.
 
     Args:
@@ -25,14 +36,15 @@ def stage_payload(staged_play: StagedPlay, rule: Sequence[Line], summary: Mappin
         summary: a sentence on each job and each worker.
     """
     mission = staged_play.play.mission
-    story = staged_play.story
+    animation = staged_play.animation
     # As planned tasks, the jobs that a move can submit get their rows before they exist.
     tasks = (*mission.jobs, *(move.task for move in mission.moves if move.task))
-    payload = payload_of(replace(story, scenario=replace(story.scenario, tasks=tasks)))
+    payload = payload_of(replace(animation, scenario=replace(animation.scenario, tasks=tasks)))
 
     leases_matter = any(move.millis >= _SECOND or move.verb == "renews" for move in mission.moves)
     can_succeed = any(move.verb == "succeeds" for move in mission.moves)
-    payload["plan"] |= {
+    plan: _MissionPlan = {
+        **payload["plan"],
         "isMission": True,
         "check": _token_check(rule) if is_about_tokens(mission) else "",
         "leases": leases_matter,
@@ -40,10 +52,14 @@ def stage_payload(staged_play: StagedPlay, rule: Sequence[Line], summary: Mappin
         "shelf": payload["plan"]["shelf"] or mission.policy.base_backoff_millis,
         "receiver": "the customer" if mission.part == "receiver" else "",
     }
-    payload["lamps"] = [{"name": mission.invariant.name, "title": mission.invariant.title}]
-    payload["summary"] = summary
-    payload["setup"] = "" if staged_play.play.steps else mission.story  # the caption before the first move
-    return payload
+    lamps = [{"name": mission.invariant.name, "title": mission.invariant.title}]
+    return {
+        **payload,
+        "plan": plan,
+        "lamps": lamps,
+        "summary": summary,
+        "setup": "" if staged_play.play.steps else mission.story,
+    }
 
 
 def _token_check(rule: Sequence[Line]) -> str:

@@ -9,13 +9,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from difflib import SequenceMatcher
 from functools import lru_cache
-from itertools import groupby, zip_longest
+from itertools import chain, groupby, zip_longest
 
 from jobqueue.events import Event, EventLog
 from jobqueue.queue import JobQueue
 from jobqueue.simulation.animation.beats import Beat, BeatWriter
 from jobqueue.simulation.animation.cycle import CreditTracker, SlotTracker
-from jobqueue.simulation.animation.moves import Move, comparable
+from jobqueue.simulation.animation.moves import Move, comparable, types_down
 from jobqueue.simulation.animation.questions import Question, questions_about
 from jobqueue.simulation.animation.scene import Scene
 from jobqueue.simulation.animation.source import WorldSource
@@ -38,34 +38,42 @@ class Animation:
         scenario: the scenario that was played.
         names: what each queue shown is called.
         steps: the steps in order; the stage is empty before the first.
-        parts: for two queues, the index of the first step that differs; None if none does.
+        diverging_step: for two queues, the index of the first step that differs; None if none does.
         questions: the prediction questions, keyed by the index of the step that answers each.
         ending: a sentence that says why nothing more happens.
         log: the events of the first queue, from which it can be rebuilt as it was at any step.
         is_of_recipe: whether it plays a scenario by itself, unlike a mission or the recording of an answer.
-        has_branch: whether the second queue is another fork of the simulation.
+        compares_forks: whether the second queue is another fork of the simulation.
     """
 
     scenario: Scenario
     names: tuple[str, ...]
     steps: tuple[Step, ...]
-    parts: int | None
+    diverging_step: int | None
     questions: dict[int, Question]
     ending: str
     log: EventLog
     is_of_recipe: bool = False
-    has_branch: bool = False
+    compares_forks: bool = False
+
+    @classmethod
+    def of_one_queue(
+        cls, scenario: Scenario, beats: Sequence[Beat], *, queue_name: str, ending: str, log: EventLog
+    ) -> "Animation":
+        """Return the animation of beats that no recipe has made: a step for each, and no questions."""
+        steps = tuple((beat,) for beat in beats)
+        return cls(scenario, (queue_name,), steps, diverging_step=None, questions={}, ending=ending, log=log)
 
     @property
     def is_flawed(self) -> bool:
         """Whether it shows a flawed queue with the right one beside it."""
-        return len(self.names) > 1 and not self.has_branch
+        return len(self.names) > 1 and not self.compares_forks
 
-    def is_quiet(self, number: int) -> bool:
+    def is_quiet(self, step_index: int) -> bool:
         """Return whether a step has only polls that get nothing; stepping passes over it."""
         if not self.is_of_recipe:
             return False
-        return all(beat.kinds == {"empty"} and not beat.broken for beat in self.steps[number] if beat)
+        return all(beat.kinds == {"empty"} and not beat.broken for beat in self.steps[step_index] if beat)
 
     @property
     def workers(self) -> tuple[str, ...]:
@@ -83,17 +91,28 @@ class Animation:
 
     def applied(self, position: int) -> int:
         """Return how many of the user's interventions were applied in the first `position` steps."""
-        return 0 if position == 0 else max(beat.applied for beat in self.steps[position - 1] if beat)
+        return 0 if position == 0 else max(beat.user_actions for beat in self.steps[position - 1] if beat)
 
-    def beats(self, position: int | None = None, number: int = 0) -> list[Beat]:
-        """Return the beats of queue `number` (0 or 1) in the first `position` steps; by default in all."""
-        beats = (step[number] for step in self.steps[:position])
+    def beats(self, position: int | None = None, queue_index: int = 0) -> list[Beat]:
+        """Return the beats of one queue in the first `position` steps; by default in all."""
+        beats = (step[queue_index] for step in self.steps[:position])
         return [beat for beat in beats if beat is not None]
+
+    def first_queue_beats(self) -> dict[int, Beat]:
+        """Return the first queue's beats in order, each by the position at which it has just been played."""
+        return {position: beat for position, (beat, *_) in enumerate(self.steps, 1) if beat}
+
+    def first_broken_step(self) -> int | None:
+        """Return the index of the first step in which a queue breaks a guarantee; None if none does."""
+        for index, step in enumerate(self.steps):
+            if any(beat and beat.broken for beat in step):
+                return index
+        return None
 
     def events(self, position: int) -> tuple[Event, ...]:
         """Return the events that the first queue had logged after `position` steps."""
         beats = self.beats(position)
-        return self.log.events[: beats[-1].events if beats else 0]
+        return self.log.events[: beats[-1].last_seq if beats else 0]
 
     def queue(self, position: int, now: int) -> JobQueue:
         """Rebuild the first queue from its log as it was after `position` steps, at the instant `now`."""
@@ -102,16 +121,12 @@ class Animation:
 
     def outages(self, position: int, now: int) -> set[str]:
         """Return the job types that are down after `position` steps; manual switches override the plan."""
-        states = {outage.type: True for outage in self.scenario.outages if outage.is_on(now)}
-        for beat in self.beats(position):
-            for move in beat.moves:
-                if move["kind"] in {"down", "up"}:
-                    states[move["type"]] = move["kind"] == "down"
-        return {name for name, is_down in states.items() if is_down}
+        moves = chain.from_iterable(beat.moves for beat in self.beats(position))
+        return types_down(self.scenario.outages, moves, now)
 
-    def scene(self, position: int, number: int = 0) -> Scene:
-        """Return the `Scene` of queue `number` (0 or 1) after `position` steps."""
-        return Scene.after(self.workers, self.beats(position, number))
+    def scene(self, position: int, queue_index: int = 0) -> Scene:
+        """Return the `Scene` of one queue after `position` steps."""
+        return Scene.after(self.workers, self.beats(position, queue_index))
 
 
 @lru_cache(maxsize=96)
@@ -133,52 +148,39 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
     if beside is not None:
         other = Playback(beside.at_the_start())
         names = ("This fork", "The other fork")
-        runs = _played(playback, [world]) + _played(other, [other.world])
+        beats_by_queue = _played(playback, [world]) + _played(other, [other.world])
     elif world.twin is not None:
         names = (own_name, "The right queue")
-        runs = _played(playback, [world, world.twin])
+        beats_by_queue = _played(playback, [world, world.twin])
     else:
         names = (own_name,)
-        runs = _played(playback, [world])
+        beats_by_queue = _played(playback, [world])
 
-    steps = _paired(*runs) if len(runs) > 1 else [(beat,) for beat in runs[0]]
+    steps = _paired(*beats_by_queue) if len(beats_by_queue) > 1 else [(beat,) for beat in beats_by_queue[0]]
     return Animation(
         scenario=scenario,
         names=names,
         steps=tuple(steps),
-        parts=_first_difference(steps) if len(runs) > 1 else None,
+        diverging_step=_first_difference(steps) if len(beats_by_queue) > 1 else None,
         questions=_questions(scenario, steps),
         ending=_ending(world),
         log=world.log,
         is_of_recipe=True,
-        has_branch=beside is not None,
+        compares_forks=beside is not None,
     )
 
 
 def _played(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
     """Play a story to its end, and return the beats of each of its worlds."""
-    recorders = [_Recorder(world) for world in worlds]
+    writers = [
+        BeatWriter(WorldSource(world), [SlotTracker(world).with_slots, CreditTracker(world).with_credit])
+        for world in worlds
+    ]
     while True:
-        for recorder in recorders:
-            recorder.record(playback.position.applied)
+        for writer in writers:
+            writer.update(user_actions=playback.position.applied)
         if not playback.step():
-            return [recorder.writer.finish() for recorder in recorders]
-
-
-class _Recorder:
-    """Writes one world's beats, and adds the scheduler's state to them."""
-
-    def __init__(self, world: World) -> None:
-        self.writer = BeatWriter(WorldSource(world))
-        self._slots = SlotTracker(world)
-        self._credit = CreditTracker(world)
-
-    def record(self, applied: int) -> None:
-        """Add the beats of the step that the world has just made."""
-        first_new = len(self.writer.beats)
-        self.writer.update(applied)
-        new_beats = self._slots.with_slots(self.writer.beats[first_new:])
-        self.writer.beats[first_new:] = self._credit.with_credit(new_beats)
+            return [writer.finish() for writer in writers]
 
 
 def _questions(scenario: Scenario, steps: Sequence[Step]) -> dict[int, Question]:
@@ -191,7 +193,7 @@ def _questions(scenario: Scenario, steps: Sequence[Step]) -> dict[int, Question]
 
 
 def _paired(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
-    """Align two queues' beats into steps. Within an instant, beats with the same action share a step."""
+    """Align two queues' beats into steps. Within an instant, beats with like moves share a step."""
     own_at = _by_instant(own)
     other_at = _by_instant(other)
     steps: list[Step] = []
@@ -199,7 +201,9 @@ def _paired(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
         here = own_at.get(at, [])
         there = other_at.get(at, [])
         matcher = SequenceMatcher(
-            a=[_action(beat) for beat in here], b=[_action(beat) for beat in there], autojunk=False
+            a=[_alignment_key(beat) for beat in here],
+            b=[_alignment_key(beat) for beat in there],
+            autojunk=False,
         )
         # Each opcode is a stretch of both lists, equal or not. Pair its beats, and fill up with None.
         for _, first, last, other_first, other_last in matcher.get_opcodes():
@@ -223,7 +227,7 @@ def _comparable_moves(beat: Beat) -> list[Move]:
     return [comparable(move) for move in beat.moves]
 
 
-def _action(beat: Beat) -> tuple[object, ...]:
+def _alignment_key(beat: Beat) -> tuple[object, ...]:
     """Return (kind, job, worker) for each move of a beat: the key by which two queues' beats are aligned."""
     return tuple((move["kind"], move.get("job"), move.get("worker")) for move in beat.moves)
 

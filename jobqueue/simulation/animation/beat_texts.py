@@ -61,7 +61,7 @@ def empty_polls_text(polls: Sequence[EmptyPolls], why: str) -> str:
     workers = listed([series.worker for series in polls])
     text = f"{workers} {'polls and gets' if is_one else 'poll and get'} nothing: {why}."
 
-    intervals = {series.every for series in polls}
+    intervals = {series.every_millis for series in polls}
     if len(intervals) == 1:
         text += f" {'It polls' if is_one else 'They poll'} again every {seconds(intervals.pop())}."
     return text

@@ -10,12 +10,13 @@ run's events. Three kinds have none: a waiting job becomes ready, a job ages, an
     beats = writer.finish()
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from jobqueue.events import Event
 from jobqueue.simulation.animation import beat_texts
-from jobqueue.simulation.animation.moves import Move, empty_move, move_of
+from jobqueue.simulation.animation.moves import Move, begins_delay, empty_move, move_of
 from jobqueue.simulation.animation.source import MOST_IN_LINE, Source
 from jobqueue.simulation.chronicle import EmptyPolls, Entry
 from jobqueue.simulation.citations import Rule
@@ -26,33 +27,40 @@ Credit = tuple[tuple[str, int], ...]
 """Each tenant with its credit, in alphabetical order."""
 
 
+class BrokenGuarantee(NamedTuple):
+    """A guarantee's name, and a sentence on how it was broken."""
+
+    name: str
+    sentence: str
+
+
 @dataclass(frozen=True, slots=True)
 class Beat:
     """One step of one queue's animation: the moves that are shown together, and their narration.
 
     Args:
         at: the instant.
-        applied: how many of the user's actions had been applied by then.
+        user_actions: how often the user had acted by then.
         moves: what moves, all at once.
         text: what happened and why, in a sentence or two.
         rule: the rule behind it; None where none applies, or the queue has broken one.
         mark: the label of a moment worth finding again; empty for any other.
-        broken: the invariants that it breaks, as (name, sentence).
+        broken: the guarantees that it breaks.
         line: the ready jobs after it that polls would get, in that order.
-        events: how many of the queue's events there had been by then.
+        last_seq: the number of the queue's latest event by then.
         slots: the slots of the band cycle that a hand-out passes; it takes the last one and lends the others.
         credit: each tenant's credit after it, where turns are paid for by cost; None if that hasn't changed.
     """
 
     at: int
-    applied: int
+    user_actions: int
     moves: tuple[Move, ...]
     text: str
     rule: Rule | None = None
     mark: str = ""
-    broken: tuple[tuple[str, str], ...] = ()
+    broken: tuple[BrokenGuarantee, ...] = ()
     line: tuple[str, ...] = ()
-    events: int = 0
+    last_seq: int = 0
     slots: tuple[int, ...] = ()
     credit: Credit | None = None
 
@@ -62,13 +70,18 @@ class Beat:
         return {move["kind"] for move in self.moves}
 
 
+Annotator = Callable[[Sequence[Beat]], list[Beat]]
+"""Takes the new beats of one update, even if there are none, and returns them with more fields filled in."""
+
+
 class BeatWriter:
     """Builds `beats` step by step: each `update` appends those for what has happened since the last one."""
 
-    def __init__(self, source: Source) -> None:
-        self.beats: list[Beat] = []
+    def __init__(self, source: Source, annotators: Sequence[Annotator] = ()) -> None:
         self._source = source
-        self._applied = 0  # the user's actions at the last update
+        self._annotators = annotators
+        self._beats: list[Beat] = []
+        self._previous_actions = 0  # `user_actions` at the previous update
         self._last_seq = 0  # the number of the queue's latest event
         # How much of the source the beats cover.
         self._entries_read = 0
@@ -78,29 +91,48 @@ class BeatWriter:
         self._due_at: dict[str, int] = {}
         self._band: dict[str, str] = {}
 
-    def update(self, applied: int = 0) -> None:
-        """Append the new beats. `applied` is how many of the user's actions have been applied by now."""
-        first_new = len(self.beats)
-        self._add_due_jobs()
-        self._add_entries_and_polls(applied)
-        self._add_aged_jobs(applied)
+    @property
+    def beats(self) -> Sequence[Beat]:
+        """The beats so far."""
+        return self._beats
 
+    def update(self, user_actions: int = 0) -> list[Beat]:
+        """Append the new beats, and return them. `user_actions` is how often the user has acted by now."""
+        first_new = len(self._beats)
+        self._add_due_jobs()  # first, since a job must be ready before an event can hand it out
+        self._add_entries_and_polls(user_actions)
+        self._add_aged_jobs(user_actions)
+        # Last, since they are attached to the beats above.
         for violation in self._source.violations()[self._violations_read :]:
-            self._add_violation(violation, first_new, applied)
+            self._add_violation(violation, first_new, user_actions)
             self._violations_read += 1
 
-        if len(self.beats) > first_new:
-            self.beats[first_new:] = _with_lines(self.beats[first_new:], self._source.next_up())
-        self._applied = applied
+        new_beats = self._beats[first_new:]
+        if new_beats:
+            new_beats = _with_lines(new_beats, self._source.next_up())
+        for annotate in self._annotators:
+            new_beats = annotate(new_beats)
+        self._beats[first_new:] = new_beats
+        self._previous_actions = user_actions
+        return new_beats
+
+    def add_extra(self, beat: Beat) -> None:
+        """Append a beat as it is, for something of which the source has no record."""
+        self._beats.append(beat)
+
+    def extend_last_text(self, sentence: str) -> None:
+        """Add a sentence to the text of the latest beat."""
+        last = self._beats[-1]
+        self._beats[-1] = replace(last, text=f"{last.text} {sentence}")
 
     def finish(self) -> list[Beat]:
         """Return all beats, once the run is over. Only then is it known how long each series of polls lasts."""
         for series, move in self._polls_read:
             move["until"] = series.until
-        return self.beats
+        return self._beats
 
     def _append(self, beat: Beat) -> None:
-        self.beats.append(replace(beat, events=self._last_seq))
+        self._beats.append(replace(beat, last_seq=self._last_seq))
 
     def _add_due_jobs(self) -> None:
         """Add a beat for each instant at which waiting jobs became ready."""
@@ -110,48 +142,52 @@ class BeatWriter:
             for job_id in ready:
                 del self._due_at[job_id]
             moves = tuple({"kind": "due", "job": job_id} for job_id in ready)
-            shown_at = max(at, self.beats[-1].at)  # a recording may learn of a wait when it is over
+            shown_at = max(at, self._beats[-1].at)  # a recording may learn of a wait when it is over
             # It has the old count of actions: at one instant, jobs become due before the user acts.
-            self._append(Beat(shown_at, self._applied, moves, due(ready)))
+            self._append(Beat(shown_at, self._previous_actions, moves, due(ready)))
 
-    def _add_entries_and_polls(self, applied: int) -> None:
+    def _add_entries_and_polls(self, user_actions: int) -> None:
         """Add the new events, notes and empty polls, in the order in which they happened."""
         polls = self._source.empty_polls()[len(self._polls_read) :]
-        for entry in self._source.since(self._entries_read):
-            self._add_polls([series for series in polls if series.after == self._entries_read], applied)
-            self._add_entry(entry, applied)
+        for entry in self._source.entries_after(self._entries_read):
+            self._add_polls(
+                [series for series in polls if series.entries_before == self._entries_read], user_actions
+            )
+            self._add_entry(entry, user_actions)
             self._entries_read += 1
-        self._add_polls([series for series in polls if series.after >= self._entries_read], applied)
+        self._add_polls(
+            [series for series in polls if series.entries_before >= self._entries_read], user_actions
+        )
 
-    def _add_polls(self, polls: Sequence[EmptyPolls], applied: int) -> None:
+    def _add_polls(self, polls: Sequence[EmptyPolls], user_actions: int) -> None:
         """Add one beat for all series of empty polls that begin at the same instant for the same reason."""
         for at, why in sorted({(series.at, series.why) for series in polls}):
             together = [series for series in polls if series.at == at and series.why == why]
             moves = tuple(empty_move(series) for series in together)
             self._polls_read += zip(together, moves, strict=True)
             # Polls that began at an earlier instant came before the user's latest action.
-            applied_then = applied if at == self._source.now() else self._applied
-            self._append(Beat(at, applied_then, moves, beat_texts.empty_polls_text(together, why)))
+            actions_then = user_actions if at == self._source.now() else self._previous_actions
+            self._append(Beat(at, actions_then, moves, beat_texts.empty_polls_text(together, why)))
 
-    def _add_entry(self, entry: Entry, applied: int) -> None:
+    def _add_entry(self, entry: Entry, user_actions: int) -> None:
         """Add an event or a note to the last beat if it belongs there, or else as a new beat."""
         now = self._source.now()
-        previous = self.beats[-1] if self.beats and self.beats[-1].at == now else None
+        previous = self._beats[-1] if self._beats and self._beats[-1].at == now else None
         move = self._move_for(entry, previous)
         sentence = self._source.sentence(entry)
         text = beat_texts.move_text(move, sentence)
 
         if isinstance(entry, Event):
             self._last_seq = entry.seq
-        if move["kind"] in {"submit", "rest", "redrive"} and "until" in move:
+        if begins_delay(move):
             self._due_at[move["job"]] = move["until"]
         elif move["kind"] in {"lease", "cancel", "dead", "done", "drop"}:
             self._due_at.pop(move["job"], None)
 
-        if previous and previous.applied == applied and _belongs_to(move, previous):
-            self.beats[-1] = replace(_joined(previous, move, text), events=self._last_seq)
+        if previous and previous.user_actions == user_actions and _belongs_to(move, previous):
+            self._beats[-1] = replace(_joined(previous, move, text), last_seq=self._last_seq)
         else:
-            self._append(Beat(now, applied, (move,), text, sentence.rule, beat_texts.mark_of(move)))
+            self._append(Beat(now, user_actions, (move,), text, sentence.rule, beat_texts.mark_of(move)))
 
     def _move_for(self, entry: Entry, previous: Beat | None) -> Move:
         """Return an entry's move, with what the entry alone doesn't say. `previous` is of the same instant."""
@@ -160,7 +196,7 @@ class BeatWriter:
             work = self._source.work_millis(move["worker"], move["job"], move.pop("generation"))
             if work is not None:
                 move["work"] = work
-            if band := self._source.aged(move["job"]):
+            if band := self._source.aged_band(move["job"]):
                 move["aged"] = band
 
         # A mission's move can be a whole job, and an expiry happens on time but can show only later.
@@ -172,28 +208,28 @@ class BeatWriter:
             move["worker"] = worker
         return move
 
-    def _add_aged_jobs(self, applied: int) -> None:
+    def _add_aged_jobs(self, user_actions: int) -> None:
         """Add a beat for each ready job that aging has moved up a band."""
-        for job_id, band, ready_millis in self._source.bands():
+        for job_id, band, ready_millis in self._source.aging_jobs():
             band_before = self._band.get(job_id, band)
             self._band[job_id] = band
             if band != band_before:
                 move = {"kind": "age", "job": job_id, "band": band}
                 text = beat_texts.aging_text(job_id, band, ready_millis)
-                self._append(Beat(self._source.now(), applied, (move,), text, mark="ages"))
+                self._append(Beat(self._source.now(), user_actions, (move,), text, mark="ages"))
 
-    def _add_violation(self, violation: Violation, first_new: int, applied: int) -> None:
+    def _add_violation(self, violation: Violation, first_new: int, user_actions: int) -> None:
         """Attach a violation to the new beat whose event caused it, or add a beat if no event did."""
         sentence = beat_texts.in_stage_words(violation.sentence)
-        broken = (violation.invariant.name, sentence)
+        broken = BrokenGuarantee(violation.invariant.name, sentence)
 
-        if violation.invariant.judge is not None:  # it's checked at each event
-            for index, beat in enumerate(self.beats[first_new:], first_new):
-                if beat.events >= violation.seq:
-                    self.beats[index] = replace(beat, rule=None, mark="broken", broken=(*beat.broken, broken))
+        if violation.invariant.check_event is not None:
+            for index, beat in enumerate(self._beats[first_new:], first_new):
+                if beat.last_seq >= violation.seq:
+                    self._beats[index] = replace(beat, rule=None, mark="broken", broken=(*beat.broken, broken))
                     return
         text = f"{beat_texts.capitalised(sentence)}."
-        self._append(Beat(self._source.now(), applied, (), text, mark="broken", broken=(broken,)))
+        self._append(Beat(self._source.now(), user_actions, (), text, mark="broken", broken=(broken,)))
 
 
 def _who_worked_on(report: Move, beat: Beat) -> str | None:

@@ -4,7 +4,7 @@ One is its position in the *band cycle*. With the cycle "HHHNNL", six slots take
 for normal ones and one for low ones. A hand-out skips the slots whose band has no ready job. The other is each
 tenant's *credit*, with which it pays for its jobs under deficit round robin.
 
-After each step of a world, `animation.py` passes that step's new beats through both trackers. The board uses
+After each step of a world, its `BeatWriter` passes that step's new beats through both trackers. The board uses
 `cycle_of` and `has_credit` to decide whether to draw them.
 """
 

@@ -7,12 +7,14 @@ them, and adds the kinds "due", "age" and "empty", for which there is no event. 
 JavaScript in `webui/static/js/stage/` apply moves, so a new kind or key has to be handled in both.
 """
 
+from collections.abc import Iterable
 from typing import Any
 
 from jobqueue.events import Event, EventKind
 from jobqueue.ids import token_of
 from jobqueue.model import band_of
 from jobqueue.simulation.chronicle import EmptyPolls, Entry, Note
+from jobqueue.simulation.scenario import Outage
 
 Move = dict[str, Any]
 """One thing for the stage to animate, as a JSON object. `kind` says what happens; no value is None."""
@@ -67,7 +69,38 @@ def move_of(entry: Entry) -> Move:
 
 def empty_move(polls: EmptyPolls) -> Move:
     """Convert a worker's series of polls that got no job into a single move of the animation."""
-    return {"kind": "empty", "worker": polls.worker, "every": polls.every, "until": polls.until}
+    return {"kind": "empty", "worker": polls.worker, "every": polls.every_millis, "until": polls.until}
+
+
+def one_empty_poll(worker: str, at: int) -> list[Move]:
+    """Return the moves for a poll that gets no job, and isn't repeated."""
+    return [{"kind": "empty", "worker": worker, "every": 0, "until": at}]
+
+
+def forgotten_job(job_id: str) -> list[Move]:
+    """Return the moves that take a job off the stage."""
+    return [{"kind": "drop", "job": job_id}]
+
+
+def forgotten_lease(job_id: str) -> list[Move]:
+    """Return the moves that end a job's lease and make it ready at once: a backoff without "until"."""
+    return [{"kind": "expire", "job": job_id}, {"kind": "rest", "job": job_id}]
+
+
+def begins_delay(move: Move) -> bool:
+    """Return whether a move makes its job wait, until the instant `move["until"]`."""
+    return move["kind"] in {"submit", "rest", "redrive"} and "until" in move
+
+
+def types_down(planned: Iterable[Outage], moves_so_far: Iterable[Move], now: int) -> set[str]:
+    """Return the job types that are down. The user's latest switch of a type overrides the plan."""
+    down = {outage.type for outage in planned if outage.is_on(now)}
+    for move in moves_so_far:
+        if move["kind"] == "down":
+            down.add(move["type"])
+        elif move["kind"] == "up":
+            down.discard(move["type"])
+    return down
 
 
 def comparable(move: Move) -> Move:

@@ -6,14 +6,15 @@ position, since time passes between steps. The captions are true only for the st
 that the user has changed gets none.
 
 >>> placed = place_guide(animation.animation_of(Recipe("zombie")))
->>> placed.pins[2].moment, placed.pins[2].caption.claim, placed.pins[2].about
+>>> tuple(placed.pins[2].moment), placed.pins[2].caption.claim, placed.pins[2].about
 ((5, 30000), 'The lease expires.', ('A', 'J1'))
->>> placed.number, placed.guide.options[placed.right].text
+>>> placed.number, placed.guide.options[placed.right_option].text
 ('2', "B's report, 2 invoices")
 """
 
 from dataclasses import dataclass
 from functools import cache
+from typing import NamedTuple
 
 from jobqueue.simulation.animation import animation
 from jobqueue.simulation.animation.moves import Move, comparable
@@ -22,11 +23,15 @@ from jobqueue.simulation.captions.model import Caption, Guide
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.scenarios import find_scenario
 
-Moment = tuple[int, int]
-"""A position and an instant. Moments compare in the order in which the board plays them."""
-
 _ABOUT_THE_WORKER = frozenset({"freeze", "wake", "crash", "restart", "expire", "refuse", "empty"})
 """The kinds of move whose caption is mainly about the worker, not the job."""
+
+
+class Moment(NamedTuple):
+    """A point in an animation. Moments compare in the order in which the board plays them."""
+
+    position: int  # how many steps have been played
+    at: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,8 +45,13 @@ class Pin:
 
     @property
     def moment(self) -> Moment:
-        """The pair (number of steps played, instant) at which the caption appears."""
-        return self.position, self.at
+        """When the caption appears."""
+        return Moment(self.position, self.at)
+
+    @property
+    def step_index(self) -> int:
+        """The index of the last step that is played before the caption appears."""
+        return self.position - 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,14 +63,14 @@ class PlacedGuide:
         pins: its captions.
         end: the moment of the answer: the run's end, and always later than the last caption.
         number: the answer's number, as people read it: "2" or "10.5 s".
-        right: the index of the right option; -1 if the guide asks for no guess.
+        right_option: the index of the right option; -1 if the guide asks for no guess.
     """
 
     guide: Guide
     pins: tuple[Pin, ...]
     end: Moment
     number: str
-    right: int
+    right_option: int
 
 
 def place_guide(story: animation.Animation) -> PlacedGuide | None:
@@ -68,7 +78,7 @@ def place_guide(story: animation.Animation) -> PlacedGuide | None:
 
     Interventions, another seed and other rules can all change a run.
     """
-    if story.scenario.guide is None or not story.is_of_recipe or story.has_branch:
+    if story.scenario.guide is None or not story.is_of_recipe or story.compares_forks:
         return None
     name = story.scenario.name
     original = animation.animation_of(Recipe(name))
@@ -82,14 +92,15 @@ def placed_guide_of(name: str) -> PlacedGuide:
     run = original_run(name)
     story = animation.animation_of(Recipe(name))
     pins = tuple(_pin(name, caption) for caption in guide.captions)
-    run_end = (len(story.steps), story.end)
-    after_last_caption = (pins[-1].position, pins[-1].at + 1)  # so that the answer has a moment of its own
+    run_end = Moment(len(story.steps), story.end)
+    # One millisecond later, so that the answer has a moment of its own.
+    after_last_caption = Moment(pins[-1].position, pins[-1].at + 1)
     return PlacedGuide(
         guide=guide,
         pins=pins,
         end=max(run_end, after_last_caption),
         number=as_read(guide.answer.number.of(run)),
-        right=_right_option(guide, run),
+        right_option=_right_option(guide, run),
     )
 
 
@@ -113,11 +124,11 @@ def _pin(name: str, caption: Caption) -> Pin:
     found = caption.on.one(original_run(name))
     at = found.beat.at - caption.before_millis
 
-    # `found.position` counts the steps of both queues. A scenario that plays `beside` a story adds no steps to
-    # the story's own animation, but the right queue below a flawed one does.
     steps = _animation_with_twin(name).steps[: found.position]
-    counts_both = not guide_of(name).beside
-    beats = [(step[0] or step[1]) if counts_both else step[0] for step in steps]
+    if guide_of(name).beside:  # the twin is another story, whose steps don't count in this one's positions
+        beats = [own_beat for own_beat, _ in steps]
+    else:  # every step counts, also one in which only the right queue acts, below a flawed one
+        beats = [step[0] or step[1] for step in steps]
     # A caption that appears before its event leaves out the steps in between.
     position = len([beat for beat in beats if beat is not None and beat.at <= at])
 

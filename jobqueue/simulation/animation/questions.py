@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from jobqueue.simulation.animation.beats import Beat
-from jobqueue.simulation.animation.moves import Move
+from jobqueue.simulation.animation.moves import Move, begins_delay
 from jobqueue.simulation.animation.scene import READY, Scene, StagedJob
 from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.units import seconds
@@ -47,27 +47,26 @@ def questions_about(scenario: Scenario, beats: Sequence[Beat]) -> dict[int, Ques
 
 def _candidates(scenario: Scenario, beats: Sequence[Beat]) -> Iterator[_Candidate]:
     """Yield every question that could be asked, in order."""
-    scene = Scene.after([worker.name for worker in scenario.workers], beats=())
-    choices = _JobChoices()
+    workers = [worker.name for worker in scenario.workers]
+    notable_hand_outs = _notable_hand_outs(workers, beats)
     has_jitter = scenario.options.jitter is not None  # then nobody can predict when a retry is due
 
-    for index, beat in enumerate(beats):
+    for index, (scene, beat) in enumerate(_with_scene_before(workers, beats)):
         if beat.moves:
             # After a failure, the beat's last move says what becomes of the job.
             move, last = beat.moves[0], beat.moves[-1]
             match move["kind"]:
-                case "lease" if choices.note_and_judge(scene, move["job"]):
+                case "lease" if index in notable_hand_outs:
                     yield _Candidate(index, "next job", _ask_which_job(scene, move))
                 case "done" | "refuse" if _is_late_report(scene, move, beat.at):
                     yield _Candidate(index, "late report", _ask_if_accepted(move))
-                case "expire" | "fail" if last["kind"] == "rest" and "until" in last and not has_jitter:
+                case "expire" | "fail" if begins_delay(last) and not has_jitter:
                     yield _Candidate(index, "retry", _ask_when_retried(beat, later=beats[index + 1 :]))
                 case "expire" | "fail" if last["kind"] == "dead":
                     job = scene.jobs[move["job"]]
                     yield _Candidate(index, "last attempt", _ask_if_retried(job, scenario.policy.max_attempts))
                 case "effect" if "times" in move:
                     yield _Candidate(index, "repeated work", _ask_how_often(move))
-        scene.play(beat)
 
 
 class _JobClass(NamedTuple):
@@ -78,30 +77,34 @@ class _JobClass(NamedTuple):
     is_retry: bool
 
 
-class _JobChoices:
-    """Remembers the scheduler's earlier choices, to tell which hand-outs are worth a question."""
-
-    def __init__(self) -> None:
-        self._last_chosen: _JobClass | None = None
-        self._asked_about: set[frozenset[_JobClass]] = set()  # the classes that were ready at each question
-
-    def note_and_judge(self, scene: Scene, job_id: str) -> bool:
-        """Note that a job is handed out. Return False if there was no choice, or the same one as before."""
+def _notable_hand_outs(workers: Sequence[str], beats: Sequence[Beat]) -> set[int]:
+    """Return the indexes of the hand-outs at which the scheduler had a choice, and didn't repeat itself."""
+    notable = set()
+    last_chosen: _JobClass | None = None
+    choices_seen: set[frozenset[_JobClass]] = set()
+    for index, (scene, beat) in enumerate(_with_scene_before(workers, beats)):
+        if "lease" not in beat.kinds:
+            continue
         classes = {job.id: _JobClass(job.band, job.tenant, is_retry=job.attempts > 0) for job in _ready(scene)}
-        if job_id not in classes:  # only a flawed queue does that
-            return False
-
-        chosen = classes[job_id]
-        oldest = next(iter(classes.values()))
-        expected = self._last_chosen or oldest
-        self._last_chosen = chosen
+        chosen = classes.get(beat.moves[0]["job"])
+        if chosen is None:  # a flawed queue hands out a job that isn't ready
+            continue
 
         available = frozenset(classes.values())
-        is_repeat = chosen == expected and available in self._asked_about
-        if len(available) == 1 or is_repeat:
-            return False
-        self._asked_about.add(available)
-        return True
+        is_repeat = chosen == last_chosen and available in choices_seen
+        if len(available) > 1 and not is_repeat:
+            notable.add(index)
+            choices_seen.add(available)
+        last_chosen = chosen
+    return notable
+
+
+def _with_scene_before(workers: Sequence[str], beats: Sequence[Beat]) -> Iterator[tuple[Scene, Beat]]:
+    """Yield the scene right before each beat, and that beat. It's one `Scene`, which changes in place."""
+    scene = Scene.after(workers, beats=())
+    for beat in beats:
+        yield scene, beat
+        scene.play(beat)
 
 
 def _ready(scene: Scene) -> list[StagedJob]:

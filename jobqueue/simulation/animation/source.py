@@ -2,16 +2,12 @@
 
 `WorldSource` answers for a simulated world. `missions/staged.py` and `webui/answers/recording.py` have the
 other two sources.
-
-A *beat* is one moment that the board shows. An `Entry` is one of the queue's events, or a note about something
-that the queue can't see, such as a crash. The world's `chronicle` lists them. Its `watch` checks the queue's
-guarantees, and keeps its own record of each job in a `ledger`. With *aging*, a ready job moves up one band (a
-class of priorities) each time that `aging_millis` pass.
 """
 
+from abc import ABC, abstractmethod
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import Protocol
+from typing import NamedTuple
 
 from jobqueue.scheduling import StrictPriority
 from jobqueue.scheduling.bands import band_at
@@ -24,48 +20,60 @@ MOST_IN_LINE = 120
 """The most ready jobs that a beat lists in hand-out order. A simulation has fewer jobs than this."""
 
 
-class Source(Protocol):
-    """What a `BeatWriter` reads from a running simulation, such as a world or a mission."""
+class AgingJob(NamedTuple):
+    """A ready job under a scheduler with aging, which moves it up one priority band after each wait."""
 
+    id: str
+    band: str  # the one that it has reached
+    ready_millis: int
+
+
+class Source(ABC):
+    """What a `BeatWriter` reads from a run, such as a world or a mission."""
+
+    @abstractmethod
     def now(self) -> int:
         """Return the present instant."""
-        ...
 
-    def since(self, number: int) -> Sequence[Entry]:
-        """Return the events and notes after the first `number`, in the order in which they were recorded."""
-        ...
+    @abstractmethod
+    def entries_after(self, count: int) -> Sequence[Entry]:
+        """Return the events and notes after the first `count`, in the order in which they were recorded."""
+
+    @abstractmethod
+    def violations(self) -> Sequence[Violation]:
+        """Return all violations of guarantees so far."""
+
+    @abstractmethod
+    def sentence(self, entry: Entry) -> Sentence:
+        """Return the sentence that narrates an event or a note."""
+
+    # Not every run knows the rest. With these defaults, the animation leaves it out.
 
     def empty_polls(self) -> Sequence[EmptyPolls]:
         """Return each series of consecutive polls that got no job."""
-        ...
-
-    def violations(self) -> Sequence[Violation]:
-        """Return all violations of guarantees so far."""
-        ...
-
-    def sentence(self, entry: Entry) -> Sentence:
-        """Return the sentence that narrates an event or a note."""
-        ...
+        return ()
 
     def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
         """Return how long an attempt takes; None if that isn't known."""
-        ...
+        del worker, job_id, generation
+        return None
 
     def next_up(self) -> list[str]:
         """Return the first ready jobs in the order of hand-out."""
-        ...
+        return []
 
-    def bands(self) -> Iterable[tuple[str, str, int]]:
-        """Return (id, effective band, milliseconds ready) for each ready job; nothing without aging."""
-        ...
+    def aging_jobs(self) -> Iterable[AgingJob]:
+        """Return each ready job; nothing without aging."""
+        return ()
 
-    def aged(self, job_id: str) -> str | None:
+    def aged_band(self, job_id: str) -> str | None:
         """Return the band that aging has moved a job to; None if the job is in its original band."""
-        ...
+        del job_id
+        return None
 
 
 @dataclass(frozen=True, slots=True)
-class WorldSource:
+class WorldSource(Source):
     """Adapts a simulated `World` to `Source`, so that a `BeatWriter` can animate it."""
 
     world: World
@@ -74,9 +82,9 @@ class WorldSource:
         """Return the present instant."""
         return self.world.now()
 
-    def since(self, number: int) -> Sequence[Entry]:
-        """Return the events and notes after the first `number`."""
-        return self.world.chronicle.since(number)
+    def entries_after(self, count: int) -> Sequence[Entry]:
+        """Return the events and notes after the first `count`."""
+        return self.world.chronicle.since(count)
 
     def empty_polls(self) -> Sequence[EmptyPolls]:
         """Return each series of consecutive polls that got no job."""
@@ -102,16 +110,17 @@ class WorldSource:
         """Return the first ready jobs in the order of hand-out, as the queue says."""
         return self.world.queue.next_up(MOST_IN_LINE)
 
-    def bands(self) -> Iterable[tuple[str, str, int]]:
-        """Yield (id, effective band, milliseconds ready) for each ready job; nothing without aging."""
+    def aging_jobs(self) -> Iterable[AgingJob]:
+        """Yield each ready job; nothing without aging."""
         scheduler = self.world.scenario.options.scheduler
         now = self.world.now()
         if isinstance(scheduler, StrictPriority) or scheduler.aging_millis is None:
             return
         for job in self.world.watch.ledger.ready(now):
-            yield job.id, band_at(job.band, job.ready_since, now, scheduler.aging_millis), now - job.ready_since
+            band = band_at(job.band, job.ready_since, now, scheduler.aging_millis)
+            yield AgingJob(job.id, band, ready_millis=now - job.ready_since)
 
-    def aged(self, job_id: str) -> str | None:
+    def aged_band(self, job_id: str) -> str | None:
         """Return the band that aging has moved a job to by now; None if the job is in its original band."""
         job = self.world.watch.ledger.jobs[job_id]
         aging = self.world.scenario.options.scheduler.aging_millis

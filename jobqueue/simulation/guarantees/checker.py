@@ -46,7 +46,7 @@ class GuaranteeChecker:
     def __init__(self, promises: Promises) -> None:
         self.promises = promises
         self.ledger = Ledger()
-        self._watched = [invariant for invariant in INVARIANTS if invariant.promised(promises)]
+        self._invariants = [invariant for invariant in INVARIANTS if invariant.applies_to(promises)]
         self._violations: list[Violation] = []
         self._reported: set[tuple[str, str]] = set()  # the invariant and sentence of each finding in statuses
 
@@ -57,10 +57,10 @@ class GuaranteeChecker:
 
     def see(self, event: Event) -> None:
         """Check an event against the events before it, then add it to the ledger."""
-        for invariant in self._watched:
-            if invariant.judge and (sentence := invariant.judge(self.ledger, event, self.promises)):
+        for invariant in self._invariants:
+            if invariant.check_event and (sentence := invariant.check_event(self.ledger, event, self.promises)):
                 self._record(Violation(invariant, event.seq, event.at, sentence))
-        self.ledger.note(event)
+        self.ledger.apply(event)
 
     def look(self, now: int, statuses: Mapping[str, str]) -> None:
         """Check the statuses of all jobs, by id, at the instant `now`; a repeated finding is recorded once."""
@@ -76,8 +76,8 @@ class GuaranteeChecker:
         self._check_statuses(alone, now, {job_id: status})
 
     def _check_statuses(self, ledger: Ledger, now: int, statuses: Mapping[str, str]) -> None:
-        for invariant in self._watched:
-            sentence = invariant.look(ledger, now, statuses) if invariant.look else None
+        for invariant in self._invariants:
+            sentence = invariant.check_statuses(ledger, now, statuses) if invariant.check_statuses else None
             if sentence is not None and (invariant.name, sentence) not in self._reported:
                 self._reported.add((invariant.name, sentence))
                 self._record(Violation(invariant, self.ledger.last_seq, now, sentence))
@@ -94,9 +94,9 @@ class GuaranteeChecker:
 def guarantees_after(promises: Promises, violations: Iterable[Violation]) -> list[Guarantee]:
     """Return the status of every guarantee, given a queue's promises and its violations, oldest first."""
     found = list(violations)
-    lamps = []
+    guarantees = []
     for invariant in INVARIANTS:
         broken = [violation for violation in found if violation.invariant is invariant]
         first = broken[0] if broken else None
-        lamps.append(Guarantee(invariant, invariant.promised(promises), first, len(broken)))
-    return lamps
+        guarantees.append(Guarantee(invariant, invariant.applies_to(promises), first, len(broken)))
+    return guarantees

@@ -1,6 +1,6 @@
 """The guarantees about who is next: band slots, tenant turns and limits, judged by hand-outs alone.
 
-Each check is a `Judge`, as `invariants.py` describes it. `promises.bands` is the scheduler with the band cycle,
+Each check is an `EventCheck` of `invariants.py`. `promises.bands` is the scheduler with the band cycle,
 or None if fairness can't be checked. The `Ledger` counts who was passed over, up to the previous event.
 """
 
@@ -19,7 +19,7 @@ def bands_get_slots(ledger: Ledger, event: Event, promises: Promises) -> str | N
     cycle = promises.bands.cycle
     ready_bands = {other.band for other in ledger.ready(event.at)}
     for band in (ready_bands & set(cycle)) - {job.band}:
-        passed = ledger.passed[band] + 1  # the ledger doesn't have this hand-out yet
+        passed = ledger.times_passed_over[band] + 1  # the ledger doesn't have this hand-out yet
         if passed >= len(cycle):
             return f"band {band} has ready jobs, but the last {passed} hand-outs went to other bands"
     return None

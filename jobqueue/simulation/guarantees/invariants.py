@@ -3,9 +3,9 @@
 The board's lamps and the tests use the same checkers. They see only what anyone can see, events and job states,
 and know nothing of how a queue is built. Each returns what is wrong as a plain sentence.
 
-To add a guarantee, write a `Judge` or a `Look`, and give it a row in `INVARIANTS` at the end. `checker.py`
-calls them, and `ledger.py` has what they know of earlier events. A *lamp* is a guarantee's indicator on the
-board.
+To add a guarantee, write an `EventCheck` or a `StatusCheck`, and give it a row in `INVARIANTS` at the end.
+`checker.py` calls them, and `ledger.py` has what they know of earlier events. A *lamp* is a guarantee's
+indicator on the board.
 """
 
 from collections.abc import Callable, Mapping
@@ -39,9 +39,9 @@ _ENDING_VERBS = {
 }
 
 
-Judge = Callable[[Ledger, Event, Promises], str | None]
+EventCheck = Callable[[Ledger, Event, Promises], str | None]
 """Checks the next event against the ledger, which doesn't include it yet. None means that nothing is wrong."""
-Look = Callable[[Ledger, int, Mapping[str, str]], str | None]
+StatusCheck = Callable[[Ledger, int, Mapping[str, str]], str | None]
 """Checks the jobs' statuses, by id, at an instant against the ledger. None means that nothing is wrong."""
 
 
@@ -53,17 +53,17 @@ class Invariant:
         name: its name in tests and in the table of flaws.
         title: the label of its lamp.
         rule: the guarantee in one sentence.
-        judge: judges one event by the events before it.
-        look: judges the states of all jobs at one instant, as any caller sees them.
-        promised: whether it applies to a queue with these promises.
+        check_event: judges one event by the events before it.
+        check_statuses: judges the states of all jobs at one instant, as any caller sees them.
+        applies_to: whether it applies to a queue with these promises.
     """
 
     name: str
     title: str
     rule: str
-    judge: Judge | None = None
-    look: Look | None = None
-    promised: Callable[[Promises], bool] = lambda _: True
+    check_event: EventCheck | None = None
+    check_statuses: StatusCheck | None = None
+    applies_to: Callable[[Promises], bool] = lambda _: True
 
 
 # -- leases and tokens -----------------------------------------------------------------------------------
@@ -72,7 +72,12 @@ class Invariant:
 def one_worker(ledger: Ledger, event: Event, _: Promises) -> str | None:
     """Return a message if a job is handed out while another lease on it is still valid."""
     job = ledger.job_of(event)
-    if event.kind is not EventKind.LEASED or job is None or not job.is_open or event.at >= job.lease_until:
+    if (
+        event.kind is not EventKind.LEASED
+        or job is None
+        or not job.has_open_attempt
+        or event.at >= job.lease_until
+    ):
         return None
     return (
         f"{event.worker_id} gets {job.id} at {seconds(event.at)}, "
@@ -89,7 +94,9 @@ def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | Non
     is_in_time = event.at < job.lease_until or not promises.leases_end
 
     if event.kind is EventKind.REFUSED:
-        is_the_holder = job.status is JobStatus.RUNNING and job.is_open and token == job.token and is_in_time
+        is_the_holder = (
+            job.status is JobStatus.RUNNING and job.has_open_attempt and token == job.token and is_in_time
+        )
         if is_the_holder:
             return f"{job.worker} holds {job.id} until {seconds(job.lease_until)}, but the queue refuses it"
     elif event.kind in _REPORT_VERBS:
@@ -121,9 +128,9 @@ def one_ending(ledger: Ledger, event: Event, _: Promises) -> str | None:
     job = ledger.job_of(event)
     if job is None:
         return None
-    if event.kind in ENDINGS and not job.is_open:
+    if event.kind in ENDINGS and not job.has_open_attempt:
         return f"{job.id} {_ENDING_VERBS[event.kind]} at {seconds(event.at)}, but no attempt was running"
-    if event.kind is EventKind.LEASED and job.is_open:
+    if event.kind is EventKind.LEASED and job.has_open_attempt:
         return f"{job.id} is handed out again, but {job.worker}'s attempt never ended"
     return None
 
@@ -140,7 +147,7 @@ def ends_in_time(ledger: Ledger, event: Event, _: Promises) -> str | None:
 def none_runs_past_its_end(ledger: Ledger, now: int, statuses: Mapping[str, str]) -> str | None:
     """Return a message if a job still shows as RUNNING after its lease has expired."""
     for job in ledger.jobs.values():
-        if statuses.get(job.id) == JobStatus.RUNNING and job.is_open and now >= job.lease_until:
+        if statuses.get(job.id) == JobStatus.RUNNING and job.has_open_attempt and now >= job.lease_until:
             return f"{job.id} still shows as RUNNING, but its lease expired at {seconds(job.lease_until)}"
     return None
 
@@ -188,14 +195,14 @@ def _number_of_attempts(job: JobRecord, event: Event, most: int) -> str | None:
     return None
 
 
-def rests(ledger: Ledger, event: Event, promises: Promises) -> str | None:
+def backoff_follows_policy(ledger: Ledger, event: Event, promises: Promises) -> str | None:
     """Return a message if a job backs off for longer or shorter than the policy says."""
     job = ledger.job_of(event)
     if event.kind is not EventKind.RETRY_SCHEDULED or job is None or promises.policy is None:
         return None
     rule = RetryRule(promises.policy, promises.jitter)
     # At least attempt 1: a flawed queue can schedule a retry for a job with no attempt counted.
-    expected = rule.delay_millis(job.id, max(1, job.attempts), job.generation, job.rest_millis)
+    expected = rule.delay_millis(job.id, max(1, job.attempts), job.generation, job.last_backoff_millis)
     # The queue caps `run_at` at the largest integer that it can store.
     if event.detail["run_at"] == min(event.at + expected, LARGEST_INTEGER):
         return None
@@ -211,7 +218,7 @@ def nothing_lost(ledger: Ledger, _: int, statuses: Mapping[str, str]) -> str | N
     for job in ledger.jobs.values():
         if job.id not in statuses:
             return f"{job.id} was submitted, but the queue no longer has it"
-        is_in_an_attempt = job.is_open and statuses[job.id] == JobStatus.RUNNING
+        is_in_an_attempt = job.has_open_attempt and statuses[job.id] == JobStatus.RUNNING
         if statuses[job.id] != job.status and not is_in_an_attempt:
             return f"{job.id} is {statuses[job.id]}, but by its events it should be {job.status}"
     kept = ledger.submitted - ledger.dropped
@@ -225,79 +232,79 @@ INVARIANTS = (
         "one_worker",
         "One worker at a time",
         "a job never has two valid leases at once",
-        one_worker,
+        check_event=one_worker,
     ),
     Invariant(
         "current_lease",
         "Only the current holder can report",
         "the queue accepts a report only with the token of the current lease",
-        current_lease,
+        check_event=current_lease,
     ),
     Invariant(
         "new_tokens",
         "Every hand-out gets a new token",
         "generations only rise, even after a retry or a redrive",
-        new_tokens,
+        check_event=new_tokens,
     ),
     Invariant(
         "one_ending",
         "Every attempt ends once",
         "an attempt succeeds, fails, expires or is released, and only one of these",
-        one_ending,
+        check_event=one_ending,
     ),
     Invariant(
         "ends_in_time",
         "Leases expire on time",
         "a lease expires exactly at its end, even if nobody polls until later",
-        judge=ends_in_time,
-        look=none_runs_past_its_end,
-        promised=lambda promises: promises.leases_end,
+        check_event=ends_in_time,
+        check_statuses=none_runs_past_its_end,
+        applies_to=lambda promises: promises.leases_end,
     ),
     Invariant(
         "lease_length",
         "No lease is longer than requested",
         "a renewal counts from now and never shortens a lease",
-        lease_length,
+        check_event=lease_length,
     ),
     Invariant(
         "attempts_count",
         "Every hand-out counts as an attempt",
         "1, 2, 3, up to the policy's maximum; a redrive starts again at 1",
-        attempts_count,
+        check_event=attempts_count,
     ),
     Invariant(
         "rests",
         "Backoff follows the policy",
         "it doubles after each failure, from the base up to the cap",
-        rests,
-        promised=lambda promises: promises.policy is not None,
+        check_event=backoff_follows_policy,
+        applies_to=lambda promises: promises.policy is not None,
     ),
     Invariant(
         "nothing_lost",
         "No job is lost",
         "every job that was submitted is still there, unless retention deleted it",
-        look=nothing_lost,
+        check_statuses=nothing_lost,
     ),
     Invariant(
         "bands_get_slots",
         "Every band gets its slots",
         "a band with ready jobs never waits longer than one cycle",
-        bands_get_slots,
-        promised=lambda promises: promises.bands is not None,
+        check_event=bands_get_slots,
+        applies_to=lambda promises: promises.bands is not None,
     ),
     Invariant(
         "tenants_take_turns",
         "Tenants take turns",
         "no tenant gets a second turn while another one is waiting",
-        tenants_take_turns,
-        promised=lambda promises: promises.bands is not None,
+        check_event=tenants_take_turns,
+        applies_to=lambda promises: promises.bands is not None,
     ),
     Invariant(
         "limits_hold",
         "Limits hold",
         "no more jobs run at once than the limits allow",
-        limits_hold,
-        promised=has_limits,
+        check_event=limits_hold,
+        applies_to=has_limits,
     ),
 )
 """All guarantees, in the order of their lamps."""

@@ -23,10 +23,10 @@ class JobRecord:
     Attributes:
         token: that of the latest hand-out. Like `worker` and `lease_until`, it stays after the attempt has
             ended.
-        is_open: whether an attempt has begun and not ended. `status` can't tell: after a failure, it stays
-            RUNNING until the next event says whether the job is retried or dead.
-        rest_millis: the latest backoff, on which the next one can depend; None before the first and after a
-            redrive.
+        has_open_attempt: whether an attempt has begun and not ended. `status` can't tell: after a failure,
+            it stays RUNNING until the next event says whether the job is retried or dead.
+        last_backoff_millis: the latest backoff, on which the next one can depend; None before the first and
+            after a redrive.
     """
 
     id: str
@@ -42,8 +42,8 @@ class JobRecord:
     token: str = ""
     worker: str = ""
     lease_until: int = 0
-    is_open: bool = False
-    rest_millis: int | None = None
+    has_open_attempt: bool = False
+    last_backoff_millis: int | None = None
 
     @property
     def band(self) -> str:
@@ -71,7 +71,7 @@ class Ledger:
     Attributes:
         jobs: by id, without those that retention has dropped.
         tokens: every token that was ever handed out.
-        passed: for each band, the hand-outs to others in a row while it had a ready job.
+        times_passed_over: for each band, the hand-outs to others in a row while it had a ready job.
         paused: the job types that are paused.
         submitted: how many jobs were ever submitted; `dropped` counts those that retention has deleted.
         last_seq: the number of the latest event.
@@ -80,7 +80,7 @@ class Ledger:
     def __init__(self) -> None:
         self.jobs: dict[str, JobRecord] = {}
         self.tokens: set[str] = set()
-        self.passed = Counter[str]()
+        self.times_passed_over = Counter[str]()
         self.paused: set[str] = set()
         self.submitted = 0
         self.dropped = 0
@@ -103,7 +103,7 @@ class Ledger:
         """Return whether a hand-out counts for fairness checks: no type filter, and no type is paused."""
         return event.detail.get("types") is None and not self.paused
 
-    def note(self, event: Event) -> None:
+    def apply(self, event: Event) -> None:
         """Update the job that an event is about."""
         self.last_seq = event.seq
         match event.kind:
@@ -137,7 +137,7 @@ class Ledger:
 
     def _update_job(self, job: JobRecord, event: Event) -> None:
         if event.kind in ENDINGS:
-            job.is_open = False
+            job.has_open_attempt = False
         match event.kind:
             case EventKind.LEASED:
                 self._note_hand_out(job, event)
@@ -152,7 +152,7 @@ class Ledger:
                 job.attempts -= 1  # a released attempt doesn't count
             case EventKind.RETRY_SCHEDULED:
                 _wait_again(job, event)
-                job.rest_millis = job.run_at - event.at
+                job.last_backoff_millis = job.run_at - event.at
             case EventKind.DEAD_LETTERED:
                 job.status = JobStatus.DEAD
             case EventKind.CANCELLED:
@@ -160,7 +160,7 @@ class Ledger:
             case EventKind.REDRIVEN:
                 _wait_again(job, event)
                 job.attempts = 0
-                job.rest_millis = None
+                job.last_backoff_millis = None
 
     def _note_hand_out(self, job: JobRecord, event: Event) -> None:
         # A hand-out that doesn't count for fairness passes over nobody, which resets every counter.
@@ -171,7 +171,7 @@ class Ledger:
         self._count_for_tenants(job, waiting)
 
         job.status = JobStatus.RUNNING
-        job.is_open = True
+        job.has_open_attempt = True
         job.token = event.detail["token"]
         job.worker = str(event.worker_id)
         job.attempts += 1
@@ -183,7 +183,7 @@ class Ledger:
         """Count a hand-out against each band that it passed over, and reset the others."""
         passed_over = {job.band for job in waiting} - {served.band}
         for band in BANDS:
-            self.passed[band] = self.passed[band] + 1 if band in passed_over else 0
+            self.times_passed_over[band] = self.times_passed_over[band] + 1 if band in passed_over else 0
 
     def _count_for_tenants(self, served: JobRecord, waiting: list[JobRecord]) -> None:
         """Count a hand-out against each tenant of its band that waits. Forget those that wait no more."""

@@ -10,8 +10,6 @@ some moves:
     jobs()    the jobs as the queue shows them
     ledger    the jobs as the queue's events describe them, which a flaw can make differ
     receiver  where the jobs' work takes effect; `accepted` has their ids
-
-In the ledger, `is_open` says that an attempt has begun and not ended, and `rest_millis` is the latest backoff.
 """
 
 from collections.abc import Hashable, Sequence
@@ -50,8 +48,16 @@ def _tokens(leases: Sequence[Lease]) -> Hashable:
 
 def _state_in_ledger(job: JobRecord, now: int) -> Hashable:
     """Return a job's state according to the event ledger; times are relative to `now`."""
-    until = job.lease_until - now if job.is_open else None
-    return job.status, job.attempts, job.generation, job.worker, job.is_open, until, job.rest_millis
+    until = job.lease_until - now if job.has_open_attempt else None
+    return (
+        job.status,
+        job.attempts,
+        job.generation,
+        job.worker,
+        job.has_open_attempt,
+        until,
+        job.last_backoff_millis,
+    )
 
 
 def _state_in_queue(job: JobView, now: int) -> Hashable:

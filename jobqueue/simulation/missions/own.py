@@ -33,7 +33,7 @@ FLAWS = {
 "flawed_credit" is left out, because it takes dozens of moves to break a guarantee.
 """
 
-PARTS = (
+MISSION_PARTS = (
     Parameter(
         "flaw",
         "Wrong rule",
@@ -89,7 +89,7 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
         ValueError: they don't go together; the message begins with the part that is to blame.
     """
     chosen = {"flaw": flaw, "promise": promise, "bound": bound}
-    for part in PARTS:
+    for part in MISSION_PARTS:
         part.check(chosen[part.name])
     scenario = recipe.scenario()
     needed = FLAWS[flaw].options  # what the flaw's own story needs, for the flaw to matter
@@ -100,8 +100,8 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
         raise ValueError("flaw: this rule is about turns, so set a cycle of bands below, such as HN")
     if needed.limits is not None and scenario.options.limits is None:
         raise ValueError("flaw: this rule is about limits, so set one below, such as 2 running per tenant")
-    if not LAMPS[promise].promised(Promises.of(scenario)):
-        advice = next(part.help for part in PARTS if part.name == "promise")
+    if not LAMPS[promise].applies_to(Promises.of(scenario)):
+        advice = next(part.help for part in MISSION_PARTS if part.name == "promise")
         raise ValueError(f"promise: a queue with these rules doesn't promise that. {advice}")
     return ".".join((OWN, flaw, promise, bound, encode((recipe.at_the_start(),))))
 
@@ -114,7 +114,7 @@ def parts_of(name: str) -> tuple[Recipe, dict[str, str]]:
     """
     # A missing part stays "", so that the checks below refuse it with their own message.
     given = dict(zip(("own", "flaw", "promise", "bound", "code"), name.split("."), strict=False))
-    parts = {part.name: given.get(part.name, "") for part in PARTS}
+    parts = {part.name: given.get(part.name, "") for part in MISSION_PARTS}
     try:
         recipe = decode(given.get("code", ""))[0]
         own_name(recipe, **parts)  # only for its checks

@@ -5,8 +5,8 @@
     +   if token != job.token:    | succeeds
     +     return REFUSED          | refuse
 
-"-" marks a line of the flawed rule only, and "+" one of the right rule only. After "|" come the things that run
-the line, so that the page can highlight what the last move did.
+"-" marks a line of the flawed rule only, and "+" one of the right rule only. After "|" come the *triggers* that
+run the line, so that the page can highlight what the last move did. "a b" means either, and "a&b" both.
 """
 
 import tomllib
@@ -45,7 +45,7 @@ def rules() -> dict[str, str]:
 
 
 class _ListedLine(NamedTuple):
-    """A line of `rules.toml`. It runs if all things of any one of its `causes` happen."""
+    """A line of `rules.toml`. It runs if all triggers of any one of its `causes` occur."""
 
     text: str
     change: str
@@ -79,24 +79,24 @@ def is_about_tokens(mission: Mission) -> bool:
     return any("token" in text for text in changed)
 
 
-def rule_of(shown: StagedPlay) -> list[Line]:
+def rule_of(staged_play: StagedPlay) -> list[Line]:
     """Return the lines of the rule to show beside a play, marking those that the last move ran.
 
     If no built-in mission has the same flaw, the lines are the real source code.
     """
-    play = shown.play
+    play = staged_play.play
     flaw = play.mission.flaw
     listing = _listing(play.mission)
     if not listing:
         method = flaw.right if play.right else flaw.wrong
         return [Line(text) for text in code_of(method).text.splitlines()]
 
-    happened = _in_the_last_move(shown)
+    triggers = _triggers_of_last_move(staged_play)
     of_the_other_queue = "wrong" if play.right else "missing"
     lines = []
     for text, change, causes in listing:
         is_in_this_queue = change != of_the_other_queue
-        has_run = is_in_this_queue and any(cause <= happened for cause in causes)
+        has_run = is_in_this_queue and any(cause <= triggers for cause in causes)
         if play.is_won:
             lines.append(Line(text, change, has_run))
         elif is_in_this_queue:  # without its change, which would give the flaw away
@@ -104,12 +104,11 @@ def rule_of(shown: StagedPlay) -> list[Line]:
     return lines
 
 
-def _in_the_last_move(shown: StagedPlay) -> set[str]:
+def _triggers_of_last_move(staged_play: StagedPlay) -> set[str]:
     """Return the verb of the learner's last move, and the kinds of the stage's moves that it caused."""
-    if not shown.play.steps:
+    if not staged_play.play.steps:
         return set()
-    happened = {shown.play.steps[-1].move.verb}
-    for (beat,) in shown.story.steps[shown.begins :]:
-        if beat:
-            happened.update(move["kind"] for move in beat.moves)
-    return happened
+    triggers = {staged_play.play.steps[-1].move.verb}
+    for beat in staged_play.beats_of_last_move():
+        triggers |= beat.kinds
+    return triggers

@@ -1,24 +1,26 @@
 """Turns a play of a mission into an animation for the stage: each move becomes one or more beats.
 
-The stage is the board's animated picture, and a beat is one moment on it, with a caption. A `Move` is what the
-learner chooses. What the picture does in a beat is called a `Motion` here.
+The stage is the board's animated picture, and a beat is one moment on it, with a caption.
 """
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from jobqueue.model import JobStatus
+from jobqueue.simulation.animation import moves as motions
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat, BeatWriter
-from jobqueue.simulation.animation.moves import Move as Motion
 from jobqueue.simulation.animation.scene import RUNNING, Scene
-from jobqueue.simulation.animation.source import MOST_IN_LINE
-from jobqueue.simulation.chronicle import EmptyPolls, Entry
+from jobqueue.simulation.animation.source import MOST_IN_LINE, Source
+from jobqueue.simulation.chronicle import Entry
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.missions.mission import POLLING_VERBS, Mission, Move
-from jobqueue.simulation.missions.play import Play, Step
+from jobqueue.simulation.missions.play import Play
 from jobqueue.simulation.missions.words import as_sentence
 from jobqueue.simulation.narration import Sentence, narrate
+
+Motion = motions.Move
+"""What the picture does in a beat. In this file, a `Move` is only ever what the learner chooses."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,112 +29,104 @@ class StagedPlay:
 
     Args:
         play: the mission's state after all moves.
-        story: the animation that the stage shows.
-        begins: the number of steps that were shown before the last move.
+        animation: what the stage shows.
+        beats_before_last_move: how much of the animation the learner has seen already.
     """
 
     play: Play
-    story: Animation
-    begins: int
+    animation: Animation
+    beats_before_last_move: int
+
+    def beats_of_last_move(self) -> list[Beat]:
+        """Return the beats that the learner's last move has added."""
+        return self.animation.beats()[self.beats_before_last_move :]
 
 
-def staged(mission: Mission, moves: Iterable[Move], *, right: bool = False) -> StagedPlay:
-    """Play these moves, and return what the stage shows of it.
+def staged(mission: Mission, moves: Iterable[Move], *, on_right_queue: bool = False) -> StagedPlay:
+    """Play the learner's moves, by default on the mission's flawed queue, and return what the stage shows.
 
     Raises:
         ValueError: one of them isn't possible when its turn comes.
     """
-    play = Play(mission, right=right)
+    play = Play(mission, right=on_right_queue)
     writer = BeatWriter(_PlaySource(play))
     writer.update()  # the jobs that are there before the first move
-    last_move_begins = 0
-    for number, move in enumerate(moves, 1):
-        last_move_begins = len(writer.beats)
-        _add_beats(writer, play, play.make(move), number)
+    beats_before_last_move = 0
+    for move in moves:
+        beats_before_last_move = len(writer.beats)
+        _make_and_show(move, play, writer)
 
     beats = _up_to_the_violation(writer.beats)
-    animation = Animation(
-        scenario=mission.scenario(),
-        names=("The right queue" if right else mission.title,),
-        steps=tuple((beat,) for beat in beats),  # a step has one beat for each queue on the stage
-        parts=None,
-        questions={},
+    animation = Animation.of_one_queue(
+        mission.scenario(),
+        beats,
+        queue_name="The right queue" if on_right_queue else mission.title,
         ending="" if beats else "Nothing has happened yet, and the queue is empty. Choose a move.",
         log=play.log,
     )
-    return StagedPlay(play, animation, last_move_begins)
+    return StagedPlay(play, animation, beats_before_last_move)
 
 
-def _add_beats(writer: BeatWriter, play: Play, step: Step, number: int) -> None:
-    """Add at least one beat for the move that was just made, which is the play's `number`-th."""
-    if step.move.verb == "restarts":
-        writer.beats.append(_restart(play, writer.beats, number, step.remark))
-        writer.update(number)
+def _make_and_show(move: Move, play: Play, writer: BeatWriter) -> None:
+    """Make a move, and write at least one beat for it."""
+    remark = play.make(move).remark
+    moves_made = len(play.steps)
+
+    if move.verb == "restarts":
+        # No event records a restart. Its beat comes before the update's: if the restart has broken the
+        # guarantee, the update writes the beat that says so, and the animation ends there.
+        before_restart = Scene.after(play.mission.workers, writer.beats)
+        writer.add_extra(_extra_beat(play, _forgotten_since(before_restart, play), remark))
+        writer.update(user_actions=moves_made)
         return
 
-    beats_before = len(writer.beats)
-    writer.update(number)
-    if len(writer.beats) == beats_before:
-        writer.beats.append(_uneventful(play, number, step))
-    elif step.remark:
-        last = writer.beats[-1]
-        writer.beats[-1] = replace(last, text=f"{last.text} {step.remark}")
+    new_beats = writer.update(user_actions=moves_made)
+    if not new_beats:
+        shown = motions.one_empty_poll(move.who, play.now()) if move.verb in POLLING_VERBS else []
+        text = remark or f"{as_sentence(move.text)} Nothing else happens."
+        writer.add_extra(_extra_beat(play, shown, text))
+    elif remark:
+        writer.extend_last_text(remark)
+
+
+def _extra_beat(play: Play, shown: Iterable[Motion], text: str) -> Beat:
+    """Return a beat at the play's current instant, for a move that caused no queue event."""
+    ready_jobs = tuple(play.queue.next_up(MOST_IN_LINE))
+    return Beat(play.now(), user_actions=len(play.steps), moves=tuple(shown), text=text, line=ready_jobs)
+
+
+def _forgotten_since(scene: Scene, play: Play) -> list[Motion]:
+    """Return the motions that remove those jobs and leases of a scene that the queue no longer knows."""
+    statuses = {job.id: job.status for job in play.jobs()}
+    forgotten = []
+    for job in scene.jobs.values():
+        if job.id not in statuses:
+            forgotten += motions.forgotten_job(job.id)
+        elif job.state == RUNNING and statuses[job.id] is not JobStatus.RUNNING:
+            forgotten += motions.forgotten_lease(job.id)
+    return forgotten
 
 
 def _up_to_the_violation(beats: Sequence[Beat]) -> list[Beat]:
     """End the beats with the one that breaks the guarantee, if any does. Its text then says what is broken."""
     for index, beat in enumerate(beats):
         if beat.broken:
-            text = "".join(as_sentence(phrase) for _, phrase in beat.broken)
-            return [*beats[:index], replace(beat, text=text)]
+            (broken,) = beat.broken  # `_PlaySource` reports one violation at most
+            return [*beats[:index], replace(beat, text=as_sentence(broken.sentence))]
     return list(beats)
 
 
-def _beat(play: Play, number: int, motions: Iterable[Motion], text: str) -> Beat:
-    """Return a beat at the play's current instant, for a move that caused no queue event."""
-    line = tuple(play.queue.next_up(MOST_IN_LINE))
-    return Beat(at=play.now(), applied=number, moves=tuple(motions), text=text, line=line)
-
-
-def _uneventful(play: Play, number: int, step: Step) -> Beat:
-    """Return the beat for a move that changed nothing on the stage, such as a poll that got no job."""
-    motions = list[Motion]()
-    if step.move.verb in POLLING_VERBS:
-        motions.append({"kind": "empty", "worker": step.move.who, "every": 0, "until": play.now()})
-    text = step.remark or f"{as_sentence(step.move.text)} Nothing else happens."
-    return _beat(play, number, motions, text)
-
-
-def _restart(play: Play, beats: Sequence[Beat], number: int, text: str) -> Beat:
-    """Return the beat for a queue restart, with moves for the jobs and leases that the queue forgot."""
-    known = {job.id: job.status for job in play.jobs()}
-    motions = list[Motion]()
-    for job in Scene.after(play.mission.workers, beats).jobs.values():
-        if job.id not in known:
-            motions.append({"kind": "drop", "job": job.id})
-        elif job.state == RUNNING and known[job.id] is not JobStatus.RUNNING:
-            motions += [{"kind": "expire", "job": job.id}, {"kind": "rest", "job": job.id}]
-    return _beat(play, number, motions, text)
-
-
 @dataclass(frozen=True, slots=True)
-class _PlaySource:
-    """Adapts a mission in play to `Source`, so that a `BeatWriter` can animate it.
-
-    `animation/source.py` describes the methods. A mission has no polling loops and shows no aging, so those
-    answers are empty.
-    """
+class _PlaySource(Source):
+    """Lets a `BeatWriter` read a mission in play."""
 
     play: Play
 
     def now(self) -> int:
         return self.play.now()
 
-    def since(self, number: int) -> Sequence[Entry]:
-        return self.play.chronicle.since(number)
-
-    def empty_polls(self) -> Sequence[EmptyPolls]:
-        return ()
+    def entries_after(self, count: int) -> Sequence[Entry]:
+        return self.play.chronicle.since(count)
 
     def violations(self) -> Sequence[Violation]:
         """Return the violation of the mission's own guarantee, if any; other guarantees don't count."""
@@ -140,19 +134,8 @@ class _PlaySource:
 
     def sentence(self, entry: Entry) -> Sentence:
         mission = self.play.mission
-        return narrate(entry, mission.policy.max_attempts, None if self.play.right else mission.flaw)
-
-    def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
-        """Return None: workers work as long as the learner lets them."""
-        del worker, job_id, generation
-        return None
+        flaw = None if self.play.right else mission.flaw
+        return narrate(entry, mission.policy.max_attempts, flaw)
 
     def next_up(self) -> list[str]:
         return self.play.queue.next_up(MOST_IN_LINE)
-
-    def bands(self) -> Iterable[tuple[str, str, int]]:
-        return ()
-
-    def aged(self, job_id: str) -> str | None:
-        del job_id
-        return None

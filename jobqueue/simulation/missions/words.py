@@ -4,7 +4,7 @@ happened                  what a move did
 job_words, worker_words   the state of a job and of a worker
 code_of                   the source of the wrong and the right method
 refusal                   the move at which the right queue would have acted differently
-words_of                  the glossary's terms that a mission needs
+terms_of                  the glossary's terms that a mission needs
 """
 
 import ast
@@ -157,11 +157,11 @@ _POSSIBLE_TERMS = (*_ALWAYS_EXPLAINED, "renew", "zombie", "backoff", "dead lette
 """The glossary's terms that a mission can need."""
 
 
-def words_of(mission: Mission) -> dict[str, str]:
+def terms_of(mission: Mission) -> dict[str, str]:
     """Return the terms that a mission uses, each with its definition.
 
     >>> from jobqueue.simulation.missions import MISSIONS
-    >>> list(words_of(MISSIONS["undead"]))
+    >>> list(terms_of(MISSIONS["undead"]))
     ['poll', 'lease', 'token', 'attempt', 'renew', 'zombie']
     """
     texts = " ".join([mission.goal, mission.story, mission.nudge, *(move.text for move in mission.moves)])

@@ -13,7 +13,7 @@ from functools import lru_cache
 
 from jobqueue.errors import JobQueueError
 from jobqueue.simulation.saved_runs.free_lab import FREE, MOST_JOBS, FreeLab
-from jobqueue.simulation.saved_runs.parameters import HOUR, SOME_SEED, Parameter, Unit
+from jobqueue.simulation.saved_runs.parameters import HOUR, LARGEST_SEED, Parameter, Unit
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.scenarios import find_scenario
@@ -110,8 +110,8 @@ class Recipe:
         """Validate the recipe: its ranges and limits, and the order and count of its interventions."""
         if not 0 <= self.at <= LONGEST_STORY_MILLIS:
             raise ValueError(f"at: {self.at} is not between 0 and {LONGEST_STORY_MILLIS}")
-        if self.seed is not None and not 0 <= self.seed <= SOME_SEED:
-            raise ValueError(f"seed: {self.seed} is not between 0 and {SOME_SEED}")
+        if self.seed is not None and not 0 <= self.seed <= LARGEST_SEED:
+            raise ValueError(f"seed: {self.seed} is not between 0 and {LARGEST_SEED}")
         is_free_lab = self.name == FREE
         has_lab_settings = self.free is not None
         if is_free_lab != has_lab_settings:

@@ -17,7 +17,7 @@ from jobqueue.scheduling import (
     StrictPriority,
     WeightedBands,
 )
-from jobqueue.simulation.saved_runs.parameters import SOME_SEED, Parameter, Unit
+from jobqueue.simulation.saved_runs.parameters import LARGEST_SEED, Parameter, Unit
 from jobqueue.simulation.scenario import Scenario, ScenarioOptions
 
 MOST_SLOTS = 60
@@ -37,7 +37,7 @@ RETRIES = (
     Parameter("base_backoff_millis", "Backoff", "How long a job waits after its first failure; each further failure doubles it.", Unit.SECONDS, 1000),
     Parameter("max_backoff_millis", "Longest backoff", "The backoff never exceeds this.", Unit.SECONDS, 60_000),
     Parameter("jitter", "Jitter", "How much of each backoff is random, so that failed jobs don't all come back together.", Unit.CHOICE, "", choices=_JITTERS),
-    Parameter("jitter_seed", "Jitter seed", "Another seed draws other random waits.", Unit.NUMBER, 0, 0, SOME_SEED),
+    Parameter("jitter_seed", "Jitter seed", "Another seed draws other random waits.", Unit.NUMBER, 0, 0, LARGEST_SEED),
     Parameter("retry_budget_percent", "Retry budget, %", "How many retries can run at once, as a percentage of the running first attempts. Empty: no budget.", Unit.NUMBER, None, 0, 1000),
     Parameter("retry_budget_floor", "Retry budget, minimum", "This many retries can always run.", Unit.NUMBER, 1, 1, _MOST_PLACES),
     Parameter("dispatch_ceiling", "Dispatch limit", "How many jobs of a type can run at first; failures halve it, successes raise it. Empty: no limit.", Unit.NUMBER, None, 1, _MOST_PLACES),
