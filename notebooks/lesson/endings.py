@@ -31,7 +31,7 @@ class Poll(NamedTuple):
     """A call of `poll` in a cell. `lease` is the variable that gets its result, or None if there is none."""
 
     lease: str | None
-    queue: str
+    queue: ast.expr
     worker: ast.expr
 
 
@@ -102,10 +102,20 @@ def _explain_empty_poll(error: BaseException, ran: Sequence[str]) -> str | None:
         return None
     variables = _variables_at(error)
     for poll in _polls(ran):
-        queue = variables.get(poll.queue)
+        queue = _value_of(poll.queue, variables)
         got_none = poll.lease is None or variables.get(poll.lease, "unset") is None
         if got_none and isinstance(queue, JobQueue):
             return f"{_possessive_of_worker(poll, variables)} poll returned None: {_describe_jobs(queue)}."
+    return None
+
+
+def _value_of(expression: ast.expr, variables: Mapping[str, Any]) -> object:
+    """Return what a name such as `queue` or `shop.queue` holds; None for any other expression."""
+    match expression:
+        case ast.Name(id=name):
+            return variables.get(name)
+        case ast.Attribute(value=owner, attr=attribute):
+            return getattr(_value_of(owner, variables), attribute, None)
     return None
 
 
@@ -124,7 +134,7 @@ def _polls(ran: Sequence[str]) -> Iterator[Poll]:
 def _as_poll(call: ast.expr, lease: str | None) -> Iterator[Poll]:
     """Yield a `Poll` if `call` has the form `queue.poll(worker, ...)`, and nothing otherwise."""
     match call:
-        case ast.Call(func=ast.Attribute(value=ast.Name(id=queue), attr="poll"), args=[worker, *_]):
+        case ast.Call(func=ast.Attribute(value=queue, attr="poll"), args=[worker, *_]):
             yield Poll(lease, queue, worker)
 
 

@@ -55,6 +55,8 @@ class Box:
     def under(self, picture: Shown) -> Self:
         """Show a picture above the question, and return the question. The picture mustn't reveal the answer."""
         self.picture = picture
+        if _lesson_is_changed():  # the picture follows the run, but a question's words can't
+            self.question = f"The original lesson asks: {self.question}"
         return self
 
     @property
@@ -229,7 +231,9 @@ def reveal(name: str, found: object) -> Reveal:
 
     paragraphs = [f"The answer is “**{box.answer}**”. {verdict}"]
     if _lesson_is_changed():  # a changed story can reach the same answer for another reason
-        paragraphs.append("A cell above differs from the lesson as written. There, this is the reason:")
+        paragraphs.append(
+            "A cell above differs from the original lesson. This explanation is for the original:"
+        )
     paragraphs += filter(None, written(name)["because"].strip().split("\n\n"))
     shown = _card(*paragraphs, right=is_right)
     return Reveal(shown.html, shown.text, name)

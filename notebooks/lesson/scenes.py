@@ -72,7 +72,8 @@ def _claims_by_name(others: Mapping[str, str | Sequence[str]], history: Timeline
     claims = {}
     for name, given in others.items():
         claim = Claim(given) if isinstance(given, str) else Claim(*given)
-        should_have_had_a_job = claim.state in WORKER_STATES and claim.state not in _JOBLESS_STATES
+        # A worker that is about to poll can be new, and so be missing from the log under its own name.
+        should_have_had_a_job = claim.state in WORKER_STATES and claim.state != "polls"
         is_renamed = should_have_had_a_job and name not in logged and unclaimed
         claims[unclaimed.pop(0) if is_renamed else name] = claim
 

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 from lesson import cell_errors, questions
+from lesson.display import Shown
 from lesson.endings import explain
 
 from tests.notebooks.conftest import NOTEBOOKS, Session, code_cells
@@ -239,6 +240,16 @@ def changed_up_to(name, old, new, question):
             "04/no_cap",
             "291.3 h, at 582.5 h",
         ),
+        ("03_zombies_and_fencing", 'poll("A"', 'poll("Ada"', "03/invoices", "Ada is idle"),
+        ("04_backoff_and_jitter", "at = 20_000", "at = 1000", "04/second_backoff", "came back at 1.0 s"),
+        (
+            "08_durability_and_idempotency",
+            "shop.complete(",
+            "shop.fail(",
+            'reveal("08/key"',
+            "the same job, which is PENDING",
+        ),
+        ("08c_submitting_safely", "shop.queue.submit(", "print(", "shop.queue.poll", "the queue has no jobs"),
         ("04_backoff_and_jitter", "at = 20_000", "at = 0", "def attempt", "none is left. Now J1 is SUCCEEDED."),
     ],
 )
@@ -277,6 +288,13 @@ def test_an_optional_task_does_not_change_the_lesson(monkeypatch):
 def test_a_picture_that_cannot_follow_an_edit_says_that_it_is_as_written(monkeypatch, call, is_marked):
     have_run(monkeypatch, changed_up_to("08c_submitting_safely", "str(order)", call, "08c/relay").values())
     assert ("In the lesson as written" in questions.predict("08c/relay").picture.html) is is_marked
+
+
+@pytest.mark.parametrize(("attempts", "is_marked"), [("max_attempts=3", False), ("max_attempts=1", True)])
+def test_a_question_under_a_changed_run_says_that_it_is_the_original(monkeypatch, attempts, is_marked):
+    have_run(monkeypatch, changed_up_to("01_life_of_a_job", "max_attempts=3", attempts, "01/again").values())
+    asked = questions.predict("01/again").under(Shown("", ""))
+    assert repr(asked).startswith("The original lesson asks: ") is is_marked
 
 
 QUEUE = """import lesson

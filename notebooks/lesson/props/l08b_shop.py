@@ -88,7 +88,7 @@ def without_advice(report: "Report") -> "Report":
     from jobqueue.testing import Report  # noqa: PLC0415 - every lesson imports this module
 
     class StoryOnly(Report):
-        def _notes(self, story: Any) -> list[str]:  # noqa: ARG002 - as in `Report`
+        def _paragraphs_after_failure(self, story: Any) -> list[str]:  # noqa: ARG002 - as in `Report`
             return []
 
     return StoryOnly(**{field.name: getattr(report, field.name) for field in fields(report)})
