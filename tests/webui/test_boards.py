@@ -15,6 +15,7 @@ from jobqueue.simulation.saved_runs.recipe import MOST_INTERVENTIONS, Interventi
 from tests.cases import one_in
 from tests.webui.pages import BoardClient, Parsed, words
 from webui import create_app
+from webui.board import changes
 from webui.board.boards import Board
 
 if TYPE_CHECKING:
@@ -167,7 +168,7 @@ def test_a_fork_stands_where_it_was_made(name: str) -> None:
     board = Board.start((Recipe(name),))
     for position in range(1, len(board.story.steps) + 1):
         at = Board.of(board.recipes, {"position": str(position)})
-        fork = at.fork()
+        fork = changes.fork(at)
         shown = [step[0].text for step in at.story.steps[:position] if step[0]]
         assert [step[0].text for step in fork.story.steps[: fork.position] if step[0]] == shown
 
