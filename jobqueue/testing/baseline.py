@@ -43,7 +43,7 @@ def play_baseline(player: Player) -> Run:
 
 def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
     """Play a run without faults and return it. If it fails, raise its failure or the likely cause."""
-    run = player.play((), explains=True, probes=probes)
+    run = player.play((), records_details=True, probes=probes)
     failure = run.story.failure
     if failure is None:
         return run
@@ -52,9 +52,9 @@ def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
         raise _no_verdict_error(player, why) from failure.__cause__
 
     findings = player.findings
-    # `failing` has the error of each Celery or RQ task that fails without a fault. That is the real cause.
-    if findings.failing:
-        task_error = next(iter(findings.failing.values()))
+    # A Celery or RQ task that fails without a fault is the real cause.
+    if findings.task_errors:
+        task_error = next(iter(findings.task_errors.values()))
         raise _no_verdict_error(player, str(task_error)) from task_error.__cause__
 
     if cause := chance.cause(findings):  # a sentence about random data, if the run has drawn any
@@ -77,8 +77,7 @@ def _no_steps_error(player: Player) -> CrashTestError:
     problem = f"made no step, so no fault can strike and the test can't fail. {cure}"
     if pool_line := findings.pool_at:
         return UnwatchedError(f"{player.name}: the job uses a thread pool at {pool_line}, but {problem}")
-    unsupported_version_messages = findings.unfit.values()
-    return _no_verdict_error(player, " ".join([f"the job {problem}", *unsupported_version_messages]))
+    return _no_verdict_error(player, " ".join([f"the job {problem}", *findings.missing_hooks.values()]))
 
 
 def _no_verdict_error(player: Player, why: str) -> CrashTestError:

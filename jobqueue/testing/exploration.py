@@ -136,7 +136,7 @@ class Search:
         player = self.player
         story = None
         if failed:
-            for _ in range(_REPLAYS_AGAINST_CHANCE if player.findings.chance else 1):
+            for _ in range(_REPLAYS_AGAINST_CHANCE if player.findings.random_source else 1):
                 player.confirm(plain)  # state that piles up from story to story must not be blamed on a fault
                 story = player.confirm(failed[0])
         return Report(
@@ -149,7 +149,7 @@ class Search:
             stopped_at=stopped_at,
             unwatched=player.findings.unwatched_calls(),
             notes=tuple(player.findings.notes) if player.findings.auto else (),
-            counts_unwatched=player.steps_unwatched,
+            counts_unwatched=player.tries_unwatched_calls,
             doubts=tuple(player.findings.warnings.values()),
         )
 

@@ -55,31 +55,30 @@ class Player:
 
     Args:
         runner: calls the test.
-        steps_unwatched: without `auto`, whether faults are also injected at library calls.
+        tries_unwatched_calls: without `auto`, whether faults are also injected at library calls.
 
     Attributes:
         judge: with `auto`, compares each run's effects. baseline.py sets it after the first runs.
     """
 
-    def __init__(self, runner: Runner, *, steps_unwatched: bool = False) -> None:
+    def __init__(self, runner: Runner, *, tries_unwatched_calls: bool = False) -> None:
         self.runner = runner
         self.name = runner.name
         self.findings = runner.findings
-        self.steps_unwatched = steps_unwatched
+        self.tries_unwatched_calls = tries_unwatched_calls
         self.judge: Judge | None = None
 
-    def play(self, plan: Plan, *, explains: bool = False, probes: bool = False) -> Run:
+    def play(self, plan: Plan, *, records_details: bool = False, probes: bool = False) -> Run:
         """Run the test function once with the faults in `plan`, and check the result.
 
-        With `explains`, also record the details that a report needs, such as each step's source line. With
+        With `records_details`, also record what a report needs, such as each step's source line. With
         `probes`, inspect every function call of the job to find I/O that the hooks miss, which is slow.
         """
         findings = self.findings
-        options = RunOptions(steps_unwatched=self.steps_unwatched)
-        world = self.runner.new_world(plan, options, explains=explains or findings.auto)
+        options = RunOptions(tries_unwatched_calls=self.tries_unwatched_calls)
+        world = self.runner.new_world(plan, options, records_details=records_details or findings.auto)
         # Only the probe can tell whether the job uses a library that lacks a hook.
-        has_library_without_hook = bool(findings.unfit)
-        if probes or (has_library_without_hook and findings.auto):
+        if probes or (findings.missing_hooks and findings.auto):
             world.delivery.profile = probe  # each worker's thread passes it to `sys.setprofile`
         with chance.noticed(findings) if probes else nullcontext():
             outcome = self.runner.run(world)
@@ -94,7 +93,8 @@ class Player:
         if self.judge is not None and jobs_finished:
             self.judge.judge(story, outcome, world.producers)  # it sets `story.failure` if effects differ
         # In a search of unwatched calls, only the test's own assertion counts.
-        if world.has_faults and story.harm and story.failure is None and not self.steps_unwatched:
+        counts_harm = world.has_faults and not self.tries_unwatched_calls
+        if counts_harm and story.harm and story.failure is None:
             story.failure = AssertionError(story.harm)
         self._check_pid(world)
         if story.failure is None:
@@ -120,7 +120,7 @@ class Player:
 
     def confirm(self, story: Story, *, probes: bool = False) -> Story:
         """Replay a run and return the replay; raise `CrashTestError` if its steps or its result differ."""
-        again = self.play(story.plan, explains=True, probes=probes).story
+        again = self.play(story.plan, records_details=True, probes=probes).story
         if again.points != story.points:
             raise self.other_steps_error()
         if (again.failure is None) != (story.failure is None):

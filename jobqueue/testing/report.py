@@ -26,8 +26,7 @@ from jobqueue.testing.story import (
 )
 from jobqueue.testing.story_table import escape_control_characters, story_html, story_text
 from jobqueue.testing.tags import Tag
-from jobqueue.testing.verdict.advice import advice, given_up
-from jobqueue.testing.verdict.cures import cures
+from jobqueue.testing.verdict.cures import advice_for
 from jobqueue.testing.verdict.repeats import repeats
 from jobqueue.testing.workers.run_queue import NeverCompletesError
 from jobqueue.wording import plural
@@ -87,6 +86,21 @@ class Report:
     counts_unwatched: bool = False
     doubts: tuple[str, ...] = ()
 
+    @property
+    def is_unsafe(self) -> bool:
+        """Whether any run has failed."""
+        return self.story is not None
+
+    @property
+    def warnings(self) -> list[str]:
+        """Every warning to show with a pass: one for all `unwatched` calls, and then the `doubts`."""
+        return _non_empty(self._unwatched_warning(), *self.doubts)
+
+    @property
+    def warning(self) -> str:
+        """Only the warning about the `unwatched` calls; "" if there is none."""
+        return self._unwatched_warning()
+
     def __repr__(self) -> str:
         if self.story is None:
             return self._success_text()
@@ -98,17 +112,17 @@ class Report:
 
         parts = [tag("b", self._headline())]
         if self.story is None:
-            notes = [self._coverage(), *self._caveats()]
+            paragraphs = [self._coverage(), *self._paragraphs_after_pass()]
         else:
             repeated = repeats(self.story, self.plain)
             message = _failure_message(self.story)
             parts.append(story_html(self.story, repeated))
             parts.append(tag("pre", message, style="white-space:pre-wrap;margin:8px 0"))
-            notes = self._notes(self.story)
+            paragraphs = self._paragraphs_after_failure(self.story)
 
-        parts.extend(tag("div", note, style="margin:4px 0") for note in notes)
+        parts.extend(tag("div", paragraph, style="margin:4px 0") for paragraph in paragraphs)
 
-        if self.story is not None:
+        if self.is_unsafe:
             colour = "#c2412d"  # red
         elif self.stopped_at or self.warnings:
             colour = "#a15c00"  # amber
@@ -123,42 +137,20 @@ class Report:
         classes = "tex2jax_ignore mathjax_ignore"
         return tag("div", raw="".join(parts), cls=classes, style=style)
 
-    @property
-    def warning(self) -> str:
-        """A warning that lists the I/O at which no fault could be injected; "" if there is none."""
-        if not self.unwatched:
-            return ""
-
-        calls = "; ".join(self.unwatched[:_MAX_UNWATCHED_CALLS])
-        if len(self.unwatched) > _MAX_UNWATCHED_CALLS:
-            calls += "; and more"
-        return (
-            f"Not watched, so this is no proof of safety: {calls}. "
-            "Use @crash_test(auto=True), or watch each with trial.patch."
-        )
-
-    @property
-    def warnings(self) -> list[str]:
-        """Every warning to show with a passing result."""
-        return _non_empty(self.warning, *self.doubts)
-
     def _success_text(self) -> str:
         summary = f"{self._headline()} {self._coverage()}"
-        caveats = self._caveats()
-        if not caveats:
+        paragraphs = self._paragraphs_after_pass()
+        if not paragraphs:
             return summary
-
-        paragraphs = [_wrap(text) for text in [summary, *caveats]]
-        return escape_control_characters("\n".join(paragraphs))
+        return escape_control_characters("\n".join(map(_wrap, [summary, *paragraphs])))
 
     def _failure_text(self, story: Story) -> str:
         repeated = repeats(story, self.plain)
-        notes = [_wrap(note) for note in self._notes(story)]
         sections = [
             self._headline(),
             story_text(story, repeated),
             _failure_message(story),
-            "\n".join(notes),
+            "\n".join(map(_wrap, self._paragraphs_after_failure(story))),
         ]
         return escape_control_characters("\n\n".join(sections).strip())
 
@@ -174,17 +166,38 @@ class Report:
         cause = " and then ".join(_FAULT_DESCRIPTIONS[fault] for fault in faults)
         return f"{self.name}: unsafe when {cause}."
 
-    def _caveats(self) -> list[str]:
-        """Return the warnings and assumptions that qualify a passing result."""
-        doubts = [f"Warning: {doubt}" for doubt in self.doubts]
-        return _non_empty(self.warning, *doubts, *self.notes)
+    def _unwatched_warning(self) -> str:
+        if not self.unwatched:
+            return ""
+
+        calls = "; ".join(self.unwatched[:_MAX_UNWATCHED_CALLS])
+        if len(self.unwatched) > _MAX_UNWATCHED_CALLS:
+            calls += "; and more"
+        return (
+            f"Not watched, so this is no proof of safety: {calls}. "
+            "Use @crash_test(auto=True), or watch each with trial.patch."
+        )
 
     def _faults_tried(self) -> list[str]:
         """Return the kinds of fault that were tried, leaving out "overlap" if no two jobs could overlap."""
-        can_overlap = any(OVERLAP in moves for _, moves in self.plain.points)
+        can_overlap = any(OVERLAP in point.moves for point in self.plain.points)
         if can_overlap:
             return list(self.bounds.faults)
         return [fault for fault in self.bounds.faults if fault != OVERLAP]
+
+    def _stop_notice(self, stopped_at: int) -> str:
+        covered = plural(stopped_at - 1, "fault or switch", "faults and switches")
+        return (
+            f"Stopped at max_stories={self.bounds.max_stories}: "
+            f"it covered every story with up to {covered}, but not all with {stopped_at}."
+        )
+
+    # -- a pass -------------------------------------------------------------------------------------------
+
+    def _paragraphs_after_pass(self) -> list[str]:
+        """Return the warnings and assumptions that qualify a passing result."""
+        doubts = [f"Warning: {doubt}" for doubt in self.doubts]
+        return _non_empty(self._unwatched_warning(), *doubts, *self.notes)
 
     def _coverage(self) -> str:
         """Describe what the search tried, and what it left out."""
@@ -202,9 +215,9 @@ class Report:
 
         # An unlocked read and then a write can lose an update, which only an overlap would show.
         skipped_overlap = len(tried) < len(self.bounds.faults)
-        subject = self._find_read_then_write()
-        if skipped_overlap and subject:
-            text += f" The job reads {subject} and then writes it: to try an overlap, run two jobs."
+        resource = self._find_read_then_write()
+        if skipped_overlap and resource:
+            text += f" The job reads {resource} and then writes it: to try an overlap, run two jobs."
 
         if self.stopped_at is not None:
             text += f" {self._stop_notice(self.stopped_at)}"
@@ -214,26 +227,21 @@ class Report:
         """Return the first table or fake that the job reads without a lock and then changes."""
         read_without_lock = set()
         for step in self.plain.steps:
-            subject = step.subject or step.fake
-            if not subject:
+            resource = step.subject or step.fake  # a library's table or service, or else a fake's name
+            if not resource:
                 continue
 
             if step.changed:
-                if subject in read_without_lock:
-                    return subject
+                if resource in read_without_lock:
+                    return resource
             # All files share the subject "file", so a match needn't be the same file.
             elif step.subject != "file" and Tag.LOCKS not in step.tags:
-                read_without_lock.add(subject)
+                read_without_lock.add(resource)
         return None
 
-    def _stop_notice(self, stopped_at: int) -> str:
-        covered = plural(stopped_at - 1, "fault or switch", "faults and switches")
-        return (
-            f"Stopped at max_stories={self.bounds.max_stories}: "
-            f"it covered every story with up to {covered}, but not all with {stopped_at}."
-        )
+    # -- a failure ----------------------------------------------------------------------------------------
 
-    def _notes(self, story: Story) -> list[str]:
+    def _paragraphs_after_failure(self, story: Story) -> list[str]:
         """Return the advice, the verdict on the other faults, and how to replay the run.
 
         Lesson 08b overrides this method, to show a run without its cure.
@@ -241,21 +249,16 @@ class Report:
         if not story.plan:
             return []
 
-        notes = self._advice(story)
+        paragraphs = advice_for(story, self.plain)
+        # `harm` is a hook's own reason to fail the run. It can be the failure's message already.
         if story.harm and story.harm not in str(story.failure):
-            notes.append(story.harm)
+            paragraphs.append(story.harm)
         # A replay runs a single story, so it knows nothing about the other faults.
         if not self.replayed:
-            notes.append(self._verdict_on_other_faults())
-        notes.append(self.warning)
-        notes.append(f"{_REPLAY_LABEL} {self._replay_decorator(story)}")
-        return _non_empty(*notes)
-
-    def _advice(self, story: Story) -> list[str]:
-        uses_libraries = any(step.subject for step in self.plain.steps)
-        if uses_libraries:
-            return cures(story, self.plain) or given_up(story)
-        return advice(story, self.plain)
+            paragraphs.append(self._verdict_on_other_faults())
+        paragraphs.append(self._unwatched_warning())
+        paragraphs.append(f"{_REPLAY_LABEL} {self._replay_decorator(story)}")
+        return _non_empty(*paragraphs)
 
     def _verdict_on_other_faults(self) -> str:
         sentences = []

@@ -79,18 +79,18 @@ class Runner:
         chance.install(hooks)
 
     def new_world(
-        self, plan: Plan, options: RunOptions, *, explains: bool = True, findings: Findings | None = None
+        self, plan: Plan, options: RunOptions, *, records_details: bool = True, findings: Findings | None = None
     ) -> World:
         """Return the world for a run with the faults in `plan`.
 
         Args:
             plan: the faults to inject.
             options: how else the run differs from an ordinary one.
-            explains: whether to record the details that a report needs, such as each step's source line.
+            records_details: whether to record what a report needs, such as each step's source line.
             findings: where the run's notes and warnings go, if not into the search's own findings.
         """
         garbage.start_run()
-        delivery = Delivery(Story(plan), self.usual_calls, self._hang_millis, explains=explains)
+        delivery = Delivery(Story(plan), self.usual_calls, self._hang_millis, records_details=records_details)
         return World(delivery, findings or self.findings, options)
 
     def run(self, world: World, shift_seconds: int = 0) -> Outcome:
@@ -130,8 +130,8 @@ class Runner:
             finally:
                 # `World.abort_search` has raised this error already. But a library can have caught it, or
                 # raised its own error instead.
-                if world.refusal is not None:
-                    raise world.refusal
+                if world.abort_error is not None:
+                    raise world.abort_error
 
 
 def _is_test_failure(error: BaseException) -> bool:

@@ -8,7 +8,7 @@ import functools
 import sys
 import warnings
 from collections.abc import Callable, Iterable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 from jobqueue.arguments import check_flag, check_integer
@@ -19,7 +19,7 @@ from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.player import Player
 from jobqueue.testing.report import Bounds, Report, UnsafeJobError, in_notebook
 from jobqueue.testing.runner import Runner
-from jobqueue.testing.story import ALL_FAULTS, CRASH, FAULTS, UNWATCHED, ZOMBIE, CrashTestError, read_plan
+from jobqueue.testing.story import ALL_FAULTS, CRASH, FAULTS, UNWATCHED, ZOMBIE, CrashTestError, Plan, read_plan
 from jobqueue.testing.users_test import UsersTest
 from jobqueue.testing.verdict.tracebacks import keep_users_frames
 
@@ -65,43 +65,68 @@ def crash_test(
     if max_switches is None:
         max_switches = 0 if auto else 2
     bounds = Bounds(
-        _chosen_faults(faults, auto=auto),
-        check_integer("max_faults", max_faults, low=1),
-        check_integer("max_switches", max_switches, low=0),
-        check_integer("max_stories", max_stories, low=2),
-        auto,
-        ignored,
+        faults=_chosen_faults(faults, auto=auto),
+        max_faults=check_integer("max_faults", max_faults, low=1),
+        max_switches=check_integer("max_switches", max_switches, low=0),
+        max_stories=check_integer("max_stories", max_stories, low=2),
+        auto=auto,
+        ignore=ignored,
     )
-    check_integer("hang_millis", hang_millis, low=1)
-    plan_to_replay = None if story is None else read_plan(story)
+    options = _Options(
+        bounds=bounds,
+        hang_millis=check_integer("hang_millis", hang_millis, low=1),
+        plan_to_replay=None if story is None else read_plan(story),
+        replays_unwatched_calls=story is not None and story.startswith(UNWATCHED),
+    )
+    if test is None:  # written with parentheses, as in `@crash_test(auto=True)`
+        return functools.partial(_decorate, options=options)
+    return _decorate(test, options)
 
-    def search(runner: Runner) -> Report:
-        if plan_to_replay is not None:
-            player = Player(runner, steps_unwatched=str(story).startswith(UNWATCHED))
-            return Search(player, bounds).replay(plan_to_replay)
+
+@dataclass(frozen=True, slots=True)
+class _Options:
+    """The checked arguments of `crash_test`."""
+
+    bounds: Bounds
+    hang_millis: int
+    plan_to_replay: Plan | None
+    replays_unwatched_calls: bool  # whether that plan was found by `_search_unwatched_calls`
+
+
+def _decorate(test: Callable[..., object], options: _Options) -> Any:
+    """Return the function that the test runner calls in place of `test`."""
+    users_test = UsersTest(test)
+    make_report = functools.partial(_make_report, users_test, options)
+
+    @functools.wraps(test)
+    def decorated(*args: object, **kwargs: object) -> None:
+        try:
+            report = make_report(*args, **kwargs)
+        except CrashTestError as error:
+            keep_users_frames(error)
+            raise
+        _give_verdict(report)
+
+    # pytest reads the fixtures from the signature.
+    vars(decorated).update(__signature__=users_test.without_trial, report=make_report)
+    return decorated
+
+
+def _make_report(test: UsersTest, options: _Options, /, *args: object, **kwargs: object) -> Report:
+    """Search or replay, with the hooks installed. `args` and `kwargs` go to the test, as its fixtures do."""
+    bounds = options.bounds
+    body = test.bind(args, kwargs)
+    hooks = Hooks(Findings(auto=bounds.auto, ignore=bounds.ignore))
+    with hooks.installed(LIBRARIES):
+        runner = Runner(test.name, body, options.hang_millis, hooks, asserts=test.has_assertion())
+        if options.plan_to_replay is not None:
+            player = Player(runner, tries_unwatched_calls=options.replays_unwatched_calls)
+            return Search(player, bounds).replay(options.plan_to_replay)
+
         report = Search(Player(runner), bounds).run()
-        if report.story is not None:
+        if report.is_unsafe:
             return report
         return _search_unwatched_calls(runner, bounds) or report
-
-    def decorate(test: Callable[..., object]) -> Any:
-        function = UsersTest(test)
-
-        def report(*args: object, **kwargs: object) -> Report:
-            body = function.bind(args, kwargs)
-            hooks = Hooks(Findings(auto, ignored))
-            with hooks.installed(LIBRARIES):
-                return search(Runner(function.name, body, hang_millis, hooks, asserts=function.has_assertion()))
-
-        @functools.wraps(test)
-        def run(*args: object, **kwargs: object) -> None:
-            _give_verdict(functools.partial(report, *args, **kwargs))
-
-        # pytest reads the fixtures from the signature.
-        vars(run).update(__signature__=function.without_trial, report=report)
-        return run
-
-    return decorate if test is None else decorate(test)
 
 
 def _chosen_faults(faults: Iterable[str] | None, *, auto: bool) -> tuple[str, ...]:
@@ -123,29 +148,24 @@ def _search_unwatched_calls(runner: Runner, bounds: Bounds) -> Report | None:
     faults = tuple(fault for fault in bounds.faults if fault in {CRASH, ZOMBIE})
     if not runner.findings.has_library_calls or not faults:
         return None
-    player = Player(runner, steps_unwatched=True)
+    player = Player(runner, tries_unwatched_calls=True)
     try:
         report = Search(player, replace(bounds, faults=faults, max_switches=0)).run()
     except Exception:  # nothing resets what those calls write, so this search can be impossible
         return None
-    return report if report.story else None
+    return report if report.is_unsafe else None
 
 
-def _give_verdict(search: Callable[[], Report]) -> None:
-    """Run a search for a test runner or a notebook: raise if the job is unsafe, or else print and warn."""
-    try:
-        report = search()
-    except CrashTestError as error:
-        keep_users_frames(error)
-        raise
-
+def _give_verdict(report: Report) -> None:
+    """Tell a test runner or a notebook the result: raise if the job is unsafe, or else print and warn."""
     if in_notebook():
         sys.modules["IPython.display"].display(report)
-    elif report.story is None:  # a failure's report is in the exception
+    elif not report.is_unsafe:  # a failure's report is in the exception
         print(report)
 
-    if report.story is not None:
-        failure = report.story.failure
+    failing_run = report.story
+    if failing_run is not None:
+        failure = failing_run.failure
         if failure is None or failure.__traceback__ is None:
             raise UnsafeJobError(report) from None
         keep_users_frames(failure)

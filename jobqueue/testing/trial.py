@@ -52,9 +52,9 @@ class Trial:
         # The constructor's signature is public, so these are placeholders until `_join` gives the run's own.
         self._world = World(delivery, Findings(), RunOptions())
         self._hooks = Hooks(self._world.findings)
-        self._folders = cleanup
+        self._folder_cleanup = cleanup
 
-        self._connects: list[object] = []  # the functions that `connect` has returned
+        self._connect_functions: list[object] = []  # the functions that `connect` has returned
 
     def _join(self, world: World, hooks: Hooks, folders: ExitStack) -> None:
         """Attach the trial to a run's world and the search's hooks.
@@ -63,7 +63,7 @@ class Trial:
         """
         self._world = world
         self._hooks = hooks
-        self._folders = folders
+        self._folder_cleanup = folders
 
     def watch(self, thing: T, name: str | None = None, *, raises: Raises = None) -> T:
         """Return a stand-in for an object or function. Each call that a job makes through it is a step.
@@ -75,12 +75,12 @@ class Trial:
                 `ConnectionError`, and a lost reply `TimeoutError`; requests, httpx, redis and boto3 raise
                 their own.
         """
-        if any(thing is connect for connect in self._connects):  # its connections make their own steps
+        if any(thing is connect for connect in self._connect_functions):  # its connections make their own steps
             return thing
         name = name or str(getattr(thing, "__name__", type(thing).__name__.lower()))
-        watcher = self._watcher(raises, thing)
-        if watcher.root is not None and not isinstance(thing, Proxy):
-            watcher = replace(watcher, fake=name)
+        watcher = self._watcher_for(thing, raises)
+        if watcher.fake_object is not None and not isinstance(thing, Proxy):
+            watcher = replace(watcher, fake_name=name)
             self._world.fakes.by_name.setdefault(name, thing)
         return cast("T", watched(thing, name, watcher))
 
@@ -99,13 +99,13 @@ class Trial:
         Statements and commits are steps. When the attempt ends, the connection is closed without a commit.
         The test can call the function too; its own connections are closed when the run ends.
         """
-        watcher = self._watcher(raises, None)
+        watcher = self._watcher_for(thing=None, raises=raises)
 
         def connect(*args: object, **kwargs: object) -> T:
             opener = partial(factory, *args, **kwargs)
             return cast("T", open_connection(self._world, opener, name, watcher, self._cleanup))
 
-        self._connects.append(connect)
+        self._connect_functions.append(connect)
         return connect
 
     def run(self, *jobs: object, retry: bool = True) -> None:
@@ -126,12 +126,16 @@ class Trial:
         with hooks_off():
             for prepare in self._hooks.before_run:
                 prepare(world)
-        with self._hooks.on_top(), world.running():
+        with self._hooks.rewrapped(), world.running():
             run_jobs(self._delivery, ready)
 
         pools.check(world)
-        if world.has_faults:  # the rest checks only a run without faults
-            return
+        if not world.has_faults:
+            self._check_run_without_faults()
+
+    def _check_run_without_faults(self) -> None:
+        """Without `auto`, find the fakes that no assertion can read. With it, refuse a job that has failed."""
+        world = self._world
         if not world.auto and world.fakes.by_name:
             world.fakes.unread = reach.unread_fakes(world.fakes.by_name, _tests_frames())
         if world.auto and self._delivery.final_errors:
@@ -140,8 +144,8 @@ class Trial:
 
     def now(self) -> int:
         """Return the run's simulated time in milliseconds, for a fake whose locks or keys expire."""
-        if (attempt := running_attempt.get()) is not None and attempt.call is not None:
-            attempt.call.tags |= {Tag.TIMED}
+        if (attempt := running_attempt.get()) is not None and attempt.open_step is not None:
+            attempt.open_step.tags |= {Tag.TIMED}
         return self._delivery.now()
 
     @property
@@ -153,20 +157,22 @@ class Trial:
     def folder(self) -> Path:
         """An empty folder for this run, such as for a SQLite file. It's deleted when the run ends."""
         with hooks_off():
-            return Path(self._folders.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
+            return Path(
+                self._folder_cleanup.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
+            )
 
-    def _watcher(self, raises: Raises, root: object) -> Watcher:
+    def _watcher_for(self, thing: object, raises: Raises) -> Watcher:
         """Return the watcher for a thing: an ORM's object, a library's real client, or else a fake."""
         kind = raises if isinstance(raises, type) else type(raises)
         if raises is not None and not issubclass(kind, BaseException):
             raise TypeError(f"raises: expected an exception or its class, got {raises!r}")
         errors = FaultErrors.both(raises)
-        library = _library_of(root)
+        library = _library_of(thing)
         if library in {"django", "sqlalchemy"}:
             return Watcher(self._delivery, errors, tags=frozenset({Tag.ORM}))
         if library in self._hooks.errors:  # a real client: its own data says nothing about its effects
             return Watcher(self._delivery, self._hooks.errors[library] if raises is None else errors)
-        return Watcher(self._delivery, errors, root=root, ignore=self._world.findings.ignore)
+        return Watcher(self._delivery, errors, fake_object=thing, ignore=self._world.findings.ignore)
 
 
 def _tests_frames() -> list[FrameType]:

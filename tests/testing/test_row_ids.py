@@ -58,6 +58,6 @@ def test_two_tables_can_hand_out_the_same_id():
         return Outcome(log, Counter([order_id, invoice_id]), started=1.7e9, ended=1.7e9)
 
     reference = Reference([run_with(1, 5), run_with(2, 6), run_with(3, 7)])
-    assert reference.differences(run_with(8, 8), faults=1) == []
+    assert reference.differences(run_with(8, 8), fault_count=1) == []
     mixed_up = replace(run_with(8, 8), ids=Counter([8, 9]))
-    assert "2 distinct values" in reference.differences(mixed_up, faults=1)[0].words
+    assert "2 distinct values" in reference.differences(mixed_up, fault_count=1)[0].words

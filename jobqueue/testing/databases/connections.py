@@ -26,7 +26,7 @@ from jobqueue.testing.workers.watching import Watcher
 from jobqueue.testing.workers.wording import call_words
 from jobqueue.wording import plural
 
-_STATEMENTS = {"execute", "executemany", "executescript"}
+_EXECUTE_METHODS = {"execute", "executemany", "executescript"}
 
 
 def open_connection(
@@ -42,14 +42,14 @@ def open_connection(
     if world.auto:
         tables = watch_tables(world, _database_of(engine, connect))
         tables.changes_unseen = True  # these connections don't report a CREATE TABLE
-        if world.options.skips_ids and attempt:
-            engine.rewrite = tables.with_unusual_id
+        if world.options.uses_unusual_ids and attempt:
+            engine.rewrite_sql = tables.with_unusual_id
 
     if attempt is None:
         tests_cleanup.callback(engine.close)
     else:
         attempt.cleanup.callback(engine.close)
-        engine.prepare()
+        engine.turn_lock_waits_off()
     return Connection(engine.connection, Session(engine, name, watcher))
 
 
@@ -74,14 +74,14 @@ class Session:
         self.watcher = watcher
         self._opened_by = stepping_attempt.get()
 
-    def statement(self, target: Any, method: str, /, *args: Any, **kwargs: Any) -> Any:
+    def run_statement(self, target: Any, method: str, /, *args: Any, **kwargs: Any) -> Any:
         """Call `execute`, `executemany` or `executescript` on a connection or cursor, as a step in a job."""
         if method == "executemany":  # an iterator would be used up when the statement is tried again
             args = tuple(list(arg) if isinstance(arg, Iterator) else arg for arg in args)
-        if self.engine.rewrite and args and isinstance(args[0], str):
-            args = (self.engine.rewrite(args[0]), *args[1:])
+        if self.engine.rewrite_sql and args and isinstance(args[0], str):
+            args = (self.engine.rewrite_sql(args[0]), *args[1:])
         run = partial(getattr(target, method), *args, **kwargs)
-        if (attempt := self._attempt()) is None:
+        if (attempt := self._checked_attempt()) is None:
             return self.watched_cursor(run())
 
         name = f"{self.name}.{method}"
@@ -98,19 +98,19 @@ class Session:
     def _record_writes(self, line: Line, verb: str, cursor: object) -> None:
         """Record how many rows a statement has written. They count as a change once they are committed."""
         if verb == "ROLLBACK":
-            self.engine.uncommitted.clear()
+            self.engine.uncommitted_steps.clear()
         elif verb != "SELECT":
             rows = getattr(cursor, "rowcount", -1)  # -1 is the DB-API's "unknown"
             if rows >= 0:
                 line.outcome = f"-> {plural(rows, 'row')}"
             if rows > 0:
-                self.engine.uncommitted.append(line)
+                self.engine.uncommitted_steps.append(line)
         if not self.engine.in_transaction():
-            self._committed()
+            self._mark_committed()
 
     def commit(self) -> None:
         """Commit the transaction. If a job does it, the crash test can inject a fault here."""
-        if (attempt := self._attempt()) is None:
+        if (attempt := self._checked_attempt()) is None:
             self.engine.connection.commit()
             return
         with self.watcher.step(attempt, f"{self.name}.commit", f"{self.name}.commit()"):
@@ -118,13 +118,13 @@ class Session:
                 retry_while_locked(self.watcher.delivery, attempt, self.engine.connection.commit)
             else:
                 self.engine.connection.commit()
-            self._committed()
+            self._mark_committed()
 
     @contextmanager
     def transaction(self, *args: object, **kwargs: object) -> Iterator[object]:
         """Run psycopg's `transaction()` block; its end is a step."""
-        attempt = self._attempt()
-        earlier_writes = len(self.engine.uncommitted)
+        attempt = self._checked_attempt()
+        earlier_writes = len(self.engine.uncommitted_steps)
         with ExitStack() as block:
             transaction = block.enter_context(self.engine.connection.transaction(*args, **kwargs))
             try:
@@ -133,9 +133,9 @@ class Session:
                     with self.watcher.step(attempt, f"{self.name}.commit", f"end of {self.name}.transaction()"):
                         block.close()
                         if not self.engine.in_transaction():
-                            self._committed()
+                            self._mark_committed()
             except BaseException:
-                del self.engine.uncommitted[earlier_writes:]  # the block's own writes are rolled back
+                del self.engine.uncommitted_steps[earlier_writes:]  # the block's own writes are rolled back
                 raise
 
     def watched_cursor(self, cursor: object) -> Any:
@@ -146,18 +146,18 @@ class Session:
             self.engine.cursors.add(cursor)
         return Cursor(cursor, self)
 
-    def _attempt(self) -> Attempt | None:
-        """Return the attempt that is making a step, or None outside a job."""
+    def _checked_attempt(self) -> Attempt | None:
+        """Return the attempt that is making a step, or None outside a job. Refuse any but the opener."""
         attempt = stepping_attempt.get()
         if attempt is not None and attempt is not self._opened_by:
             why = "the job uses a connection that it didn't open. Workers share none: connect inside the job."
             self.watcher.delivery.stop(attempt, CrashTestError(why))
         return attempt
 
-    def _committed(self) -> None:
+    def _mark_committed(self) -> None:
         """Mark the transaction's writes as changes, now that they are final."""
-        while self.engine.uncommitted:
-            self.engine.uncommitted.pop().changed = True
+        while self.engine.uncommitted_steps:
+            self.engine.uncommitted_steps.pop().changed = True
 
 
 class _SessionProxy(Proxy):
@@ -172,8 +172,8 @@ class _SessionProxy(Proxy):
 
     def __getattr__(self, name: str) -> Any:
         value = super().__getattr__(name)
-        if name in _STATEMENTS:
-            return partial(self._proxy_session.statement, self._proxy_target, name)
+        if name in _EXECUTE_METHODS:
+            return partial(self._proxy_session.run_statement, self._proxy_target, name)
         return value
 
     def __enter__(self) -> Self:

@@ -76,7 +76,7 @@ def _watch(world: World, database: Database) -> Tables:
     # Undo functions run in reverse order, so this one runs before `_open`'s closes the connection.
     world.undo_later(partial(tables.restore, effects.original))
     world.before_first_jobs.append(effects.read_before_jobs)
-    world.readers.append(effects.add_to)
+    world.effect_collectors.append(effects.add_to)
     return tables
 
 

@@ -28,15 +28,15 @@ class Engine:
 
     Attributes:
         cursors: the connection's cursors, which `close` closes too.
-        uncommitted: the steps that have written since the last commit.
-        rewrite: if set, it's given each statement's text, and returns the text to run.
+        uncommitted_steps: those that have written since the last commit.
+        rewrite_sql: if set, it's given each statement's text, and returns the text to run.
     """
 
     def __init__(self, connection: Any) -> None:
         self.connection = connection
         self.cursors: WeakSet[Any] = WeakSet()
-        self.uncommitted: list[Line] = []
-        self.rewrite: Callable[[str], str] | None = None
+        self.uncommitted_steps: list[Line] = []
+        self.rewrite_sql: Callable[[str], str] | None = None
 
     def database_name(self) -> DatabaseName:
         """Return which database the connection leads to."""
@@ -46,7 +46,7 @@ class Engine:
         """Return whether a transaction is open."""
         return not getattr(self.connection, "autocommit", False)
 
-    def prepare(self) -> None:
+    def turn_lock_waits_off(self) -> None:
         """Make statements fail instead of waiting for a lock."""
 
     def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:  # noqa: ARG002 - subclasses use it
@@ -61,7 +61,7 @@ class Engine:
 
     def rollback(self) -> None:
         """Roll back."""
-        self.uncommitted.clear()
+        self.uncommitted_steps.clear()
         self.connection.rollback()
 
     def close(self) -> None:
@@ -87,13 +87,13 @@ class Sqlite(Engine):
         """Return whether a transaction is open."""
         return bool(self.connection.in_transaction)
 
-    def prepare(self) -> None:
+    def turn_lock_waits_off(self) -> None:
         """Turn the busy timeout off."""
         self.connection.execute(NO_WAIT[SQLITE])
 
     def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:
         """Run a statement with the busy timeout turned off again, since many jobs set their own."""
-        self.prepare()
+        self.turn_lock_waits_off()
         return super().without_waiting(sql, run)
 
 
@@ -108,7 +108,7 @@ class Postgres(Engine):
         """Return whether a transaction is open."""
         return self.connection.info.transaction_status.name in {"INTRANS", "INERROR"}
 
-    def prepare(self) -> None:
+    def turn_lock_waits_off(self) -> None:
         """Set a short lock timeout."""
         was_idle = not self.in_transaction()
         self.connection.execute(NO_WAIT[POSTGRES])

@@ -3,8 +3,8 @@
 S3's objects and DynamoDB's items are compared by their last value, and restored (aws_entries.py). Any other
 call that writes counts each time, but of those with one token only the first.
 
-An operation is AWS's name for a call, such as "PutObject", and `given` is the dict of its parameters. A token
-is a parameter that serves as an idempotency key.
+An operation is AWS's name for a call, such as "PutObject". A token is a parameter that serves as an
+idempotency key.
 """
 
 from collections.abc import Callable
@@ -21,7 +21,7 @@ from jobqueue.testing.outside.keys import FirstUses
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import Line
 from jobqueue.testing.tags import Tag
-from jobqueue.testing.workers.attempt import running_attempt
+from jobqueue.testing.workers.attempt import in_job, running_attempt
 from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.wording import call_words
 
@@ -45,38 +45,35 @@ def install(hooks: Hooks) -> None:
     hooks.wrap(BaseClient, "_make_api_call", _call)
 
 
-def _call(world: World, real: Callable[..., Any], client: Any, operation: str, given: dict[str, Any]) -> Any:
-    """Stand in for `_make_api_call`. `given` has the operation's parameters."""
+def _call(world: World, real: Callable[..., Any], client: Any, operation: str, params: dict[str, Any]) -> Any:
+    """Stand in for `_make_api_call`."""
     service = client.meta.service_model.service_name
     name = f"{service}.{operation}"
     if world.auto and not is_mocked_or_local(client):
         world.report_unsupported(
             f"{name} would go to {client.meta.endpoint_url}", "Use moto, or a local endpoint."
         )
-    if (
-        running_attempt.get()
-        and service == "sqs"
-        and operation.startswith(("Receive", "DeleteMessage", "Purge"))
-    ):
+    takes_messages = service == "sqs" and operation.startswith(("Receive", "DeleteMessage", "Purge"))
+    if takes_messages and in_job():
         cure = "Test the function that gets the message."
         world.report_unsupported(f"the job calls {name}, which can't be undone,", cure)
 
     subject = _subject(service, operation)
-    token = next((given[key] for key in _TOKENS if key in given), None)
-    reads = operation.startswith(_READS)
-    tags = {Tag.READ} if reads else {Tag.AWS}
-    if token and not reads:
+    token = next((params[key] for key in _TOKENS if key in params), None)
+    is_read = operation.startswith(_READS)
+    tags = {Tag.READ} if is_read else {Tag.AWS}
+    if token and not is_read:
         tags.add(Tag.KEYED)
 
-    words = f"{name} {_target(given)}".strip()
+    words = f"{name} {_target(params)}".strip()
     with world.step(name, words, _ERRORS, subject=subject, tags=tags, host=host_of(client)) as line:
         # Before the call: botocore adds to the parameters.
-        entries = list(entries_of(client, operation, given)) if world.auto else []
-        fields = _mail_fields(given) if subject == MAIL else _fields(given)
+        entries = list(entries_of(client, operation, params)) if world.auto else []
+        fields = _mail_fields(params) if subject == MAIL else _fields(params)
         with world.tracking_changes(line, entries):
-            reply = real(client, operation, given)
-        if not (entries or reads or operation in _MULTIPART_STEPS):
-            _record_write(world, line, given, fields, token)
+            reply = real(client, operation, params)
+        if not (entries or is_read or operation in _MULTIPART_STEPS):
+            _record_write(world, line, params, fields, token)
     return reply
 
 
@@ -87,29 +84,30 @@ def _subject(service: str, operation: str) -> str:
     return service if service in {"s3", "dynamodb"} else f"{service}.{operation}"
 
 
-def _target(given: dict[str, Any]) -> str:
+def _target(params: dict[str, Any]) -> str:
     """Return the bucket or the table that a call names, with its key."""
-    return "/".join(str(given[key]) for key in ("Bucket", "TableName", "Key") if key in given)
+    return "/".join(str(params[key]) for key in ("Bucket", "TableName", "Key") if key in params)
 
 
-def _record_write(world: World, line: Line, given: dict[str, Any], fields: Fields, token: str | None) -> None:
+def _record_write(world: World, line: Line, params: dict[str, Any], fields: Fields, token: str | None) -> None:
     """Record a write that changes no object or item, such as a message."""
     name = line.name  # such as "sqs.SendMessage"
     operation = name.rpartition(".")[2]
-    queue = given.get("QueueUrl")
-    topic = given.get("TopicArn")
+    queue = params.get("QueueUrl")
+    topic = params.get("TopicArn")
     if operation in _REPEATABLE:
-        target = _target(given)
-        resource = (name, target, given.get("QueueName"), given.get("Name"))
+        target = _target(params)
+        resource = (name, target, params.get("QueueName"), params.get("Name"))
         world.record_effect(line, Effect(name, target, fields), key=resource, replaces=True)
     elif operation == "SendMessageBatch":
-        for message in given["Entries"]:
+        for message in params["Entries"]:
             _record_batch_message(world, line, queue, message)
     elif token:
-        _check_token_reuse(world, line, (name, queue, topic), token, fields)
-        world.record_effect(line, Effect(line.subject, "", fields), key=(name, queue, token))
+        receiver = (name, queue, topic)
+        _check_token_reuse(world, line, receiver, token, fields)
+        world.record_effect(line, Effect(line.subject, label="", fields=fields), key=(name, queue, token))
     else:
-        world.record_effect(line, Effect(line.subject, "", fields))
+        world.record_effect(line, Effect(line.subject, label="", fields=fields))
 
     if token:
         line.key = f"{token} {queue or topic}"
@@ -121,7 +119,7 @@ def _record_write(world: World, line: Line, given: dict[str, Any], fields: Field
 def _record_batch_message(world: World, line: Line, queue: str | None, message: dict[str, Any]) -> None:
     """Record one message of an SQS batch, in which each has its own token."""
     fields = _fields({**message, "Id": ""})  # that id only numbers the batch's messages
-    effect = Effect(line.name, "", fields)
+    effect = Effect(line.name, label="", fields=fields)
     if token := message.get("MessageDeduplicationId"):
         _check_token_reuse(world, line, queue, token, fields)
         world.record_effect(line, effect, key=(queue, token))
@@ -133,20 +131,22 @@ def _check_token_reuse(world: World, line: Line, receiver: object, token: str, f
     """Mark the run as unsafe if one attempt sends two different messages with the same token."""
     if world.auto and (attempt := running_attempt.get()) is not None:
         words = f"{call_words(line.name, (), fields)[:_LONGEST_WORDS]} at {line.where}"
-        world.mark_unsafe(world.per_run("keys", FirstUses).conflict((receiver, attempt), token, fields, words))
+        first_uses = world.per_run("keys", FirstUses)
+        if conflict := first_uses.conflict((receiver, attempt), token, fields, words):
+            world.mark_unsafe(conflict)
 
 
-def _fields(given: dict[str, Any]) -> Fields:
+def _fields(params: dict[str, Any]) -> Fields:
     """Return a call's parameters without its token, as an effect's fields. JSON in a text is taken apart."""
-    parameters = {name: value for name, value in given.items() if name not in _TOKENS}
+    without_token = {name: value for name, value in params.items() if name not in _TOKENS}
     return flat(
-        {name: parsed(value) if isinstance(value, str) else value for name, value in parameters.items()}
+        {name: parsed(value) if isinstance(value, str) else value for name, value in without_token.items()}
     )
 
 
-def _mail_fields(given: dict[str, Any]) -> Fields:
+def _mail_fields(params: dict[str, Any]) -> Fields:
     """Like `_fields`, with the "to" and the "subject" by which the comparison knows a mail's duplicate."""
-    fields = _fields(given)
+    fields = _fields(params)
     recipients = [str(value) for name, value in fields.items() if name.startswith("Destination")]
     subjects = [value for name, value in fields.items() if "Subject" in name or "Template" in name]
     return {"to": ", ".join(recipients), "subject": subjects[0] if subjects else "", **fields}

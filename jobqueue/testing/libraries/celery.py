@@ -42,7 +42,7 @@ from jobqueue.testing.outside.flattening import flat
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CRASH, CrashTestError, faults_of
-from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt, stepping_attempt
+from jobqueue.testing.workers.attempt import Attempt, calls_are_steps, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import users_line
 from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.run_queue import POLICY, Job
@@ -58,12 +58,12 @@ class _RunningTask:
 
     Attributes:
         has_called_retry: whether it has called `self.retry()`.
-        retry: the message which that call has sent. It sends none if the retries are used up.
+        retry_message: the message which that call has sent. It sends none if the retries are used up.
     """
 
     message: Message
     has_called_retry: bool = False
-    retry: Message | None = None
+    retry_message: Message | None = None
 
 
 class _Result(NamedTuple):
@@ -73,10 +73,10 @@ class _Result(NamedTuple):
     value: Any
 
 
-_running: ContextVar[_RunningTask | None] = ContextVar("running_task", default=None)
+_running_task: ContextVar[_RunningTask | None] = ContextVar("running_task", default=None)
 """The task that the current attempt is running; None in the test itself."""
 
-_collected: ContextVar[list[Job] | None] = ContextVar("collected", default=None)
+_first_jobs: ContextVar[list[Job] | None] = ContextVar("first_jobs", default=None)
 """While `trial.run` starts a chain or a group: the jobs that Celery sends for it."""
 
 
@@ -129,10 +129,10 @@ class _QueuedTask:
         _note_unsafe_settings(world, message.task)
 
         running = _RunningTask(message)
-        _running.set(running)  # each attempt has its own context, so a zombie keeps its own value
-        state, value = _trace(world, message, deliveries=len(self._attempts))
+        _running_task.set(running)  # each attempt has its own context, so a zombie keeps its own value
+        state, value = _run_in_tracer(world, message, deliveries=len(self._attempts))
 
-        if (retry := running.retry) is not None and state != _HANDLER_FAILED:
+        if (retry := running.retry_message) is not None and state != _HANDLER_FAILED:
             is_zombie = attempt is not self._attempts[-1]
             if not is_zombie:  # the queue refuses a zombie's report, so its message mustn't count either
                 self._message = replace(retry, task=message.task)
@@ -159,7 +159,7 @@ def _note_unsafe_settings(world: World, task: Any) -> None:
         )
 
 
-def _trace(world: World, message: Message, deliveries: int) -> _Result:
+def _run_in_tracer(world: World, message: Message, deliveries: int) -> _Result:
     """Run a message's task through Celery's tracer."""
     if world.auto:
         message = _as_from_a_broker(message)
@@ -208,29 +208,34 @@ def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
     is_chain_or_group = bool(signature.subtask_type)
     if not world.auto and is_chain_or_group:
         raise CrashTestError("chains and groups run only with @crash_test(auto=True).")
+    if is_chain_or_group:
+        return _first_jobs_of(signature)
+
     if not world.auto and (options.get("link") or options.get("link_error")):
         options = {**options, "link": None, "link_error": None}
         world.findings.warn(
             f"The tasks linked to {signature.task} ({users_line(inspect.currentframe())}) weren't tested. "
             "Links run only with @crash_test(auto=True)."
         )
-    if not is_chain_or_group:
-        options = {"task_id": f"task-{number}", **options}
-        return [_QueuedTask(world, Message(signature.type, signature.args, signature.kwargs, options)).job()]
+    options = {"task_id": f"task-{number}", **options}
+    message = Message(signature.type, signature.args, signature.kwargs, options)
+    return [_QueuedTask(world, message).job()]
 
-    # A chain or a group: let Celery work out which messages come first.
+
+def _first_jobs_of(chain_or_group: Any) -> list[Job]:
+    """Let Celery start a chain or a group, and return the jobs of the messages that reach `_send_task`."""
     jobs: list[Job] = []
-    token = _collected.set(jobs)
+    token = _first_jobs.set(jobs)
     try:
-        signature.clone().apply_async()
+        chain_or_group.clone().apply_async()
     finally:
-        _collected.reset(token)
+        _first_jobs.reset(token)
     return jobs
 
 
 def _retry(_world: World, real: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
     """Stand in for `Task.retry`: record that the running task asks for a retry."""
-    if running := _running.get():
+    if running := _running_task.get():
         running.has_called_retry = True
     return real(*args, **kwargs)
 
@@ -245,13 +250,13 @@ def _apply_async(
     **options: Any,
 ) -> Any:
     """Stand in for `apply_async`: capture a task's own retry, which `deliver` then schedules."""
-    if running := _running.get():
+    if running := _running_task.get():
         sent = Message(task, args or (), kwargs or {}, options)
         # `Task.retry` sends the same task id again, with a higher count of retries.
         if options.get("task_id") == running.message.task_id and sent.retries > running.message.retries:
-            running.retry = sent
+            running.retry_message = sent
             return task.AsyncResult(sent.task_id)
-    if not world.auto and stepping_attempt.get() is not None and task.app.conf.task_always_eager:
+    if not world.auto and calls_are_steps() and task.app.conf.task_always_eager:
         world.report_unwatched(f"runs {task.name} eagerly")
     return real(task, args, kwargs, *rest, **options)
 
@@ -263,8 +268,8 @@ def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *giv
     args = options.pop("args", None)
     kwargs = options.pop("kwargs", None)
     words = sub_tasks.words_of(name.rpartition(".")[2], args, kwargs)
-    collected = _collected.get()
-    is_sent_by_the_test = not in_job() and collected is None
+    first_jobs = _first_jobs.get()
+    is_sent_by_the_test = not in_job() and first_jobs is None
     if not world.auto or is_sent_by_the_test:
         with world.step(f"submit {name}", words, _ERRORS):
             return real(app, name, *given, **named)
@@ -274,14 +279,15 @@ def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *giv
     options["task_id"] = options.get("task_id") or uuid()
     if (task := app.tasks.get(name)) is None:  # another program runs it, so the message is the effect
         with world.step(f"submit {name}", words, _ERRORS, subject=name) as line:
-            world.record_effect(line, Effect(name, "", flat({"args": args, "kwargs": kwargs})))
+            world.record_effect(line, Effect(name, label="", fields=flat({"args": args, "kwargs": kwargs})))
     else:
         # Copied now, because the sender can change its own arguments later.
-        job = _QueuedTask(world, _as_from_a_broker(Message(task, args or (), kwargs or {}, options))).job()
-        if collected is None:
+        message = _as_from_a_broker(Message(task, args or (), kwargs or {}, options))
+        job = _QueuedTask(world, message).job()
+        if first_jobs is None:
             sub_tasks.submit(world, job, words, _ERRORS)
         else:
-            collected.append(job)
+            first_jobs.append(job)
     return app.AsyncResult(options["task_id"])
 
 
@@ -291,7 +297,7 @@ def _refuse_chord(world: World, *_: Any, **__: Any) -> None:
 
 def _is_eager(settings: Any) -> bool:
     """Return `task_always_eager`, but False inside a job, since eager sub-tasks would hide races."""
-    return not in_job() and _collected.get() is None and bool(settings["task_always_eager"])
+    return not in_job() and _first_jobs.get() is None and bool(settings["task_always_eager"])
 
 
 def _without_jitter(_world: World, real: Callable[..., Any], **options: Any) -> Any:

@@ -41,6 +41,8 @@ from jobqueue.testing.workers.attempt import Killed, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import users_line
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
+# An attribute of ours on a wrapper: `_run_query` sets it, and the next `_execute` takes it off.
+_LOCKING_READ = "crash_test_locks"
 _TRANSACTION_PROBLEM = (
     "the test runs inside a transaction. Workers have connections of their own: they wouldn't see its rows, "
     "and would commit for real. Use @pytest.mark.django_db(transaction=True), or TransactionTestCase."
@@ -58,7 +60,7 @@ def install(hooks: Hooks) -> None:
     hooks.wrap(CursorWrapper, "executemany", _execute)
     hooks.wrap(CursorWrapper, "callproc", _call_procedure)
     hooks.wrap(SQLCompiler, "execute_sql", _run_query)
-    hooks.before_run.append(_find_transactions)
+    hooks.before_run.append(_record_tests_transactions)
 
 
 # -- statements, commits and rollbacks -----------------------------------------------------------------------
@@ -72,24 +74,16 @@ def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *arg
         world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     text = sql if isinstance(sql, str) else sql.as_string(wrapper.connection)
     parameters = next(iter([*args, *kwargs.values()]), None)  # `params` or `param_list`, however it's passed
-    is_locking_read = vars(wrapper).pop("crash_test_locks", False)  # from `_run_query`
+    is_locking_read = vars(wrapper).pop(_LOCKING_READ, False)
 
-    # Without `auto`, a job can still read while the test has a transaction open, and only gets a warning.
-    # It must not write, because its write would be committed for real.
     if not world.auto and _is_job_in_tests_transaction(world, wrapper):
-        verb, _, writes = parsed(text)
-        if is_locking_read or (writes and verb not in statements.CONTROL):
-            world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
-        where = users_line(inspect.currentframe())
-        world.findings.warn(
-            f"The job reads the database at {where}, but {_TRANSACTION_PROBLEM}", about="transaction"
-        )
+        _allow_only_plain_read(world, text, is_locking_read=is_locking_read)
 
     run = partial(real, cursor, sql, *args, **kwargs)
     try:
         with wrapper.wrap_database_errors:
             return statements.run_statement(
-                _tracked(world, wrapper), text, parameters, run, cursor, locks=is_locking_read
+                _orm_connection(world, wrapper), text, parameters, run, cursor, locks=is_locking_read
             )
     except Killed:
         with suppress(Exception):  # Django closes the cursor after an `Exception`, which `Killed` isn't
@@ -104,38 +98,51 @@ def _call_procedure(
     if _is_job_in_tests_transaction(world, cursor.db):
         world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     run = partial(real, cursor, name, *args, **kwargs)
-    return statements.run_statement(_tracked(world, cursor.db), f"CALL {name}", (), run, cursor, locks=False)
+    return statements.run_statement(
+        _orm_connection(world, cursor.db), f"CALL {name}", parameters=(), run=run, cursor=cursor, locks=False
+    )
 
 
 def _run_query(_world: World, real: Callable[..., Any], compiler: Any, *args: Any, **kwargs: Any) -> Any:
     """Tell the next statement about `select_for_update`, which Django leaves out of SQLite's SQL."""
-    compiler.connection.crash_test_locks = compiler.query.select_for_update
+    vars(compiler.connection)[_LOCKING_READ] = compiler.query.select_for_update
     try:
         return real(compiler, *args, **kwargs)
     finally:
-        vars(compiler.connection).pop("crash_test_locks", None)
+        vars(compiler.connection).pop(_LOCKING_READ, None)
 
 
 def _commit(world: World, real: Callable[..., Any], wrapper: Any) -> None:
     with wrapper.wrap_database_errors:
-        statements.commit(_tracked(world, wrapper), partial(real, wrapper))
+        statements.commit(_orm_connection(world, wrapper), partial(real, wrapper))
 
 
 def _rollback(world: World, real: Callable[..., Any], wrapper: Any) -> None:
     with hooks_off():
         real(wrapper)
-    statements.after_rollback(_tracked(world, wrapper))
+    statements.after_rollback(_orm_connection(world, wrapper))
 
 
 # -- a test that runs inside a transaction -------------------------------------------------------------------
 
 
-def _find_transactions(world: World) -> None:
+def _record_tests_transactions(world: World) -> None:
     """Record the databases on which the test has a transaction open, since jobs must not use those."""
     wrappers = connections.all(initialized_only=True) if settings.configured else []
     aliases = _aliases_in_transaction(world)
     aliases.clear()
     aliases.update(wrapper.alias for wrapper in wrappers if wrapper.in_atomic_block)
+
+
+def _allow_only_plain_read(world: World, text: str, *, is_locking_read: bool) -> None:
+    """Warn of a job's read beside the test's transaction. Refuse a lock, or a write: it would really commit."""
+    verb, _, writes = parsed(text)
+    if is_locking_read or (writes and verb not in statements.CONTROL):
+        world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
+    where = users_line(inspect.currentframe())
+    world.findings.warn(
+        f"The job reads the database at {where}, but {_TRANSACTION_PROBLEM}", about="transaction"
+    )
 
 
 def _is_job_in_tests_transaction(world: World, wrapper: Any) -> bool:
@@ -208,7 +215,7 @@ def _keep_for_next_worker(world: World, wrapper: Any) -> None:
         wrapper.connection = None
 
 
-def _tracked(world: World, wrapper: Any) -> OrmConnection:
+def _orm_connection(world: World, wrapper: Any) -> OrmConnection:
     """Return the `OrmConnection` of a wrapper's present connection. A new connection gets a new one."""
 
     def new() -> OrmConnection:

@@ -70,14 +70,14 @@ def install(hooks: Hooks) -> None:
 
 def _command(world: World, real: Callable[..., Any], client: Any, *args: Any, **options: Any) -> Any:
     with _step(world, client, [args]) as line:
-        return _replied(line, args, real(client, *args, **options))
+        return _record_reply(line, args, real(client, *args, **options))
 
 
 async def _command_async(
     world: World, real: Callable[..., Any], client: Any, *args: Any, **options: Any
 ) -> Any:
     with _step(world, client, [args]) as line:
-        return _replied(line, args, await real(client, *args, **options))
+        return _record_reply(line, args, await real(client, *args, **options))
 
 
 def _pipeline(world: World, real: Callable[..., Any], pipeline: Any, *args: Any, **options: Any) -> Any:
@@ -133,7 +133,7 @@ def _client_of(script: Any, *args: Any, client: Any = None, **_: Any) -> Any:
 # -- steps ---------------------------------------------------------------------------------------------------
 
 
-def _replied(line: Line, command: Sequence[Any], reply: Any) -> Any:
+def _record_reply(line: Line, command: Sequence[Any], reply: Any) -> Any:
     """Record a command's reply, and return it."""
     line.outcome = returned(reply)
     verb = command[0]
@@ -148,10 +148,10 @@ def _replied(line: Line, command: Sequence[Any], reply: Any) -> Any:
 def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[Line]:
     """Make one step of a command or of a pipeline's commands, and record the keys that it changes."""
     verbs = [as_text(command[0]).upper() for command in commands]
-    server = _server(world, client) if world.auto else None
+    connection = _own_connection(world, client) if world.auto else None
     if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they are no step
         with hooks_off():
-            yield Line("")  # a blank line that no record keeps
+            yield Line(words="")  # a blank line that no record keeps
         return
     if in_job() and (beyond := _BEYOND_KEYS.intersection(verbs)):
         world.report_unsupported(f"the job sends {min(beyond)} to Redis, which can't be undone,")
@@ -159,7 +159,7 @@ def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[
     name = f"redis {' '.join(dict.fromkeys(verbs))}"
     words = f"redis {'; '.join(map(_command_words, commands))}"
     with world.step(name, words, _ERRORS, subject=REDIS) as line:
-        entries = [server.entry(world, key) for key in _possible_keys(commands)] if server else []
+        entries = [connection.entry(world, key) for key in _possible_keys(commands)] if connection else []
         with world.tracking_changes(line, entries):
             yield line
         for verb, command in zip(verbs, commands, strict=True):
@@ -187,7 +187,7 @@ def _possible_keys(commands: list[Sequence[Any]]) -> list[bytes]:
 # -- our own connection --------------------------------------------------------------------------------------
 
 
-class _Server:
+class _OwnConnection:
     """The crash test's own connection to a client's Redis database, to read and restore keys."""
 
     def __init__(self, address: dict[str, Any], *, is_fake: bool) -> None:
@@ -215,10 +215,10 @@ class _Server:
         """Shorten a key's timeout by the simulated time that has passed since the run last used the key."""
         last_used = world.per_run(self, dict[bytes, int])
         now = world.delivery.now()
-        passed = now - last_used.get(key, 0)
+        passed_millis = now - last_used.get(key, 0)
         last_used[key] = now
-        if passed and (left := self.client.pttl(key)) > 0:
-            self.client.pexpire(key, left - passed)  # that deletes it if its time is up
+        if passed_millis and (left_millis := self.client.pttl(key)) > 0:
+            self.client.pexpire(key, left_millis - passed_millis)  # that deletes it if its time is up
 
     def _save(self, key: bytes) -> Callable[[], object]:
         """Return the function that gives a key its present value and timeout again."""
@@ -228,16 +228,16 @@ class _Server:
         return partial(self.client.restore, key, max(0, self.client.pttl(key)), dump, replace=True)
 
 
-def _server(world: World, client: Any) -> _Server:
+def _own_connection(world: World, client: Any) -> _OwnConnection:
     """Return our own connection to a client's server, which is opened once for the search."""
     pool = client.connection_pool
     is_fake = any(kind.__module__.startswith("fakeredis") for kind in pool.connection_class.__mro__)
     address = _fake_address(world, pool) if is_fake else _real_address(world, pool)
 
-    def connect() -> _Server:
-        server = _Server(address, is_fake=is_fake)
-        world.findings.cleanup.callback(server.client.connection_pool.disconnect)
-        return server
+    def connect() -> _OwnConnection:
+        connection = _OwnConnection(address, is_fake=is_fake)
+        world.findings.cleanup.callback(connection.client.connection_pool.disconnect)
+        return connection
 
     return world.per_search((REDIS, *address.items()), connect)
 

@@ -64,7 +64,7 @@ class _NoConnection:
 
 
 @dataclass(slots=True)
-class _Saved:
+class _SavedRecord:
     """Stands in for a job's record in Redis, which all its attempts share."""
 
     meta: dict[str, Any]
@@ -80,7 +80,7 @@ class _CurrentJob(RqJob):
 
     world: World
     meta: dict[str, Any]
-    saved: _Saved
+    saved: _SavedRecord
     work: Callable[[], object]
 
     def _execute(self) -> object:
@@ -104,7 +104,7 @@ class _CurrentJob(RqJob):
         return self.meta
 
 
-def _perform(world: World, job: Any, saved: _Saved, work: Callable[[], object]) -> object:
+def _perform(world: World, job: Any, saved: _SavedRecord, work: Callable[[], object]) -> object:
     """Do `work` through RQ's `perform`, so that `get_current_job()` returns a copy of `job` meanwhile."""
     # Skip `__init__`, and copy the real job's attributes instead.
     current_job: Any = _CurrentJob.__new__(_CurrentJob)
@@ -120,7 +120,7 @@ def _jobs_of(world: World, job: Any, number: int) -> list[Job] | None:
     if not callable(job) or isinstance(job, dict):  # a Celery signature is a callable dict
         return None
     stand_in = RqJob(f"job-{number}", _NoConnection())  # type: ignore[arg-type]
-    saved = _Saved(meta={})
+    saved = _SavedRecord(meta={})
     return [Job(type="job", payload="", work=lambda *_: _perform(world, stand_in, saved, job))]
 
 
@@ -150,9 +150,9 @@ class _QueuedJob:
         self._world = world
         self._job = job
         self._pickled_call = job.data
-        self._saved = _Saved(copy.deepcopy(job.meta))
-        self._retries_after_errors = job.retries_left or 0
-        self._retries_returned = 0
+        self._saved = _SavedRecord(copy.deepcopy(job.meta))
+        self._max_retries_after_errors = job.retries_left or 0
+        self._times_returned_retry = 0
 
     def deliver(self) -> object:
         """Make one attempt."""
@@ -161,7 +161,9 @@ class _QueuedJob:
             result = _perform(self._world, job, self._saved, self._call_function)
         except Exception as error:
             if not job.retries_left:  # `give_up` always raises, and decides what this means for the verdict
-                task_failures.give_up(self._world, "RQ", self.name, error, retries=self._retries_after_errors)
+                task_failures.give_up(
+                    self._world, "RQ", self.name, error, retries=self._max_retries_after_errors
+                )
             seconds = job.get_retry_interval()
             job.retries_left -= 1
             raise task_failures.Retry(seconds, reason=error) from error
@@ -176,10 +178,10 @@ class _QueuedJob:
 
     def _retry_as_asked(self, retry: Any) -> None:
         """Raise `Retry` for a job that has returned `rq.Retry`. With none left, mark the run as unsafe."""
-        if self._retries_returned < retry.max:
+        if self._times_returned_retry < retry.max:
             # The last interval repeats if there are more retries than intervals.
-            seconds = retry.intervals[min(self._retries_returned, len(retry.intervals) - 1)]
-            self._retries_returned += 1
+            seconds = retry.intervals[min(self._times_returned_retry, len(retry.intervals) - 1)]
+            self._times_returned_retry += 1
             raise task_failures.Retry(seconds, reason=None)
         # The result of a worker that has lost its lease counts for nothing, so it can't make the run unsafe.
         attempts = self._world.delivery.live
@@ -196,7 +198,8 @@ def _enqueue(world: World, real: Callable[..., Any], queue: Any, job: Any, *args
     """Stand in for `Queue.enqueue_job`."""
     if not in_job():
         return real(queue, job, *args, **options)
-    return _submit(world, job, 0, *args, **options)
+    delay_millis = 0
+    return _submit(world, job, delay_millis, *args, **options)
 
 
 def _schedule(

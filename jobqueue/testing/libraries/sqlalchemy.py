@@ -44,7 +44,7 @@ def install(hooks: Hooks) -> None:
     hooks.wrap(DefaultDialect, "do_commit", _commit)
     hooks.wrap(DefaultDialect, "do_rollback", _rollback, any_thread=True)  # the garbage collector calls it too
     for method in ("do_execute", "do_executemany", "do_execute_no_params"):  # each has an event of its name
-        getattr(DefaultDialect, method)  # raises in a version without it, which `Hooks` then calls unfit
+        getattr(DefaultDialect, method)  # raises in a version without it, which then counts as unsupported
         _listen(hooks, Engine, method, partial(_on_execute, method))
     if hooks.auto:
         hooks.before_run.append(_refuse_uncommitted_rows)
@@ -74,7 +74,7 @@ def _on_execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
     tracked = _tracked_for_caller(world, context.root_connection)
     query = getattr(context.compiled, "statement", None)
     locks = getattr(query, "_for_update_arg", None) is not None  # SQLite's SQL leaves FOR UPDATE out
-    if world.options.skips_ids and tracked.attempt:
+    if world.options.uses_unusual_ids and tracked.attempt:
         sql = watch_tables(world, tracked.database).with_unusual_id(sql)
     run = partial(getattr(context.dialect, method), cursor, sql, *rest)
     statements.run_statement(tracked, sql, parameters, run, cursor, locks=locks)
@@ -135,19 +135,19 @@ def _unpooled(engine: Engine) -> Any:
     return pool.connect()
 
 
-def _tracked(world: World) -> dict[object, OrmConnection]:
+def _tracked_connections(world: World) -> dict[object, OrmConnection]:
     """Return this run's connections, by their DB-API connections."""
     return world.per_run("sqlalchemy", dict[object, OrmConnection])
 
 
 def _find_tracked(world: World, connection: object) -> OrmConnection | None:
     """Look up what a dialect's method was given: a DB-API connection, or the pool's proxy for one."""
-    return _tracked(world).get(getattr(connection, "dbapi_connection", connection))
+    return _tracked_connections(world).get(getattr(connection, "dbapi_connection", connection))
 
 
 def _tracked_for_caller(world: World, connection: Connection) -> OrmConnection:
     """Return the `OrmConnection` for a statement. With `auto`, a job must have opened the connection itself."""
-    tracked = _tracked(world).get(connection.connection.dbapi_connection)
+    tracked = _tracked_connections(world).get(connection.connection.dbapi_connection)
     if tracked is not None and tracked.attempt is running_attempt.get():
         return tracked
     if world.auto and in_job():
@@ -176,7 +176,7 @@ def _track(world: World, connection: Connection) -> OrmConnection:
         in_transaction=in_transaction,
         errors=FaultErrors.both(engine.dialect.loaded_dbapi.OperationalError),
     )
-    _tracked(world)[dbapi] = tracked
+    _tracked_connections(world)[dbapi] = tracked
     return tracked
 
 

@@ -45,7 +45,7 @@ def give_up(world: World, queue: str, name: str, error: BaseException, *, retrie
     attempt = running_attempt.get()
     if not world.has_faults:
         _fails_without_a_fault(world, name, error)
-    elif attempt is not None and name not in world.findings.failing:
+    elif attempt is not None and name not in world.findings.task_errors:
         if world.delivery.live.has_lease(attempt):  # a zombie's failure counts for nothing
             _judge_failure(world, attempt, name, error, retries)
         if world.auto and attempt.got_injected_error and not world.story.harm:
@@ -64,7 +64,7 @@ def _fails_without_a_fault(world: World, name: str, error: BaseException) -> Non
     refusal.__cause__ = error
     if world.auto:
         world.abort_search(refusal)
-    world.findings.failing[name] = refusal
+    world.findings.task_errors[name] = refusal
     world.findings.warn(
         f"{refusal}, at {line_of(error)}. Check that the test means to try a failing task.", about=name
     )

@@ -15,7 +15,7 @@ from typing import Any, cast
 from jobqueue.testing.outside import pools
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.workers.attempt import stepping_attempt
+from jobqueue.testing.workers.attempt import calls_are_steps
 
 Function = Callable[..., Any]
 
@@ -32,7 +32,7 @@ def _create(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) 
     `real` is the original method. It stays in use for the test's own pools, for those that are created inside a
     watched call, and for subclasses.
     """
-    is_created_by_job = stepping_attempt.get() is not None
+    is_created_by_job = calls_are_steps()
     if not is_created_by_job or type(pool) is not ThreadPool:
         real(pool, *args, **kwargs)
     else:

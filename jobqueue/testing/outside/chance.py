@@ -39,10 +39,10 @@ def _draw(world: World, real: Callable[..., Any], *args: Any) -> Any:
     findings = world.findings
     is_tests_own = world.is_tests_thread()
     is_first_of_the_test = is_tests_own and not findings.has_random_data
-    is_first_of_a_job = not is_tests_own and in_job() and not findings.chance
+    is_first_of_a_job = not is_tests_own and in_job() and not findings.random_source
     frame = inspect.currentframe()
     if (is_first_of_the_test or is_first_of_a_job) and not called_through(frame, _NOT_TEST_DATA):
-        findings.chance = f"at {users_line(frame)}"
+        findings.random_source = f"at {users_line(frame)}"
         findings.has_random_data = is_tests_own
     return real(*args)
 
@@ -55,13 +55,15 @@ def noticed(findings: Findings) -> Iterator[None]:
     """
     before = random.getstate()
     yield
-    if not findings.chance and random.getstate() != before:
-        findings.chance = "from the module random"
+    if not findings.random_source and random.getstate() != before:
+        findings.random_source = "from the module random"
         findings.has_random_data = True
 
 
 def cause(findings: Findings) -> str:
     """Return a sentence that names random data as a possible cause; "" if none was drawn."""
-    if not findings.chance:
+    if not findings.random_source:
         return ""
-    return f"It draws random data {findings.chance}. Use fixed test data, or set a seed in the test's body."
+    return (
+        f"It draws random data {findings.random_source}. Use fixed test data, or set a seed in the test's body."
+    )

@@ -37,9 +37,9 @@ class Findings:
     """Whether some of that I/O went through a hooked library, so that a second search can try it."""
 
     # -- why there may be no verdict
-    unfit: dict[str, str] = field(default_factory=dict)
+    missing_hooks: dict[str, str] = field(default_factory=dict)
     """For each library whose version lacks a function that we hook, a message that says so."""
-    failing: dict[str, CrashTestError] = field(default_factory=dict)
+    task_errors: dict[str, CrashTestError] = field(default_factory=dict)
     """Without `auto`: the error for each task that fails even without a fault, by the task's name."""
 
     # -- noticed by probe.py, which looks at the calls that a job makes
@@ -53,7 +53,7 @@ class Findings:
     """The first line at which the job makes a random value."""
 
     # -- noticed by chance.py and pools.py
-    chance: str = ""
+    random_source: str = ""
     """Where the test or a job draws random data, in words such as "at test_shop.py:7"."""
     has_random_data: bool = False
     """Whether the test itself draws it. A job's random data is usually only a token."""
@@ -61,7 +61,7 @@ class Findings:
     """The line at which the job uses a thread pool."""
 
     # -- resources
-    kept: dict[Hashable, Any] = field(default_factory=dict)
+    cache: dict[Hashable, Any] = field(default_factory=dict)
     """The values of `World.per_search`, such as connections."""
     cleanup: ExitStack = field(default_factory=ExitStack)
     """Closes those, and removes the hooks, when the search ends."""

@@ -25,7 +25,7 @@ from jobqueue.testing.outside.hooks_off import hooks_are_on
 from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice
 from jobqueue.testing.outside.world import WATCH_IT, World
-from jobqueue.testing.workers.attempt import stepping_attempt
+from jobqueue.testing.workers.attempt import calls_are_steps
 
 # Python's audit events for I/O that can't be a step, each with the words for a report.
 _EVENTS = {
@@ -77,8 +77,7 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
 
 def _call_mock(world: World, real: Callable[..., Any], fake: Any, /, *args: Any, **kwargs: Any) -> Any:
     """Stand in for a `Mock`'s call: refuse a job's call of a mock that the test doesn't watch."""
-    is_job_outside_a_step = stepping_attempt.get() is not None
-    if is_job_outside_a_step:
+    if calls_are_steps():
         name = fake._extract_mock_name()  # noqa: SLF001 - a mock has no public name
         is_harmless = name.rpartition(".")[2] in guesses.HARMLESS_MOCKS
         if not is_harmless and not matches_ignore(world.findings.ignore, name):

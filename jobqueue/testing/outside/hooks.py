@@ -37,10 +37,12 @@ _MISSING = object()
 
 
 class _Hook(NamedTuple):
-    """A function of ours that stands in a library's place, and how to put one there again."""
+    """The arguments of one call of `Hooks.wrap`."""
 
-    function: object
-    wrap_again: Callable[[ExitStack], object]
+    holder: Any  # a class or a module
+    name: str
+    wrapper: Wrapper
+    any_thread: bool
 
 
 class Hooks:
@@ -60,7 +62,9 @@ class Hooks:
         self.errors: dict[str, FaultErrors] = {}
         self.adapters: list[Adapter] = []
         self.before_run: list[Callable[[World], object]] = []
-        self._wrapped: dict[tuple[Any, str], _Hook] = {}  # by the class or module, and the function's name
+        # Both by the holder and the function's name.
+        self._hooks: dict[tuple[Any, str], _Hook] = {}
+        self._stand_ins: dict[tuple[Any, str], object] = {}  # the function that `wrap` has put there
 
     @contextmanager
     def installed(self, libraries: Mapping[str, str]) -> Iterator[None]:
@@ -84,9 +88,12 @@ class Hooks:
         A call from any other thread goes straight through, and `World.check_caller` can report it as I/O that
         no fault reaches. With `any_thread` it goes to the wrapper like any other.
         """
-        if (holder, name) not in self._wrapped:
-            wrap = partial(self._wrap, holder, name, wrapper, any_thread=any_thread)
-            self._wrapped[holder, name] = _Hook(wrap(self.findings.cleanup), wrap)
+        if (holder, name) not in self._hooks:
+            hook = _Hook(holder, name, wrapper, any_thread)
+            stand_in = _stand_in_for(hook)
+            self.replace(holder, name, stand_in)
+            self._stand_ins[holder, name] = stand_in
+            self._hooks[holder, name] = hook
 
     def replace(self, holder: Any, name: str, value: object, until: ExitStack | None = None) -> None:
         """Set an attribute of a class or a module until `until` closes, or else until the search ends."""
@@ -96,35 +103,35 @@ class Hooks:
         (until or self.findings.cleanup).callback(undo)
 
     @contextmanager
-    def on_top(self) -> Iterator[None]:
+    def rewrapped(self) -> Iterator[None]:
         """During the block, re-wrap hooked functions that the test has since patched, as requests-mock does."""
         with ExitStack() as block:
-            for (holder, name), hook in list(self._wrapped.items()):
-                if getattr(holder, name) is not hook.function:
-                    hook.wrap_again(block)
+            for (holder, name), hook in list(self._hooks.items()):
+                if getattr(holder, name) is not self._stand_ins[holder, name]:
+                    self.replace(holder, name, _stand_in_for(hook), until=block)
             yield
 
-    def _wrap(self, holder: Any, name: str, wrapper: Wrapper, until: ExitStack, *, any_thread: bool) -> object:
-        """Put the wrapper in place until `until` closes, and return the function that now stands there."""
-        real = getattr(holder, name)
-        what = f"{holder.__name__}.{name}"
-
-        @wraps(real)
-        def call(*args: Any, **kwargs: Any) -> Any:
-            world = World.active
-            if world is not None and hooks_are_on() and (any_thread or world.check_caller(what)):
-                return wrapper(world, real, *args, **kwargs)
-            return real(*args, **kwargs)
-
-        self.replace(holder, name, call, until)
-        return call
-
-    def _install(self, library: str, ours: str) -> None:
-        """Call `install` in our module for a library. If that fails, record the library as unfit."""
+    def _install(self, library: str, our_module: str) -> None:
+        """Call `install` in our module for a library. If that fails, record that it lacks a hook."""
         try:
             with hooks_off():
-                importlib.import_module(ours).install(self)
+                importlib.import_module(our_module).install(self)
         except Exception as error:
             # That matters only if a job uses the library, and probe.py notices whether one does.
             words = f"this version of {library} lacks a hook that the crash test needs ({error})"
-            self.findings.unfit[library] = words
+            self.findings.missing_hooks[library] = words
+
+
+def _stand_in_for(hook: _Hook) -> Callable[..., Any]:
+    """Return a replacement for the function that the hook's holder has now."""
+    real = getattr(hook.holder, hook.name)
+    dotted_name = f"{hook.holder.__name__}.{hook.name}"
+
+    @wraps(real)
+    def call(*args: Any, **kwargs: Any) -> Any:
+        world = World.active
+        if world is not None and hooks_are_on() and (hook.any_thread or world.check_caller(dotted_name)):
+            return hook.wrapper(world, real, *args, **kwargs)
+        return real(*args, **kwargs)
+
+    return call

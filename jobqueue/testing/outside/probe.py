@@ -20,7 +20,7 @@ from jobqueue.testing.outside import files, unhooked_libraries, unwatched_fakes
 from jobqueue.testing.outside.hooks_off import hooks_are_on
 from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.workers.attempt import stepping_attempt
+from jobqueue.testing.workers.attempt import calls_are_steps
 from jobqueue.testing.workers.call_sites import is_users, place
 
 
@@ -61,7 +61,7 @@ def _on_c_call(world: World, caller: FrameType, function: Any) -> None:
 
 def _is_judged(world: World) -> bool:
     """Return whether this is a job's own code with `auto`, and not a call inside one of its steps."""
-    return world.auto and stepping_attempt.get() is not None
+    return world.auto and calls_are_steps()
 
 
 def _note_varying_value(world: World, caller: FrameType, function_name: str) -> bool:

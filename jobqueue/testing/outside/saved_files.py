@@ -42,7 +42,7 @@ def save(world: World, paths: Iterable[Path], site: str) -> None:
 
     def start_saving() -> _SavedFiles:
         saved = _SavedFiles()
-        world.readers.append(saved.add_effects)  # called whenever `trial.run` has finished its jobs
+        world.effect_collectors.append(saved.add_effects)  # called whenever `trial.run` has finished its jobs
         world.undo_later(saved.restore)  # called at the end of the run
         return saved
 

@@ -20,7 +20,7 @@ from jobqueue.testing.outside import files
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on, host_of_call
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.workers.attempt import in_job, stepping_attempt
+from jobqueue.testing.workers.attempt import calls_are_steps, in_job
 from jobqueue.testing.workers.call_sites import called_through
 
 EVENTS = {"socket.connect", "socket.sendto", "socket.sendmsg", "socket.getaddrinfo"}
@@ -77,7 +77,7 @@ def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
     if not world.auto or not _is_part_of_the_run(world):
         return
     if event == "socket.getaddrinfo":
-        if hooks_are_on() and stepping_attempt.get() is not None:
+        if hooks_are_on() and calls_are_steps():
             return  # a look-up changes nothing, and the job's own socket is refused wherever it leads
         host = args[0]
     elif (host := _peer(*args[:2])) is None:

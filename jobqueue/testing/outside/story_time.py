@@ -19,7 +19,7 @@ from typing import Any
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.story_datetime import REAL_DATE, REAL_DATETIME, StoryDate, StoryDatetime
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.workers.attempt import stepping_attempt
+from jobqueue.testing.workers.attempt import calls_are_steps
 from jobqueue.testing.workers.call_sites import is_users
 
 
@@ -105,13 +105,13 @@ class StoryTime:
         """Stand in for `time.monotonic`. Only a job's own code sees simulated time here."""
         # An event loop's timers stay real: a frozen worker's would all fire at once.
         is_in_event_loop = asyncio._get_running_loop() is not None  # noqa: SLF001 - exported
-        if stepping_attempt.get() is None or is_in_event_loop:
+        if not calls_are_steps() or is_in_event_loop:
             return real()
         return real() + world.delivery.now() / 1000
 
     def _simulated_sleep(self, world: World, real: Callable[[float], None], seconds: float) -> None:
         """Stand in for `time.sleep`. A job's sleep advances simulated time, and returns at once."""
-        if stepping_attempt.get() is None:
+        if not calls_are_steps():
             real(seconds)
         else:
             world.delivery.sleep(round(seconds * 1000))

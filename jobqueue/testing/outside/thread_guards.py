@@ -19,7 +19,7 @@ from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.unwatched_io import notice
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.workers.attempt import in_job, stepping_attempt
+from jobqueue.testing.workers.attempt import calls_are_steps, in_job
 from jobqueue.testing.workers.call_sites import called_through
 
 
@@ -49,7 +49,7 @@ def _submit_to_pool(
     if called_through(inspect.currentframe(), ("asgiref.",)):
         cure = "Those run in another thread: test the sync code."
         notice(world, "uses sync_to_async or Django's async ORM", cure)
-    elif world.auto and stepping_attempt.get() is not None:
+    elif world.auto and calls_are_steps():
         return pools.submit(world, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
     elif world.auto or not keeps_attempt:
         cure = "Do that work in the job's own thread, or watch the function around it."

@@ -15,7 +15,7 @@ from jobqueue.testing import guesses
 from jobqueue.testing.outside import files
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CrashTestError
-from jobqueue.testing.workers.attempt import stepping_attempt
+from jobqueue.testing.workers.attempt import calls_are_steps
 from jobqueue.testing.workers.call_sites import called_through, is_users, users_line
 
 
@@ -28,11 +28,13 @@ class _Sending(NamedTuple):
 
 def entered(world: World, frame: FrameType) -> None:
     """Look at a function that has just been called."""
-    may_matter = world.findings.unfit or _is_named_like_a_send(frame.f_code.co_name)
-    if not may_matter or stepping_attempt.get() is None:
+    may_matter = world.findings.missing_hooks or _is_named_like_a_send(frame.f_code.co_name)
+    if not may_matter or not calls_are_steps():
         return
     module = str(frame.f_globals.get("__name__"))
-    unfit = [words for name, words in world.findings.unfit.items() if f"{module}.".startswith(f"{name}.")]
+    unfit = [
+        words for name, words in world.findings.missing_hooks.items() if f"{module}.".startswith(f"{name}.")
+    ]
     sender = _sending_library(frame.f_code, module)
     if not (unfit or sender) or called_through(frame, files.PLUMBING):
         return

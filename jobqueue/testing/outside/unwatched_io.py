@@ -13,7 +13,7 @@ import inspect
 
 from jobqueue.testing.outside import files, sockets
 from jobqueue.testing.outside.world import WATCH_IT, World
-from jobqueue.testing.workers.attempt import running_attempt, stepping_attempt
+from jobqueue.testing.workers.attempt import calls_are_steps, running_attempt
 from jobqueue.testing.workers.call_sites import called_through
 
 USE_CONNECT = "Use Django's or SQLAlchemy's connection, or trial.connect(factory)."
@@ -43,9 +43,8 @@ def notice(world: World, what: str, cure: str = WATCH_IT) -> None:
         # wouldn't, so `die` raises that exception again before the I/O happens.
         attempt.die()
 
-    is_outside_any_step = stepping_attempt.get() is not None
-    if is_outside_any_step:
+    if calls_are_steps():
         world.report_unwatched(what, cure)
-    elif attempt.call is not None and world.auto:
-        # The I/O is part of the step in progress, `attempt.call`. So that step may have changed something.
-        attempt.call.changed = True
+    elif attempt.open_step is not None and world.auto:
+        # The I/O is part of the step in progress, `attempt.open_step`. So that step may have changed something.
+        attempt.open_step.changed = True

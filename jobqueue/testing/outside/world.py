@@ -25,7 +25,7 @@ from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.story import CRASH, FAULTS, ZOMBIE, CrashTestError, Line, Story, UnwatchedError
 from jobqueue.testing.tags import Tag
-from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt, stepping_attempt
+from jobqueue.testing.workers.attempt import Attempt, calls_are_steps, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import called_through, place, users_line
 from jobqueue.testing.workers.delivery import Delivery
 from jobqueue.testing.workers.fault_errors import FaultErrors
@@ -42,14 +42,14 @@ class RunOptions:
     """How a run differs from an ordinary one.
 
     Attributes:
-        steps_unwatched: without `auto`, inject crashes and zombies at library calls too.
-        left_out: which producers do nothing, by their indexes in `World.producers`.
-        skips_ids: whether SQLite gives the jobs' new rows other ids than usual, to show where those ids go.
+        tries_unwatched_calls: without `auto`, inject crashes and zombies at library calls too.
+        left_out_producers: which producers do nothing, by their indexes in `World.producers`.
+        uses_unusual_ids: whether SQLite gives the jobs' new rows other ids, to show where those ids go.
     """
 
-    steps_unwatched: bool = False
-    left_out: frozenset[int] = frozenset()
-    skips_ids: bool = False
+    tries_unwatched_calls: bool = False
+    left_out_producers: frozenset[int] = frozenset()
+    uses_unusual_ids: bool = False
 
 
 @dataclass(slots=True)
@@ -77,22 +77,22 @@ class World:
         self.fakes = WatchedFakes()
         self.producers: list[int] = []  # the numbers of the jobs that run only once, with `retry=False`
         self.before_first_jobs: list[Callable[[], object]] = []  # called at the first `trial.run`
-        self.readers: list[Callable[[Outcome], object]] = []  # add their effects when a `trial.run` ends
+        self.effect_collectors: list[Callable[[Outcome], object]] = []  # called when a `trial.run` ends
 
         # The results, which player.py reads.
         self.outcome = Outcome()
         self.has_outcome = False  # whether the latest `trial.run` got far enough to fill `outcome`
         self.is_restored = False  # whether the run's writes have been undone
         self.reads_pid_at = ""  # the line at which a job read its own process id back, if one did
-        self.refusal: CrashTestError | None = None  # the error from `abort_search`
+        self.abort_error: CrashTestError | None = None  # the error from `abort_search`
 
         self._tests_thread = threading.current_thread()
         self._jobs_have_started = False
         self._jobs_are_running = False
         self._effects = EffectLog()
         self._undo = ExitStack()
-        self._kept: dict[Hashable, Any] = {}
-        self._orm_call: Line | None = None  # the watched ORM call that made the latest statement
+        self._cache: dict[Hashable, Any] = {}
+        self._latest_orm_step: Line | None = None  # the watched ORM call that made the latest statement
 
     @property
     def story(self) -> Story:
@@ -138,19 +138,19 @@ class World:
             yield
         finally:
             self._jobs_are_running = False
-            if self.refusal is not None:
-                raise self.refusal
+            if self.abort_error is not None:
+                raise self.abort_error
 
         if self.auto:
             self.outcome = self._effects.outcome()
             with hooks_off():
-                for read in self.readers:
-                    read(self.outcome)
+                for collect in self.effect_collectors:
+                    collect(self.outcome)
             self.has_outcome = True
 
     def add_producer(self, job: Job, number: int) -> Job:
         """Register a job that runs only once; return it, or an empty job if this run leaves it out."""
-        is_left_out = len(self.producers) in self.options.left_out
+        is_left_out = len(self.producers) in self.options.left_out_producers
         self.producers.append(number)
         return replace(job, work=lambda *_: None) if is_left_out else job
 
@@ -192,7 +192,7 @@ class World:
             faults: the faults that can be injected here.
             host: where the call goes, unless a mock answers.
         """
-        line = Line(words, name, subject=subject, tags=frozenset(tags))
+        line = Line(words=words, name=name, subject=subject, tags=frozenset(tags))
         attempt = running_attempt.get()
         if attempt is None or _is_logging() or not self._becomes_step(attempt, name):
             with hooks_off(host):
@@ -205,22 +205,27 @@ class World:
 
     def _becomes_step(self, attempt: Attempt, name: str) -> bool:
         """Return whether a job's library call is a step. Without `auto`, also list it as unwatched."""
-        is_in_watched_call = stepping_attempt.get() is None
-        is_in_orm_call = attempt.call is not None and Tag.ORM in attempt.call.tags
-        if is_in_watched_call and not is_in_orm_call:  # a fake's call is one step, whatever it does
-            if attempt.call and self.auto:
-                attempt.call.tags |= {Tag.COMPARED}
+        outer_step = attempt.open_step
+        is_in_orm_call = outer_step is not None and Tag.ORM in outer_step.tags
+        if not calls_are_steps() and not is_in_orm_call:  # a fake's call is one step, whatever it does
+            if outer_step and self.auto:
+                outer_step.tags |= {Tag.COMPARED}
             return False
         if self.auto:
             return True
+        self._list_as_unwatched(name, outer_step)
+        return self.options.tries_unwatched_calls
 
-        # A watched ORM call stands for its first statement. No fault can be injected before a second one.
-        is_first_statement = is_in_watched_call and self._orm_call is not attempt.call
+    def _list_as_unwatched(self, name: str, orm_step: Line | None) -> None:
+        """List a library call in the report, unless it's the first statement of a watched ORM call.
+
+        That call's step stands for its first statement. No fault can be injected before a second one.
+        """
+        is_first_statement = not calls_are_steps() and orm_step is not self._latest_orm_step
         if not is_first_statement:
             self.findings.has_library_calls = True
             self.report_unwatched(name)
-        self._orm_call = attempt.call
-        return self.options.steps_unwatched
+        self._latest_orm_step = orm_step
 
     # -- effects -----------------------------------------------------------------------------------------
 
@@ -236,8 +241,11 @@ class World:
     @contextmanager
     def tracking_changes(self, line: Line, entries: Iterable[Entry]) -> Iterator[None]:
         """Around a call, save the keys that it can change for restoring, and record a job's changes to them."""
+        if not self.auto:
+            yield
+            return
         before = []
-        for entry in entries if self.auto else ():
+        for entry in entries:
             self.save_for_undo((entry.store, entry.label), entry.save)
             if in_job():
                 before.append((entry, entry.state()))
@@ -259,11 +267,11 @@ class World:
 
     def per_run(self, key: Hashable, make: Callable[[], T]) -> T:
         """Return the value cached under `key` for this run; `make` creates it on first use."""
-        return _cached(self._kept, key, make)
+        return _cached(self._cache, key, make)
 
     def per_search(self, key: Hashable, make: Callable[[], T]) -> T:
         """Return the value cached under `key` for the whole search; `make` creates it on first use."""
-        return _cached(self.findings.kept, key, make)
+        return _cached(self.findings.cache, key, make)
 
     # -- verdicts ----------------------------------------------------------------------------------------
 
@@ -285,12 +293,12 @@ class World:
             where = users_line(inspect.currentframe())
             problem = f"{what} at {where}" if where else what
             self.abort_search(UnwatchedError(f"{problem}. {cure}"))
-        elif stepping_attempt.get() is not None:
+        elif calls_are_steps():
             self.report_unwatched(what)
 
     def abort_search(self, error: CrashTestError) -> NoReturn:
         """End the search with an error that neither the job nor a library can catch."""
-        self.refusal = self.refusal or error
+        self.abort_error = self.abort_error or error
         if (attempt := running_attempt.get()) is not None:
             self.delivery.stop(attempt, error)
         raise error
@@ -301,9 +309,9 @@ def _is_logging() -> bool:
     return called_through(inspect.currentframe(), ("logging.",))
 
 
-def _cached(kept: dict[Hashable, Any], key: Hashable, make: Callable[[], T]) -> T:
-    if key not in kept:
+def _cached(cache: dict[Hashable, Any], key: Hashable, make: Callable[[], T]) -> T:
+    if key not in cache:
         with hooks_off():
-            kept[key] = make()
-    made: T = kept[key]
+            cache[key] = make()
+    made: T = cache[key]
     return made

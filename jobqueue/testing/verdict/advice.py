@@ -2,7 +2,7 @@
 
 An effect is a step that changed a fake, or a committed row. A run that fits no known pattern gets no advice.
 
-report.py calls `advice` if the job uses no hooked library, and otherwise cures.py, which shares some rules from
+cures.py calls `advice` if the job uses no hooked library. Otherwise it has its own rules, and shares some from
 here. In both, `story` is the failing run and `plain` is the run without a fault.
 """
 

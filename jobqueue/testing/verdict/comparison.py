@@ -40,7 +40,7 @@ class Reference:
         runs: those runs. The clock must be set ahead in one of them, but not in the first.
 
     Attributes:
-        noise: the fields that are compared only in part, as "table.column".
+        partly_compared: the fields that are compared only in part, as "table.column".
 
     Raises:
         CrashTestError: the runs differ in more than ids, times and tokens.
@@ -48,30 +48,27 @@ class Reference:
 
     def __init__(self, runs: list[Outcome]) -> None:
         self._runs = runs
-        self._first = runs[0]
+        self._first_run = runs[0]
         self._patterns = Patterns(runs)
         self._expected = _learn(runs, self._patterns)
-        # `_learn` has given `steady_words` a key for each field whose values vary between the runs.
-        self._shared = SharedTokens(runs, varying=set(self._patterns.steady_words))
-        self.noise = self._patterns.noise
+        # After `_learn`, since the patterns know only the fields of the effects that they have seen.
+        self._shared_tokens = SharedTokens(runs, varying=set(self._patterns.varying_fields))
+        self.partly_compared = self._patterns.partly_compared
 
         # The lines that only make things which are gone when the job ends.
-        lasting_sites = {effect.site for effect in self._first.effects}
-        self._scratch_sites = self._first.scratch_sites - lasting_sites - {""}
+        lasting_sites = {effect.site for effect in self._first_run.effects}
+        self._scratch_sites = self._first_run.scratch_sites - lasting_sites - {""}
 
-    def limits(self) -> Iterator[str]:
+    def notes_on_limits(self) -> Iterator[str]:
         """Yield notes for the report on what isn't compared: a key's timeout, or a repeated mail's token."""
-        if any(TIMEOUT in effect.fields for effect in self._first.effects):
+        if any(TIMEOUT in effect.fields for effect in self._first_run.effects):
             yield "It compared whether a key has a timeout, but not how long that is."
-        if MAIL in self._shared.subjects:
+        if MAIL in self._shared_tokens.subjects:
             yield "One mail must hold the token that is stored. A repeated mail can hold one that isn't."
 
-    def differences(self, outcome: Outcome, faults: int) -> list[Difference]:
-        """Return how a run's effects differ from the expected ones.
-
-        `faults` is the number of faults in the run. One duplicate mail is allowed for each.
-        """
-        variants = self._without_repeats(outcome, faults)
+    def differences(self, outcome: Outcome, fault_count: int) -> list[Difference]:
+        """Return how a run's effects differ from the expected ones. Each fault excuses one duplicate mail."""
+        variants = self._variants_with_fewer_mails(outcome, fault_count)
         # The variant that fits best counts.
         extra, missing = min(map(self._unmatched, variants), key=Unmatched.size)
 
@@ -83,21 +80,21 @@ class Reference:
         return (
             list(describe(Unmatched(extra, missing), outcome, self._patterns))
             or list(self._too_few_distinct_values(outcome))
-            or list(self._shared.differences(values_by_field(outcome.effects)))
+            or list(self._shared_tokens.differences(values_by_field(outcome.effects)))
         )
 
     def repeats_mail(self, outcome: Outcome) -> bool:
         """Return whether a run has sent more mails than a run without faults."""
-        return len(_mails(outcome)) > len(_mails(self._first))
+        return len(_mails(outcome)) > len(_mails(self._first_run))
 
     def unrelated_tokens(self, outcome: Outcome) -> Iterator[tuple[str, str]]:
         """Yield each pair of tables or services that got random values with no visible connection.
 
         Such values can still belong together, as a password and its hash do.
         """
-        return unrelated(outcome, self._patterns.values)
+        return unrelated(outcome, self._patterns.values_by_run)
 
-    def grown(self, outcome: Outcome) -> list[str]:
+    def subjects_with_more_bytes(self, outcome: Outcome) -> list[str]:
         """Return the tables or services that got clearly more binary data than in any run without a fault."""
         largest: Counter[str] = Counter()
         for run in self._runs:
@@ -105,19 +102,19 @@ class Reference:
         sizes = _binary_sizes([effect for effect in outcome.effects if effect.site not in self._scratch_sites])
         return [subject for subject, size in sizes.items() if size > largest[subject] + _SLACK_BYTES]
 
-    def _without_repeats(self, outcome: Outcome, faults: int) -> Iterator[Outcome]:
-        """Yield the outcome, then each variant of it with up to `faults` duplicate mails removed.
+    def _variants_with_fewer_mails(self, outcome: Outcome, fault_count: int) -> Iterator[Outcome]:
+        """Yield the outcome, then each variant of it with up to `fault_count` duplicate mails removed.
 
         No order of steps sends a mail exactly once, so that repeat can't be avoided.
         """
         yield outcome
-        if not faults or not self.repeats_mail(outcome):
+        if not fault_count or not self.repeats_mail(outcome):
             return
         times_sent = Counter(map(_mail_key, _mails(outcome)))
         for index, effect in enumerate(outcome.effects):
             if effect.subject == MAIL and times_sent[_mail_key(effect)] > 1:
                 others = outcome.effects[:index] + outcome.effects[index + 1 :]
-                yield from self._without_repeats(replace(outcome, effects=others), faults - 1)
+                yield from self._variants_with_fewer_mails(replace(outcome, effects=others), fault_count - 1)
 
     def _unmatched(self, outcome: Outcome) -> Unmatched:
         return match(self._expected, outcome, self._patterns)
@@ -129,14 +126,12 @@ class Reference:
         rows that should have different ids but have the same one. Fields that hold times are skipped.
         """
         found = values_by_field(outcome.effects)
-        varying_fields = self._patterns.steady_words.keys()
-        usual_runs = self._patterns.values  # for each run without a fault, its values by field
-        for field in varying_fields:
+        for field in self._patterns.varying_fields:
             values = found[field]
             # A timestamp, or a time of day such as 9:30.
             if any(self._patterns.instant(value) or re.search(r"\d:\d\d", str(value)) for value in values):
                 continue
-            usual = min(len(run[field]) for run in usual_runs)
+            usual = min(len(run[field]) for run in self._patterns.values_by_run)
             # Two tables can hand out the same id, and then one value stands for two rows.
             distinct = sum(max(1, outcome.ids[value]) for value in values)
             if distinct < usual:
@@ -146,7 +141,7 @@ class Reference:
 
 def _learn(runs: list[Outcome], patterns: Patterns) -> list[Expected]:
     """Return the first run's effects, with patterns that all runs fit, or raise `UnsteadyError`."""
-    expected = [Expected(effect, patterns.of(effect)) for effect in runs[0].effects]
+    expected = [Expected(effect, patterns.pattern_for(effect)) for effect in runs[0].effects]
     leftovers = [match(expected, run, patterns) for run in runs[1:]]
     if not any(unmatched.size() for unmatched in leftovers):
         return expected
@@ -154,7 +149,7 @@ def _learn(runs: list[Outcome], patterns: Patterns) -> list[Expected]:
     # Some words don't line up between the runs, as with a random name. Try again with looser patterns.
     for unmatched in leftovers:
         patterns.loosen({effect.subject for effect in unmatched.missing})
-    expected = [Expected(effect, patterns.of(effect)) for effect in runs[0].effects]
+    expected = [Expected(effect, patterns.pattern_for(effect)) for effect in runs[0].effects]
     for run in runs[1:]:
         unmatched = match(expected, run, patterns)
         if unmatched.size():

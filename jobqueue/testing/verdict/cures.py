@@ -1,6 +1,6 @@
-"""With `auto`: suggests a fix for a failing run, in terms of the library that the job uses.
+"""Suggests a fix for a failing run, in terms of the library that the job uses.
 
-report.py calls `cures`, which tries a list of rules. Each looks for one known mistake in the run's steps,
+report.py calls `advice_for`. `cures` tries a list of rules. Each looks for one known mistake in the steps,
 mostly by their tags (tags.py), and returns its advice, or an empty list if it doesn't apply. To add a rule,
 write such a function and put it into that list. The rules for a single wrong effect are in
 difference_cures.py.
@@ -11,9 +11,15 @@ from collections import Counter
 from jobqueue.testing.outside.effects import MAIL
 from jobqueue.testing.story import COMPLETES, CRASH, ERROR, LOST_REPLY, SUB_TASK, UNAVAILABLE, Line, Story
 from jobqueue.testing.tags import Tag
-from jobqueue.testing.verdict.advice import caught, completed_after, if_intended, named
+from jobqueue.testing.verdict.advice import advice, caught, completed_after, given_up, if_intended, named
 from jobqueue.testing.verdict.difference_cures import cures_for_differences, endpoint_pattern
 from jobqueue.testing.verdict.idioms import IDIOMS, idioms_of
+
+
+def advice_for(story: Story, plain: Story) -> list[str]:
+    """Return a report's advice: by this file's rules, or by advice.py's if the job uses no hooked library."""
+    uses_libraries = any(step.subject for step in plain.steps)  # a fake's step has no subject
+    return cures(story, plain) if uses_libraries else advice(story, plain)
 
 
 def cures(story: Story, plain: Story) -> list[str]:
@@ -26,6 +32,7 @@ def cures(story: Story, plain: Story) -> list[str]:
         or cures_for_differences(story, plain)
         or _skipped_effect(story, plain)
         or caught(story)
+        or given_up(story)
     )
     return list(dict.fromkeys(found))
 

@@ -47,7 +47,7 @@ def _closest(expected: Effect, extra: list[Effect], outcome: Outcome, patterns: 
     for effect in extra:
         if effect.subject != expected.subject:
             continue
-        mismatched = _mismatched_fields(patterns.of(expected), effect.labelled(), outcome, patterns)
+        mismatched = _mismatched_fields(patterns.pattern_for(expected), effect.labelled(), outcome, patterns)
         if LABEL not in mismatched:
             candidates.append(_Candidate(effect, mismatched))
     return min(candidates, key=lambda candidate: len(candidate.mismatched), default=None)

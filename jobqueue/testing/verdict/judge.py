@@ -4,10 +4,11 @@ calibration.py creates the `Judge` from three runs without a fault, and player.p
 comparison.py's `Reference` does the comparing. The judge plays further runs when it needs another reference.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import cached_property
 from itertools import combinations
+from typing import Protocol
 
 from jobqueue.testing.outside.effects import MAIL, Outcome
 from jobqueue.testing.outside.findings import Findings
@@ -22,8 +23,11 @@ SHIFT_SECONDS = 61
 _MOST_DIFFERENCES = 8
 
 
-Play = Callable[[RunOptions, int], Outcome]
-"""Runs the test without a fault, with the clock set ahead by so many seconds, and returns its effects."""
+class Play(Protocol):
+    """How the judge gets a further run."""
+
+    def __call__(self, options: RunOptions, shift_seconds: int) -> Outcome:
+        """Run the test without a fault, with the clock set ahead, and return its effects."""
 
 
 class Judge:
@@ -38,10 +42,10 @@ class Judge:
 
     def __init__(self, runs: list[Outcome], play: Play, findings: Findings) -> None:
         self._runs = runs
-        self._play = play
+        self._play_without_fault = play
         self._findings = findings
-        self._usual = Reference(runs)
-        self._by_left_out: dict[frozenset[int], Reference | None] = {}
+        self._reference = Reference(runs)
+        self._references_without: dict[frozenset[int], Reference | None] = {}
         self.subjects = list(dict.fromkeys(effect.subject for effect in runs[0].effects))
         findings.notes = dict.fromkeys(self._notes()) | findings.notes  # ours come first
 
@@ -51,12 +55,12 @@ class Judge:
             yield f"Compared with a run without faults: {', '.join(self.subjects)}."
         if self._findings.ignore:
             yield f"Ignored: {', '.join(self._findings.ignore)}."
-        if self._usual.noise:
-            fields = ", ".join(sorted(self._usual.noise))
+        if self._reference.partly_compared:
+            fields = ", ".join(sorted(self._reference.partly_compared))
             yield f"Ids, times and tokens vary, so it compared only part of: {fields}."
         if MAIL in self.subjects:
             yield "It allows each fault to repeat one mail."
-        yield from self._usual.limits()
+        yield from self._reference.notes_on_limits()
 
     def judge(self, story: Story, outcome: Outcome, producers: list[int]) -> None:
         """Compare a run's effects with the reference; if they differ, set its `differences` and `failure`.
@@ -66,22 +70,22 @@ class Judge:
             outcome: its effects.
             producers: the numbers of its jobs that run only once.
         """
-        faults = len(faults_of(story.plan))
-        differences = self._usual.differences(outcome, faults)
-        if not differences or self._differs_only_in_ids(outcome, faults):
+        fault_count = len(faults_of(story.plan))
+        differences = self._reference.differences(outcome, fault_count)
+        if not differences or self._differs_only_in_ids(outcome, fault_count):
             self._warn_of_doubts(story, outcome)
             return
         for reference in self._without_failed_producers(story, producers):
-            if not reference.differences(outcome, faults):
+            if not reference.differences(outcome, fault_count):
                 return
 
         story.differences = differences
         if story.failure is None:
             story.failure = AssertionError(_failure_message(differences))
 
-    def _differs_only_in_ids(self, outcome: Outcome, faults: int) -> bool:
+    def _differs_only_in_ids(self, outcome: Outcome, fault_count: int) -> bool:
         reference = self._with_other_ids
-        return reference is not None and not reference.differences(outcome, faults)
+        return reference is not None and not reference.differences(outcome, fault_count)
 
     @cached_property
     def _with_other_ids(self) -> Reference | None:
@@ -94,12 +98,13 @@ class Judge:
         if not any(isinstance(row_id, int) for row_id in ids_in_all_runs):
             return None
         with suppress(CrashTestError):  # more than the ids has changed
-            return Reference([self._play(RunOptions(skips_ids=True), 0), *self._runs])
+            run = self._play_without_fault(RunOptions(uses_unusual_ids=True), shift_seconds=0)
+            return Reference([run, *self._runs])
         return None
 
     def _warn_of_doubts(self, story: Story, outcome: Outcome) -> None:
         """Warn if a run that passed repeats a mail, or if the values that aren't compared may hide harm."""
-        if self._usual.repeats_mail(outcome):
+        if self._reference.repeats_mail(outcome):
             mails.warn_if_avoidable(story, self._findings)
 
         last_writes = {step.subject or step.name: step for step in story.steps if step.changed}
@@ -108,7 +113,7 @@ class Judge:
 
     def _warn_of_larger_data(self, outcome: Outcome, last_writes: dict[str, Line]) -> None:
         """Warn if binary data has grown, as an archive does when a retry appends to it again."""
-        for subject in self._usual.grown(outcome):
+        for subject in self._reference.subjects_with_more_bytes(outcome):
             if subject != MAIL and subject in last_writes:
                 self._findings.warn(
                     f"After a fault, the binary data that the job writes at {last_writes[subject].where} is "
@@ -121,7 +126,7 @@ class Judge:
         drawn_at = self._findings.draws_token_at
         if not drawn_at:
             return
-        for subjects in self._usual.unrelated_tokens(outcome):
+        for subjects in self._reference.unrelated_tokens(outcome):
             first, second = (last_writes.get(subject) for subject in subjects)
             if first and second and first.job == second.job and first.attempt != second.attempt:
                 self._findings.warn(
@@ -142,14 +147,15 @@ class Judge:
 
     def _reference_without(self, left_out: frozenset[int]) -> Reference | None:
         """Return the reference for runs in which these producers do nothing; None if the others need them."""
-        if left_out not in self._by_left_out:
+        if left_out not in self._references_without:
+            options = RunOptions(left_out_producers=left_out)
             try:
                 # As for the usual reference: three runs, with the clock set ahead in one.
-                runs = [self._play(RunOptions(left_out=left_out), shift) for shift in (0, SHIFT_SECONDS, 0)]
-                self._by_left_out[left_out] = Reference(runs)
+                runs = [self._play_without_fault(options, shift) for shift in (0, SHIFT_SECONDS, 0)]
+                self._references_without[left_out] = Reference(runs)
             except CrashTestError:
-                self._by_left_out[left_out] = None
-        return self._by_left_out[left_out]
+                self._references_without[left_out] = None
+        return self._references_without[left_out]
 
 
 def _failure_message(differences: list[Difference]) -> str:

@@ -15,7 +15,7 @@ from jobqueue.testing.verdict.patterns import Patterns
 
 
 class Expected(NamedTuple):
-    """An effect of a run without faults, and its pattern from `Patterns.of`."""
+    """An effect of a run without faults, and its pattern from `Patterns.pattern_for`."""
 
     effect: Effect
     pattern: Fields

@@ -34,21 +34,27 @@ class Patterns:
         runs: the runs without a fault. The clock must be set ahead in one of them, but not in the first.
 
     Attributes:
-        values: each run's values.
-        steady_words: for each field that varies, the words that it has in all runs.
-        noise: the fields that are compared only in part, as "table.column".
+        values_by_run: each run's values, by field.
+        partly_compared: the fields that are compared only in part, as "table.column".
     """
 
     def __init__(self, runs: list[Outcome]) -> None:
         self._runs = runs
-        self._first = runs[0]
-        self.values = [values_by_field(run.effects) for run in runs]
-        self.steady_words: dict[Field, Words] = {}
-        self.noise: set[str] = set()
-        self._loose: set[Field] = set()
+        self._first_run = runs[0]
+        self.values_by_run = [values_by_field(run.effects) for run in runs]
+        self._steady_words: dict[Field, Words] = {}  # for each field that varies, the words in all runs
+        self.partly_compared: set[str] = set()
+        self._loose_fields: set[Field] = set()
 
-    def of(self, effect: Effect) -> Fields:
+    @property
+    def varying_fields(self) -> list[Field]:
+        """The fields that differ between the runs, among those that `pattern_for` has seen so far."""
+        return list(self._steady_words)
+
+    def pattern_for(self, effect: Effect) -> Fields:
         """Return an effect's fields and its label, with a pattern in place of each value that varies.
+
+        This also adds to `varying_fields` and `partly_compared`.
 
         Raises:
             CrashTestError: a number varies that is no id, time or token.
@@ -60,7 +66,7 @@ class Patterns:
 
     def loosen(self, subjects: set[str]) -> None:
         """From now on, let the varying fields of these tables or services have any value that isn't empty."""
-        self._loose.update(field for field in self.steady_words if field.subject in subjects)
+        self._loose_fields.update(field for field in self.varying_fields if field.subject in subjects)
 
     def fits(self, expected: object, value: object, outcome: Outcome) -> bool:
         """Return whether a value from the run `outcome` matches a field of a pattern."""
@@ -85,7 +91,7 @@ class Patterns:
         if isinstance(value, int | float):
             # It's a timestamp if, as seconds, milli-, micro- or nanoseconds, it's within a year of the run.
             for seconds in (value, value / 1e3, value / 1e6, value / 1e9):
-                if abs(seconds - self._first.started) < _YEAR_SECONDS:
+                if abs(seconds - self._first_run.started) < _YEAR_SECONDS:
                     return seconds
         return None
 
@@ -94,21 +100,21 @@ class Patterns:
         if instant is None:
             return False
         # Each instant was read some time during its run, which bounds how far apart the two can be.
-        least = outcome.started - self._first.ended - _SLACK_SECONDS
-        most = outcome.ended - self._first.started + _SLACK_SECONDS
+        least = outcome.started - self._first_run.ended - _SLACK_SECONDS
+        most = outcome.ended - self._first_run.started + _SLACK_SECONDS
         return instant == usual or least <= instant - usual <= most
 
     def _expected(self, field: Field, value: object) -> object:
         """Return the value if it's the same in every fault-free run, or else a `Varying` pattern for it."""
-        is_in_all_runs = all(value in values[field] for values in self.values)
+        is_in_all_runs = all(value in values[field] for values in self.values_by_run)
         if is_in_all_runs and _FRACTION_OF_A_SECOND.search(str(value)):
             return value  # no clock gives the same fraction of a second in every run: it's the test's data
 
         instant = self.instant(value)
-        run_seconds = self._first.ended - self._first.started
-        if instant is not None and abs(instant - self._first.started) < run_seconds + _NOW_SECONDS:
+        run_seconds = self._first_run.ended - self._first_run.started
+        if instant is not None and abs(instant - self._first_run.started) < run_seconds + _NOW_SECONDS:
             # Even if it's the same in all runs: a database's clock isn't set ahead, and may count in seconds.
-            self.noise.add(f"{field.subject}.{field.name}")
+            self.partly_compared.add(f"{field.subject}.{field.name}")
             return Varying(instants=(instant,))
 
         if value in _UNSET or is_in_all_runs:
@@ -117,8 +123,10 @@ class Patterns:
 
     def _varying(self, field: Field, value: object, instant: float | None) -> Varying:
         """Return the pattern for a value that some run without a fault lacks."""
-        if field not in self.steady_words:
-            self.steady_words[field] = set.intersection(*(words_of(values[field]) for values in self.values))
+        if field not in self._steady_words:
+            self._steady_words[field] = set.intersection(
+                *(words_of(values[field]) for values in self.values_by_run)
+            )
 
         is_number = isinstance(value, int | float)
         if is_number and instant is None and not self._is_id(field) and not self._is_token(field):
@@ -126,21 +134,21 @@ class Patterns:
 
         # A row's label is its primary key, as in "id=17".
         key_column = re.match(r"(\w+)=", str(value)) if field.name == LABEL else None
-        self.noise.add(f"{field.subject}.{key_column[1]}" if key_column else str(field))
+        self.partly_compared.add(f"{field.subject}.{key_column[1]}" if key_column else str(field))
 
-        if field in self._loose:
+        if field in self._loose_fields:
             return Varying()
         if instant is not None:
             return Varying(instants=(instant,))
         if is_number:
             return Varying()
-        return with_gaps(str(value), self.steady_words[field])
+        return with_gaps(str(value), self._steady_words[field])
 
     def _varying_number_error(self, field: Field, value: object) -> CrashTestError:
         name = f"{field.subject}.{field.name}"
         ignored = name
         if field.subject in {"redis", "cache"}:  # a store's values share one name, which would ignore all keys
-            effects = [effect for effect in self._first.effects if effect.subject == field.subject]
+            effects = [effect for effect in self._first_run.effects if effect.subject == field.subject]
             key = next(effect.label for effect in effects if value in effect.labelled().values())
             ignored = f"{field.subject} {key}"
         return CrashTestError(
@@ -153,7 +161,7 @@ class Patterns:
         if guesses.ID_FIELD.search(field.name):
             return True
         steady = self._steady_values(field)
-        for run, values in zip(self._runs, self.values, strict=True):
+        for run, values in zip(self._runs, self.values_by_run, strict=True):
             # All keys of a store share one field, so it can hold tokens and times too.
             numbers = [value for value in values[field] - steady if isinstance(value, int | float)]
             if any(number not in run.ids and self.instant(number) is None for number in numbers):
@@ -163,10 +171,10 @@ class Patterns:
     def _is_token(self, field: Field) -> bool:
         """Return whether a field's varying numbers also appear in another field, like a code sent by mail."""
         steady = self._steady_values(field)
-        for values in self.values:
+        for values in self.values_by_run:
             if not all(is_shared(value, field, values) for value in values[field] - steady):
                 return False
         return True
 
     def _steady_values(self, field: Field) -> set[object]:
-        return set.intersection(*(values[field] for values in self.values))
+        return set.intersection(*(values[field] for values in self.values_by_run))

@@ -49,44 +49,37 @@ class Killed(BaseException):
 
 
 class Attempt:
-    """One delivery of a job to a worker.
-
-    Attributes:
-        job: the job's number in this run.
-        error: what the job raised, if anything.
-        is_dead: whether its worker has crashed. Its thread can still be unwinding.
-        cleanup: what ends with the attempt, such as its connections. It runs in the attempt's thread.
-        locks: the watched locks that it holds.
-        repeats: how often each call had the same outcome in this turn, to notice a worker that polls.
-        blocked_at: the run's progress counter when this attempt last found a lock taken.
-        call: the innermost step that is in progress.
-        got_injected_error: whether the crash test has injected an error into one of its steps.
-        injected: the errors that the crash test has raised in it.
-        is_slow: whether it was paused without losing its lease.
-    """
+    """One delivery of a job to a worker. `job` is the job's number in this run."""
 
     def __init__(
         self, lease: Lease, job: int, work: Callable[[], object], profile: Profile | None = None
     ) -> None:
         self.lease = lease
         self.job = job
-        self.error: BaseException | None = None
-        self.is_dead = False
+        self.cleanup = contextlib.ExitStack()  # what ends with the attempt, in its thread, such as connections
+
+        # How it has ended.
         self.has_ended = False
-        self.got_injected_error = False
-        self.is_slow = False
-        self.has_reached_a_step = False
-        self.call: Line | None = None
-        self.injected: list[BaseException] = []
-        self.cleanup = contextlib.ExitStack()
-        self.locks: list[Any] = []
-        self.repeats: dict[tuple[str, str], int] = {}
-        self.blocked_at: int | None = None
+        self.error: BaseException | None = None  # what the job raised
+        self.is_dead = False  # whether its worker has crashed; its thread can still be unwinding
         self._times_killed = 0
+
+        # What `Delivery` records, to decide who can run.
+        self.has_reached_a_step = False
+        self.is_slow = False  # whether it was paused without losing its lease
+        self.calls_this_turn: dict[tuple[str, str], int] = {}  # counts by words and outcome, to notice polling
+        self.blocked_at_progress: int | None = None  # `Delivery.progress` when it last had to wait
+
+        # What its steps record.
+        self.open_step: Line | None = None  # the innermost one in progress
+        self.held_locks: list[Any] = []  # the watched ones, which a crash releases
+        self.got_injected_error = False  # also true for a 503, which raises nothing
+        self.injected_errors: list[BaseException] = []  # all that the crash test has raised in it
+
         # The two threads signal each other with these.
         # Unlike `Semaphore`, `SimpleQueue` is written in C, and every story waits on these.
-        self._turn: SimpleQueue[None] = SimpleQueue()
-        self._paused: SimpleQueue[None] = SimpleQueue()
+        self._wakeups: SimpleQueue[None] = SimpleQueue()
+        self._turn_ends: SimpleQueue[None] = SimpleQueue()
         self._thread = threading.Thread(
             target=self._run,
             args=(work, profile, copy_context()),
@@ -98,21 +91,21 @@ class Attempt:
 
     def resume(self) -> None:
         """Start or wake the attempt's thread, which runs until it pauses or ends."""
-        self.repeats.clear()
+        self.calls_this_turn.clear()
         if self._thread.ident is None:
             self._thread.start()
         else:
-            self._turn.put(None)
+            self._wakeups.put(None)
 
     def wait(self, millis: int) -> bool:
         """Wait for the attempt to pause or end; return False if it's still running after `millis`."""
         try:
-            self._paused.get(timeout=millis / 1000)
+            self._turn_ends.get(timeout=millis / 1000)
         except Empty:
             return False
         if self.has_ended:
             self._thread.join()
-            copy_context().run(self._collect)  # the thread's local data went only with the thread
+            copy_context().run(self._collect_garbage)  # the thread's local data went only with the thread
         return True
 
     def position(self) -> str:
@@ -131,10 +124,10 @@ class Attempt:
         if self._thread.is_alive():
             if is_running:  # it may never reach another step
                 _interrupt(self._thread.ident or 0)
-            self._turn.put(None)
+            self._wakeups.put(None)
             self._thread.join(millis / 1000)
             if self.has_ended:
-                copy_context().run(self._collect)
+                copy_context().run(self._collect_garbage)
         if is_running and self._thread.is_alive():
             _clear_pending_interrupt()
 
@@ -146,8 +139,8 @@ class Attempt:
 
     def pause(self) -> None:
         """Give control back to the test's thread, and block until `resume`; raise `Killed` if dead."""
-        self._paused.put(None)
-        self._turn.get()
+        self._turn_ends.put(None)
+        self._wakeups.get()
         if self.is_dead:
             self.die()
 
@@ -157,8 +150,9 @@ class Attempt:
         self._times_killed += 1
         if self._times_killed > _MOST_CAUGHT and self.is_own_thread():
             _kill_at_the_jobs_next_line()
-        self.injected.append(Killed())  # kept, so that `_collect` can clear the frames in its traceback
-        raise self.injected[-1]
+        # Kept, so that `_collect_garbage` can clear the frames in its traceback.
+        self.injected_errors.append(Killed())
+        raise self.injected_errors[-1]
 
     def _run(self, work: Callable[[], object], profile: Profile | None, context: Context) -> None:
         """Do the work, and clean up after it. This is the thread's function."""
@@ -173,18 +167,18 @@ class Attempt:
                     finished(work())
                 except BaseException as error:
                     self.error = error
-                errors = self.injected if self.error is None else [*self.injected, self.error]
+                errors = self.injected_errors if self.error is None else [*self.injected_errors, self.error]
                 # Before the connections close, because a finalizer can use them.
-                copy_context().run(self._collect, errors)
+                copy_context().run(self._collect_garbage, errors)
         except BaseException as error:  # SystemExit too: a job ends its attempt, never the test
             self.error = error
         finally:
-            while self.is_dead and self.locks:  # a process's locks die with it
-                self.locks.pop().release()
+            while self.is_dead and self.held_locks:  # a process's locks die with it
+                self.held_locks.pop().release()
             self.has_ended = True
-            self._paused.put(None)
+            self._turn_ends.put(None)
 
-    def _collect(self, errors: Iterable[BaseException] = ()) -> None:
+    def _collect_garbage(self, errors: Iterable[BaseException] = ()) -> None:
         """Collect the job's garbage, which runs finalizers such as `__del__`.
 
         A crashed worker's finalizers are stopped at their first step. A live worker's take effect, but their
@@ -198,6 +192,11 @@ class Attempt:
 def in_job() -> bool:
     """Return whether the code runs on behalf of a job, and not of the test."""
     return running_attempt.get() is not None
+
+
+def calls_are_steps() -> bool:
+    """Return whether a watched call would now be a step: in a job, but not inside another step."""
+    return stepping_attempt.get() is not None
 
 
 def is_hit_by_fault() -> bool:

@@ -1,13 +1,15 @@
 """Follows a run's plan: at each step of a job, injects the fault or switches workers if the plan says so.
 
-An attempt's thread calls `begin` before each step and `end` after it (watching.py). Each `begin` is a point,
-and the plan names its moves by the points' numbers: with "crash@2", the second `begin` kills its worker.
+An attempt's thread calls `begin_step` and `end_step` around each step (watching.py). Each `begin_step` is a
+point, and the plan names its moves by the points' numbers: with "crash@2", the second one kills its worker.
 A move that needs the other worker pauses this one, and turns.py, in the test's thread, picks who runs next.
 
 Only one thread runs at a time, so nothing here needs a lock. runner.py creates a `Delivery` for each run.
 """
 
 from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import NoReturn
 
 from jobqueue.testing.story import (
@@ -23,7 +25,7 @@ from jobqueue.testing.story import (
     Point,
     Story,
 )
-from jobqueue.testing.workers.attempt import Attempt, Profile
+from jobqueue.testing.workers.attempt import Attempt, Profile, stepping_attempt
 from jobqueue.testing.workers.live_attempts import LiveAttempts
 from jobqueue.testing.workers.run_queue import MINUTE, NeverCompletesError, RunQueue
 
@@ -42,17 +44,17 @@ class Delivery:
         story: holds the plan, and records what happens.
         usual_calls: how often each call occurs without a fault; None while that isn't known yet.
         hang_millis: how long a worker can run without a step.
-        explains: whether to keep the event log, and where each step is and whether it changes something.
+        records_details: whether to keep the event log, each step's place, and whether it changes something.
             Only a report needs that, so the runs that it shows are repeated with this on.
     """
 
     def __init__(
-        self, story: Story, usual_calls: Counter[str] | None, hang_millis: int, *, explains: bool
+        self, story: Story, usual_calls: Counter[str] | None, hang_millis: int, *, records_details: bool
     ) -> None:
         self.story = story
-        self.explains = explains
+        self.records_details = records_details
         self.hang_millis = hang_millis
-        self.queue = RunQueue(story.log if explains else None)
+        self.queue = RunQueue(story.log if records_details else None)
         self.live = LiveAttempts()
         self.profile: Profile | None = None  # a function for `sys.setprofile` in the workers' threads
         self._planned_moves = dict(story.plan)
@@ -60,7 +62,7 @@ class Delivery:
 
         # The run's state.
         self.progress = 0  # counts steps and reports, to tell whether anything has happened
-        self.open_steps = 0  # how many steps are in progress; watching.py counts them
+        self.open_steps = 0  # how many steps are in progress
         self.stop_error: BaseException | None = None  # set by `stop`, for the test's thread to raise
         self._waited_millis = 0  # spent in sleeps and polls; the queue's clock leaves it out
 
@@ -88,7 +90,7 @@ class Delivery:
 
     # -- steps -------------------------------------------------------------------------------------------
 
-    def begin(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> None:
+    def begin_step(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> None:
         """Before a step, inject the fault or switch workers, if the plan says so for this step.
 
         An error or a lost reply is only stored in `line.fault`, for the caller to raise.
@@ -109,7 +111,7 @@ class Delivery:
         while True:
             move = self.reach_point(line.name, self._possible_moves(attempt, faults))
             if move == CRASH:
-                self.record_event(attempt, f"crashes before {line.name}", CRASH, line.where)
+                self.record_event(attempt, f"crashes before {line.name}", fault=CRASH, where=line.where)
                 attempt.die()
             if move == ZOMBIE:
                 self._freeze(attempt)
@@ -136,18 +138,32 @@ class Delivery:
         if ZOMBIE in moves and self.queue.unfinished > 1:
             moves += (OVERLAP,)
         # Switching back without a step in between would only repeat another story.
-        has_stepped_in_this_turn = bool(attempt.repeats)
+        has_stepped_in_this_turn = bool(attempt.calls_this_turn)
         if self._other_can_run(attempt) and (has_stepped_in_this_turn or attempt is self.live.holder):
             moves += (SWITCH,)
         return moves
 
-    def end(self, attempt: Attempt, line: Line) -> None:
+    @contextmanager
+    def inside_step(self, attempt: Attempt, line: Line) -> Iterator[None]:
+        """Mark a step as in progress. Whatever the block calls in turn belongs to that step."""
+        token = stepping_attempt.set(None)
+        outer_step = attempt.open_step
+        attempt.open_step = line
+        self.open_steps += 1
+        try:
+            yield
+        finally:
+            stepping_attempt.reset(token)
+            attempt.open_step = outer_step
+            self.open_steps -= 1
+
+    def end_step(self, attempt: Attempt, line: Line) -> None:
         """Record a finished step. If it repeats as in a polling loop, advance time and let others run."""
         self._record(attempt, line)
         self.progress += 1
         call = line.words, line.outcome
-        times = attempt.repeats.get(call, 0) + 1
-        attempt.repeats[call] = times
+        times = attempt.calls_this_turn.get(call, 0) + 1
+        attempt.calls_this_turn[call] = times
         if self.progress > MOST_STEPS:
             self.give_up(attempt, f"it's still running after {MOST_STEPS:,} steps, with {line.words}")
         if times == 1 or self._usual_calls is None:
@@ -166,7 +182,7 @@ class Delivery:
         """Let the other worker run, since it may hold a lock. Return False if it can't: that's a deadlock."""
         if not self._other_can_run(attempt):
             return False
-        attempt.blocked_at = self.progress
+        attempt.blocked_at_progress = self.progress
         self.record_event(attempt, "waits for the other worker")
         attempt.pause()
         return True
@@ -182,7 +198,7 @@ class Delivery:
 
     def _freeze(self, attempt: Attempt) -> None:
         """Turn the holder into the zombie, and block its thread until it gets another turn."""
-        self.record_event(attempt, "freezes; its lease expires", ZOMBIE)
+        self.record_event(attempt, "freezes; its lease expires", fault=ZOMBIE)
         self.add_to_timeline(attempt, "froze")
         self.live.put_aside(attempt)
         self.lose_worker(attempt)
@@ -191,7 +207,7 @@ class Delivery:
 
     def _slow_down(self, attempt: Attempt) -> None:
         """Like `_freeze`, but the attempt keeps its lease."""
-        self.record_event(attempt, "is slow, but keeps its lease", OVERLAP)
+        self.record_event(attempt, "is slow, but keeps its lease", fault=OVERLAP)
         self.live.put_aside(attempt)
         attempt.is_slow = True
         self.live.workers_replaced += 1  # so the next job goes to another worker
@@ -200,7 +216,7 @@ class Delivery:
     def _other_can_run(self, attempt: Attempt) -> bool:
         """Return whether another attempt is alive, unless it waits for a lock and nothing has happened."""
         other = self.live.other_than(attempt)
-        return other is not None and other.blocked_at != self.progress
+        return other is not None and other.blocked_at_progress != self.progress
 
     # -- what turns.py uses too --------------------------------------------------------------------------
 

@@ -75,7 +75,7 @@ def _is_fault(error: BaseException, attempt: Attempt) -> bool:
     """Return whether the crash test has raised an error, or has caused it with a 503."""
     status = getattr(getattr(error, "response", None), "status_code", None)
     is_our_reply = attempt.got_injected_error and status == HTTPStatus.SERVICE_UNAVAILABLE
-    return is_our_reply or any(error is ours for ours in attempt.injected)
+    return is_our_reply or any(error is ours for ours in attempt.injected_errors)
 
 
 def _innermost(entry: TracebackType) -> TracebackType:

@@ -1,6 +1,6 @@
 """The base class of the stand-ins that a test gets from `trial.watch` and `trial.connect`.
 
-A `Proxy` behaves like its target, even for `isinstance`. The subclasses in watched.py and
+A `Proxy` behaves like its target, even for `isinstance`. The subclasses in watched.py, watched_lock.py and
 databases/connections.py intercept the calls that become steps.
 """
 

@@ -7,90 +7,109 @@ Plain data, such as `bank.charges`, is returned as it is.
 
 import inspect
 import operator
-import threading
 from collections.abc import Callable, Iterable
 from dataclasses import is_dataclass
 from enum import Enum
 from functools import partial
-from types import BuiltinMethodType, CodeType, FunctionType, MethodType, ModuleType
+from types import CodeType, FunctionType, MethodType, ModuleType
 from typing import Any
 
 from jobqueue.testing.guesses import key_in
-from jobqueue.testing.story import CRASH, ZOMBIE, Line
-from jobqueue.testing.workers.attempt import stepping_attempt
-from jobqueue.testing.workers.call_sites import place
+from jobqueue.testing.workers.attempt import calls_are_steps
 from jobqueue.testing.workers.proxy import Proxy, unwrapped
-from jobqueue.testing.workers.watching import Watcher
-from jobqueue.testing.workers.wording import call_words, returned, shown
+from jobqueue.testing.workers.watched_lock import LOCK_TYPES, WatchedLock
+from jobqueue.testing.workers.watching import NamedProxy, Watcher
+from jobqueue.testing.workers.wording import call_words, shown
 
-LOCKS = (type(threading.Lock()), type(threading.RLock()), threading.Semaphore)
-_FUNCTION_TYPES = {FunctionType, MethodType, BuiltinMethodType}
 _MODULES_OF_DATA = {"builtins", "collections", "datetime", "decimal", "fractions", "pathlib", "uuid"}
+
+
+# -- what gets a proxy ------------------------------------------------------------------------------------
 
 
 def watched(thing: object, name: str, watcher: Watcher) -> Any:
     """Wrap an object in the kind of proxy that fits it; a proxy stays as it is."""
     if isinstance(thing, Proxy):
         return thing
-    if isinstance(thing, LOCKS):
+    if isinstance(thing, LOCK_TYPES):
         return WatchedLock(thing, name, watcher)
     if hasattr(type(thing), "__next__"):
         return WatchedIterator(thing, name, watcher)
     return Watched(thing, name, watcher)
 
 
-class _NamedProxy(Proxy):
-    """A proxy with the name that reports show for it, and the watcher that makes its steps."""
-
-    _proxy_name: str
-    _proxy_watcher: Watcher
-
-    def __init__(self, target: object, name: str, watcher: Watcher) -> None:
-        super().__init__(target)
-        self.__dict__.update(_proxy_name=name, _proxy_watcher=watcher)  # an assignment would go to the target
+def _attribute_needs_proxy(name: str, value: object) -> bool:
+    """Return whether an attribute of a watched object is watched too."""
+    if name.startswith("__"):
+        return False
+    if callable(value):  # even outside a job: the test can hand `bank.charge` to one
+        return not _is_data(value)
+    return _value_needs_proxy(value)
 
 
-def _as_step(function: Callable[..., Any], form: str) -> Callable[..., Any]:
+def _result_needs_proxy(called: object, result: object) -> bool:
+    """Return whether a call's result is watched too. Only a new instance or a context manager can be."""
+    is_context_manager = hasattr(result, "__enter__") or hasattr(result, "__aenter__")
+    return (isinstance(called, type) or is_context_manager) and _value_needs_proxy(result)
+
+
+def _value_needs_proxy(value: object) -> bool:
+    """Return whether a job gets a value that it can make steps with. The test and the fakes get real ones."""
+    return not _is_data(value) and calls_are_steps()
+
+
+def _is_data(value: object) -> bool:
+    """Return whether a value is plain data that needs no proxy: a number, list, record or exception class."""
+    if isinstance(value, type):
+        return issubclass(value, BaseException | Enum)
+    if callable(value) or isinstance(value, ModuleType):
+        return False
+    if isinstance(value, str | bytes | int | float | tuple | Enum):
+        return True
+    if is_dataclass(value):  # with methods, it's a fake
+        return not any(
+            callable(member) for name, member in vars(type(value)).items() if not name.startswith("_")
+        )
+    return type(value).__module__.partition(".")[0] in _MODULES_OF_DATA
+
+
+# -- the proxies ------------------------------------------------------------------------------------------
+
+
+def _operator_step(function: Callable[..., Any], template: str) -> Callable[..., Any]:
     """Return an operator method for `Watched` that makes a step.
 
-    `form` is its template in reports, filled with the proxy's name and then the operands: "{}[{}]" becomes
+    For reports, `template` is filled with the proxy's name and then the operands: "{}[{}]" becomes
     "cache['a']". The step's name leaves the operands out, as in "cache[...]".
     """
 
-    def method(self: _NamedProxy, *args: object) -> Any:
+    def method(self: NamedProxy, *args: object) -> Any:
         def words() -> str:
-            return form.format(self._proxy_name, *map(shown, args))
+            return template.format(self._proxy_name, *map(shown, args))
 
-        name = form.format(self._proxy_name, "...", "...")
+        name = template.format(self._proxy_name, "...", "...")
         return self._proxy_watcher.call(name, words, partial(function, self._proxy_target, *args))
 
     return method
 
 
-class Watched(_NamedProxy):
+class Watched(NamedProxy):
     """An object or function whose calls are steps, also those through its attributes: `client.orders.add()`."""
 
     # Python looks operators up on the class, so `__getattr__` never sees them.
-    __getitem__ = _as_step(operator.getitem, "{}[{}]")
-    __setitem__ = _as_step(operator.setitem, "{}[{}] = {}")
-    __delitem__ = _as_step(operator.delitem, "del {}[{}]")
-    __contains__ = _as_step(operator.contains, "{1} in {0}")
-    __iter__ = _as_step(iter, "iter({})")
-    __len__ = _as_step(len, "len({})")
+    __getitem__ = _operator_step(operator.getitem, "{}[{}]")
+    __setitem__ = _operator_step(operator.setitem, "{}[{}] = {}")
+    __delitem__ = _operator_step(operator.delitem, "del {}[{}]")
+    __contains__ = _operator_step(operator.contains, "{1} in {0}")
+    __iter__ = _operator_step(iter, "iter({})")
+    __len__ = _operator_step(len, "len({})")
 
     def __getattr__(self, name: str) -> Any:
         """Return the target's attribute: watched if a job can make calls through it, and otherwise as it is."""
         value = super().__getattr__(name)
-        if name.startswith("__"):
-            return value
-        name = f"{self._proxy_name}.{name}"
-        if type(value) in _FUNCTION_TYPES:  # nearly every step comes this way
-            return Watched(value, name, self._proxy_watcher)
-        if _is_data(value):
-            return value
-        if not callable(value) and stepping_attempt.get() is None:  # the test's assertions get the real object
-            return value
-        return watched(value, name, self._proxy_watcher)
+        if _attribute_needs_proxy(name, value):
+            return watched(value, f"{self._proxy_name}.{name}", self._proxy_watcher)
+        return value
 
     def __setattr__(self, name: str, value: object) -> None:
         dotted_name = f"{self._proxy_name}.{name}"
@@ -106,19 +125,13 @@ class Watched(_NamedProxy):
         real_kwargs = {keyword: unwrapped(value) for keyword, value in kwargs.items()}
         function = partial(target, *map(unwrapped, args), **real_kwargs)
         key = None  # looking for an idempotency key is slow, so only a run that records details does it
-        if watcher.delivery.explains and stepping_attempt.get():
+        if watcher.delivery.records_details and calls_are_steps():
             key = key_in(_named_values(target, args, kwargs), watcher.ignore)
 
         if _is_async(target):
             return watcher.call_async(name, words, function, key)
         result = watcher.call(name, words, function, key)
-        if result is None:
-            return None
-
-        is_context_manager = hasattr(result, "__enter__") or hasattr(result, "__aenter__")
-        if isinstance(target, type) or is_context_manager:
-            return self._proxy_watch_result(result)
-        return result
+        return watched(result, name, watcher) if _result_needs_proxy(target, result) else result
 
     def __get__(self, instance: object, _owner: object = None) -> Any:
         # Patched into a class, a function is a method and needs its `self`.
@@ -128,7 +141,7 @@ class Watched(_NamedProxy):
     def __enter__(self) -> Any:
         name = f"with {self._proxy_name}"
         entered = self._proxy_watcher.call(name, lambda: name, self._proxy_target.__enter__)
-        return self._proxy_watch_result(entered)
+        return self._proxy_watch_entered(entered)
 
     def __exit__(self, *details: object) -> Any:
         name = f"end of with {self._proxy_name}"
@@ -137,66 +150,25 @@ class Watched(_NamedProxy):
     async def __aenter__(self) -> Any:
         name = f"with {self._proxy_name}"
         entered = await self._proxy_watcher.call_async(name, lambda: name, self._proxy_target.__aenter__)
-        return self._proxy_watch_result(entered)
+        return self._proxy_watch_entered(entered)
 
     async def __aexit__(self, *details: object) -> Any:
         name = f"end of with {self._proxy_name}"
         leave = partial(self._proxy_target.__aexit__, *details)
         return await self._proxy_watcher.call_async(name, lambda: name, leave)
 
-    def _proxy_watch_result(self, value: object) -> object:
-        """Watch what a call or a `with` gives a job, under this proxy's name, unless it's plain data."""
-        if _is_data(value) or stepping_attempt.get() is None:
-            return value
-        return watched(value, self._proxy_name, self._proxy_watcher)
+    def _proxy_watch_entered(self, value: object) -> object:
+        """Return what `with ... as` binds. It's watched under this proxy's name."""
+        return watched(value, self._proxy_name, self._proxy_watcher) if _value_needs_proxy(value) else value
 
 
 class WatchedIterator(Watched):
     """A watched iterator, such as a file. With `__next__` on `Watched`, every proxy would be an `Iterator`."""
 
-    __next__ = _as_step(next, "next({})")
+    __next__ = _operator_step(next, "next({})")
 
 
 WatchedIterator.__name__ = "Watched"  # a report shows an argument of either class as <Watched>
-
-
-class WatchedLock(_NamedProxy):
-    """A lock of `threading`. A worker that finds it taken lets the other one run; a crash releases it."""
-
-    def acquire(self, blocking: bool = True, timeout: float | None = -1) -> bool:  # noqa: FBT001, FBT002
-        """Take the lock. In a job this is a step at which the worker can crash or freeze, but gets no error."""
-        lock = self._proxy_target
-        has_timeout = timeout not in {-1, None}
-        attempt = stepping_attempt.get()
-        if attempt is None:
-            return bool(lock.acquire(blocking, timeout) if has_timeout else lock.acquire(blocking))
-
-        delivery = self._proxy_watcher.delivery
-        name = f"{self._proxy_name}.acquire"
-        line = Line(f"{name}()", name, place(inspect.currentframe()))
-        delivery.begin(attempt, line, (CRASH, ZOMBIE))
-        # A real wait would hang, because only one worker runs at a time. With a timeout, it fails at once.
-        may_wait = blocking and not has_timeout
-        while not (is_acquired := lock.acquire(blocking=False)) and may_wait:
-            if not delivery.wait_for_other(attempt):
-                delivery.give_up(attempt, f"it waits forever for {self._proxy_name}, at {line.where}")
-        if is_acquired:
-            attempt.locks.append(lock)
-        line.outcome = returned(is_acquired)
-        delivery.end(attempt, line)
-        return bool(is_acquired)
-
-    def release(self) -> None:
-        """Release the lock."""
-        if (attempt := stepping_attempt.get()) and self._proxy_target in attempt.locks:
-            attempt.locks.remove(self._proxy_target)
-        self._proxy_target.release()
-
-    def __enter__(self) -> bool:
-        return self.acquire()
-
-    def __exit__(self, *_: object) -> None:
-        self.release()
 
 
 def _named_values(
@@ -217,18 +189,3 @@ def _is_async(function: object) -> bool:
     """Return whether a function or method is `async`, in a fraction of the time that `inspect` takes."""
     code = getattr(function, "__code__", None)
     return type(code) is CodeType and bool(code.co_flags & inspect.CO_COROUTINE)
-
-
-def _is_data(value: object) -> bool:
-    """Return whether a value is plain data that needs no proxy: a number, list, record or exception class."""
-    if isinstance(value, type):
-        return issubclass(value, BaseException | Enum)
-    if callable(value) or isinstance(value, ModuleType):
-        return False
-    if isinstance(value, str | bytes | int | float | tuple | Enum):
-        return True
-    if is_dataclass(value):  # with methods, it's a fake
-        return not any(
-            callable(member) for name, member in vars(type(value)).items() if not name.startswith("_")
-        )
-    return type(value).__module__.partition(".")[0] in _MODULES_OF_DATA

@@ -18,6 +18,7 @@ from jobqueue.testing.workers.attempt import Attempt, running_attempt, stepping_
 from jobqueue.testing.workers.call_sites import place
 from jobqueue.testing.workers.delivery import Delivery
 from jobqueue.testing.workers.fault_errors import FaultErrors
+from jobqueue.testing.workers.proxy import Proxy
 from jobqueue.testing.workers.snapshots import state_of
 from jobqueue.testing.workers.wording import returned
 
@@ -31,16 +32,16 @@ class Watcher:
     Args:
         delivery: runs the workers, and has the plan of faults.
         errors: what an error and a lost reply raise.
-        root: if the test watches a fake, that fake. Its state shows whether a step changed something.
-        fake: the name of that fake.
+        fake_object: if the test watches a fake, that fake. Its state shows whether a step changed something.
+        fake_name: the name of that fake.
         tags: the tags of all its steps.
         ignore: the test's `ignore`, which can say that an argument is no idempotency key.
     """
 
     delivery: Delivery
     errors: FaultErrors = field(default_factory=FaultErrors)
-    root: object = None
-    fake: str = ""
+    fake_object: object = None
+    fake_name: str = ""
     tags: frozenset[str] = frozenset()
     ignore: tuple[str, ...] = ()
 
@@ -82,8 +83,8 @@ class Watcher:
 
         An injected error is raised instead of running the block. A lost reply is raised after the block.
         """
-        where = place(inspect.currentframe()) if self.delivery.explains else ""
-        line = Line(words, name, where, tags=self.tags, fake=self.fake)
+        where = place(inspect.currentframe()) if self.delivery.records_details else ""
+        line = Line(words=words, name=name, where=where, tags=self.tags, fake=self.fake_name)
         if key is not None:
             line.key = key.value
             line.doubtful_key_name = "" if key.is_certain else key.name
@@ -95,48 +96,42 @@ class Watcher:
 
         The block makes the real call. What happens to it depends on the planned fault:
 
-            crash       `begin` raises `Killed`, so the block doesn't run
-            zombie      `begin` waits until the worker wakes up, and then the block runs
+            crash       `begin_step` raises `Killed`, so the block doesn't run
+            zombie      `begin_step` waits until the worker wakes up, and then the block runs
             error       the block doesn't run, and the injected error is raised
             503         the block runs, and must make up the reply instead of calling
             lost reply  the block runs, and the injected error replaces its result or its exception
         """
-        self.delivery.begin(attempt, line, faults)  # this sets `line.fault`
+        self.delivery.begin_step(attempt, line, faults)  # this sets `line.fault`
         if line.fault == ERROR and UNAVAILABLE not in line.tags:
             line.outcome = "raises; no effect"
-            self.delivery.end(attempt, line)
-            raise self._inject(line)
+            self.delivery.end_step(attempt, line)
+            raise self._error_to_inject(line)
 
-        state_before = state_of(self.root) if self.delivery.explains else None
-        # Whatever the call does in turn belongs to this step. outside/world.py reads these three values.
-        token = stepping_attempt.set(None)
-        outer_call = attempt.call
-        attempt.call = line
-        self.delivery.open_steps += 1
+        state_before = state_of(self.fake_object) if self.delivery.records_details else None
         try:
-            yield line
-        except Exception as error:
-            # The call's own exception is a reply too, so a lost reply hides it from the job.
-            if line.fault != LOST_REPLY:
-                line.outcome = f"raises {error_text(error)}"
-                raise
+            with self.delivery.inside_step(attempt, line):
+                try:
+                    yield line
+                except Exception as error:
+                    # The call's own exception is a reply too, so a lost reply hides it from the job.
+                    if line.fault != LOST_REPLY:
+                        line.outcome = f"raises {error_text(error)}"
+                        raise
         finally:
-            stepping_attempt.reset(token)
-            attempt.call = outer_call
-            self.delivery.open_steps -= 1
             self._record_result(attempt, line, state_before)
 
         if line.fault == LOST_REPLY:
-            raise self._inject(line)
+            raise self._error_to_inject(line)
 
     def _record_result(self, attempt: Attempt, line: Line, state_before: object) -> None:
         """Finish a step's line, and add it to the story unless the worker has died during the step."""
-        if self.delivery.explains and not line.changed:
-            line.changed = state_of(self.root) != state_before
+        if self.delivery.records_details and not line.changed:
+            line.changed = state_of(self.fake_object) != state_before
         if line.fault == LOST_REPLY:
             line.outcome = _LOST_REPLY_OUTCOME
         if not attempt.is_dead:
-            self.delivery.end(attempt, line)
+            self.delivery.end_step(attempt, line)
 
     def _postpone_lost_reply(self, work: Awaitable[object], line: Line) -> Awaitable[None]:
         """Return an awaitable that does `work`, and only then raises the lost reply's error.
@@ -149,15 +144,26 @@ class Watcher:
         async def lose_reply() -> None:
             await work
             line.fault = LOST_REPLY
-            raise self._inject(line)
+            raise self._error_to_inject(line)
 
         line.fault = None
         line.outcome = _LOST_REPLY_OUTCOME
         return lose_reply()
 
-    def _inject(self, line: Line) -> BaseException:
+    def _error_to_inject(self, line: Line) -> BaseException:
         """Return the error to raise for a step's fault, and remember that it's ours."""
         error = self.errors.exception_for(line)
         if (attempt := running_attempt.get()) is not None:
-            attempt.injected.append(error)
+            attempt.injected_errors.append(error)
         return error
+
+
+class NamedProxy(Proxy):
+    """A proxy with the name that reports show for it, and the watcher that makes its steps."""
+
+    _proxy_name: str
+    _proxy_watcher: Watcher
+
+    def __init__(self, target: object, name: str, watcher: Watcher) -> None:
+        super().__init__(target)
+        self.__dict__.update(_proxy_name=name, _proxy_watcher=watcher)  # an assignment would go to the target
