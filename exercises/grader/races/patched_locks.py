@@ -118,7 +118,9 @@ class Lock:
         thread = CONTROL.current_thread()
         if not self._real_lock.acquire(blocking=False):
             seconds = timeout if blocking else 0.0
-            has_lock = self._wait_really(seconds) if thread is None else self._wait_scheduled(thread, seconds)
+            has_lock = (
+                self._wait_unscheduled(seconds) if thread is None else self._wait_scheduled(thread, seconds)
+            )
             if not has_lock:
                 return False
 
@@ -152,7 +154,7 @@ class Lock:
                 return False
         return True
 
-    def _wait_really(self, seconds: float) -> bool:
+    def _wait_unscheduled(self, seconds: float) -> bool:
         """Block on the real lock, unless nobody could ever release it. Return whether it was acquired."""
         # The count leaves out the main thread, but includes the one that listens to the grader. A thread that
         # has just been started may not be counted yet.

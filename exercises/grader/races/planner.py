@@ -44,7 +44,7 @@ class Planner:
         self._bounds = bounds
         self._run = run
         self.tried = Tried()
-        self._outcomes: dict[Schedule, Outcome] = {}  # of the runs with at most one switch
+        self._earlier_runs: dict[Schedule, Outcome] = {}  # those with at most one switch
         self._futile_sections: set[Section] = set()
         # Each thread starts once: "ABC", "BCA", "CAB". Only random schedules have other orders.
         self._serial_schedules = [Schedule(threads[first:] + threads[:first]) for first in range(len(threads))]
@@ -59,8 +59,8 @@ class Planner:
 
     def _try_no_switch(self) -> Iterator[Outcome]:
         for serial in self._serial_schedules:
-            self._outcomes[serial] = self._run(serial)
-            yield self._outcomes[serial]
+            self._earlier_runs[serial] = self._run(serial)
+            yield self._earlier_runs[serial]
             self.tried.none += 1
 
     def _try_one_switch(self, *, within_line: bool) -> Iterator[Outcome]:
@@ -70,26 +70,26 @@ class Planner:
             self.tried.left += len(candidates) - len(chosen)
 
             for switch in chosen:
-                section = self._section(serial, switch)
+                section = self._section_of(serial, switch)
                 if section in self._futile_sections:
                     self.tried.alike += 1
                     continue
                 schedule = Schedule(serial.order, (switch,))
                 outcome = self._run(schedule)
-                self._outcomes[schedule] = outcome
+                self._earlier_runs[schedule] = outcome
                 self._remember_if_futile(section, outcome)
                 yield outcome
                 self.tried.one += 1
 
     def _single_switches(self, serial: Schedule, *, within_line: bool) -> list[Step]:
         """Return the steps of a run without switches at which a switch is worth trying."""
-        outcome = self._outcomes[serial]
+        outcome = self._earlier_runs[serial]
         switches = []
         for thread in serial.order[:-1]:  # the last thread has nobody left to switch to
-            steps = _steps(outcome, thread, within_line=within_line)
+            steps = _steps_of(outcome, thread, within_line=within_line)
             if self._bounds.nested:
                 outer = outer_sections(outcome.sections[thread])
-                steps = [step for step in steps if self._section(serial, step).number in outer]
+                steps = [step for step in steps if self._section_of(serial, step).number in outer]
             switches += steps
         return switches
 
@@ -101,10 +101,10 @@ class Planner:
                 self.tried.two_in_all -= 1
                 continue
             outcome = self._run(schedule)
-            first_only = schedule.without(1)
+            first_only = schedule.without(index=1)
             second = schedule.switches[1]
-            if first_only in self._outcomes and self._is_reached(first_only, second):
-                self._remember_if_futile(self._section(first_only, second), outcome)
+            if first_only in self._earlier_runs and self._is_reached(first_only, second):
+                self._remember_if_futile(self._section_of(first_only, second), outcome)
             yield outcome
             self.tried.two += 1
 
@@ -114,12 +114,12 @@ class Planner:
         line_starts = {}
         for serial in self._serial_schedules:
             starter = serial.order[0]
-            line_starts[starter] = _steps(self._outcomes[serial], starter, within_line=False)
+            line_starts[starter] = _steps_of(self._earlier_runs[serial], starter, within_line=False)
 
         for serial in self._serial_schedules:
             starter, *others = list(serial.order)
             for first in line_starts[starter]:
-                if self._section(serial, first) in self._futile_sections:
+                if self._section_of(serial, first) in self._futile_sections:
                     continue
                 for other in others:
                     for second in line_starts[other]:
@@ -127,16 +127,16 @@ class Planner:
 
     def _is_second_switch_pointless(self, schedule: Schedule) -> bool:
         """Return whether the run with only the first switch shows that the second can't change anything."""
-        first_only = schedule.without(1)
+        first_only = schedule.without(index=1)
         second = schedule.switches[1]
-        if first_only not in self._outcomes:
+        if first_only not in self._earlier_runs:
             return False
         if not self._is_reached(first_only, second):
             return True
-        return self._section(first_only, second) in self._futile_sections
+        return self._section_of(first_only, second) in self._futile_sections
 
     def _try_random_switches(self) -> Iterator[Outcome]:
-        step_lines = self._outcomes[Schedule(self._threads)].step_lines
+        step_lines = self._earlier_runs[Schedule(self._threads)].step_lines
         steps = []
         for thread in self._threads:
             steps += [Step(thread, index + 1) for index in range(len(step_lines[thread]))]
@@ -158,19 +158,19 @@ class Planner:
         if len(others) != 1:
             return False
         serial = Schedule(schedule.order)
-        if self._outcomes[serial].any_has_waited:
+        if self._earlier_runs[serial].any_has_waited:
             return False
         switches = [
             step for step in schedule.switches if step.thread == starter and self._is_reached(serial, step)
         ]
-        return all(self._section(serial, step) in self._futile_sections for step in switches)
+        return all(self._section_of(serial, step) in self._futile_sections for step in switches)
 
     def _is_reached(self, seen_in: Schedule, step: Step) -> bool:
-        return step.number <= len(self._outcomes[seen_in].sections[step.thread])
+        return step.number <= len(self._earlier_runs[seen_in].sections[step.thread])
 
-    def _section(self, seen_in: Schedule, step: Step) -> Section:
+    def _section_of(self, seen_in: Schedule, step: Step) -> Section:
         """Return the critical section that a step was in during an earlier run."""
-        sections = self._outcomes[seen_in].sections[step.thread]
+        sections = self._earlier_runs[seen_in].sections[step.thread]
         return Section(seen_in, step.thread, sections[step.number - 1])
 
     def _remember_if_futile(self, section: Section, outcome: Outcome) -> None:
@@ -193,7 +193,7 @@ def outer_sections(sections: Sequence[int]) -> set[int]:
     }
 
 
-def _steps(outcome: Outcome, thread: str, *, within_line: bool) -> list[Step]:
+def _steps_of(outcome: Outcome, thread: str, *, within_line: bool) -> list[Step]:
     """Return a thread's steps that are within a line, or else those that start a line."""
     steps = []
     previous_line = None

@@ -17,7 +17,7 @@ It also ends runs that would never end: a thread that loops, or that blocks in s
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import partial
 from time import perf_counter  # bound now: an answer may patch modules
 from types import CodeType
@@ -26,7 +26,7 @@ from typing import NoReturn
 from exercises.grader.races.events import Event, EventKind
 from exercises.grader.races.points import Points
 from exercises.grader.races.scheduler import Abort, Scheduler, Thread, Undecided
-from exercises.grader.races.schedules import NO_SECTION, Step
+from exercises.grader.races.schedules import Step
 from exercises.grader.races.tracer import TRACING, Instructions
 
 # Both are in the tracer's units of progress, which are about one for each instruction.
@@ -49,10 +49,9 @@ class _Tracking:
     switch_steps: set[int]
     last_traced_step: int
     is_traced: bool = True
-    sections: list[int] = field(default_factory=list)  # the critical section of each step
-    instructions: int = 0  # nothing else reveals an endless loop on a single line
+    instruction_count: int = 0  # nothing else reveals an endless loop on a single line
     progress: int = 0
-    preempt_at: int = PREEMPT_AFTER
+    preempt_at_progress: int = PREEMPT_AFTER
 
 
 class ScheduledRun:
@@ -78,7 +77,7 @@ class ScheduledRun:
         traced_bodies = {name: partial(_call_traced, body) for name, body in bodies.items()}
         self.scheduler = Scheduler(traced_bodies, points.paths, on_event)
         self._points = points
-        self._all_steps = all_steps
+        self._records_all_steps = all_steps
         self._tracking: dict[Thread, _Tracking] = {}
         for thread in self.scheduler.threads:
             switch_steps = {step.number for step in switches if step.thread == thread.name}
@@ -96,7 +95,7 @@ class ScheduledRun:
     @property
     def sections(self) -> dict[str, list[int]]:
         """For each thread, the number of the critical section that each recorded step is in."""
-        return {thread.name: tracking.sections for thread, tracking in self._tracking.items()}
+        return {thread.name: thread.step_sections for thread in self._tracking}
 
     def run(self) -> None:
         """Run all threads to their end.
@@ -152,8 +151,8 @@ class ScheduledRun:
         thread = self.scheduler.active
         tracking = self._tracking[thread]
         line = instructions.lines[index]
-        tracking.instructions += 1
-        if tracking.instructions > ENDLESS_AFTER:
+        tracking.instruction_count += 1
+        if tracking.instruction_count > ENDLESS_AFTER:
             self._abort_endless_loop(line or thread.line)
         if instructions.is_switch_point[index]:
             self._take_step(thread, line or thread.line)
@@ -167,10 +166,10 @@ class ScheduledRun:
         tracking = self._tracking[thread]
         thread.line = line or thread.line
         tracking.progress += amount
-        if tracking.progress >= tracking.preempt_at:
+        if tracking.progress >= tracking.preempt_at_progress:
             if tracking.progress >= ENDLESS_AFTER:
                 self._abort_endless_loop(line)
-            tracking.preempt_at += PREEMPT_AFTER
+            tracking.preempt_at_progress += PREEMPT_AFTER
             self.scheduler.interrupt(thread)
         if self.scheduler.failure is not None:
             raise Abort
@@ -178,14 +177,10 @@ class ScheduledRun:
     def _take_step(self, thread: Thread, line: int) -> None:
         """Record that a thread has reached a switch point, and switch threads if the schedule says so."""
         tracking = self._tracking[thread]
-        thread.line = line
-        thread.step_lines.append(line)
-        # Each acquire and each release begins a new section, so their count serves as its number.
-        tracking.sections.append(thread.lock_operations if thread.locks_held > 0 else NO_SECTION)
-        number = len(thread.step_lines)
+        number = thread.record_step(line)
         if number in tracking.switch_steps:
             self._switch(thread)
-        tracking.is_traced = self._all_steps or number < tracking.last_traced_step
+        tracking.is_traced = self._records_all_steps or number < tracking.last_traced_step
 
     def _switch(self, thread: Thread) -> None:
         """Make a planned thread switch, and record whether the other threads all blocked straight away."""

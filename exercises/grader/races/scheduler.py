@@ -24,6 +24,7 @@ from sys import _getframe  # bound now: an answer may patch modules
 
 from exercises.grader.races.events import Event, EventKind, Wait
 from exercises.grader.races.patched_locks import CONTROL, NO_LIMIT, Lock
+from exercises.grader.races.schedules import NO_SECTION
 
 OWN_THREADS = "your code starts threads of its own, which the checker does not steer"
 
@@ -61,12 +62,13 @@ class Thread:
         self.is_muted = False  # `play.py` sets it while the thread's steps are to be ignored
         self.was_refused = False  # a lock sets it when an acquire without waiting fails
 
-        # Where it is in the answer's code. `scheduled_run.py` keeps these two up to date.
+        # Where it is in the answer's code. `ScheduledRun` also moves `line` on between steps.
         self.line = 0
         self.step_lines: list[int] = []  # the line of each switch point that it has reached
+        self.step_sections: list[int] = []  # the critical section that each of those was in
 
-        self.locks_held = 0
-        self.lock_operations = 0  # acquires and releases so far
+        self._locks_held = 0
+        self._lock_operations = 0  # acquires and releases so far
 
         # Its current or latest wait.
         self.is_blocked = False
@@ -74,21 +76,29 @@ class Thread:
         self.wakes_at: float | None = None  # on the clock `CONTROL.skipped_seconds`; None without a timeout
         self.has_timed_out = False
 
+    def record_step(self, line: int) -> int:
+        """Record that this thread has reached a switch point, and return the step's number, from 1."""
+        self.line = line
+        self.step_lines.append(line)
+        # Each acquire and each release begins a new section, so their count serves as its number.
+        self.step_sections.append(self._lock_operations if self._locks_held > 0 else NO_SECTION)
+        return len(self.step_lines)
+
     def wait(self, lock: Lock | None, seconds: float) -> bool:
         """Let other threads run until the lock is released or `seconds` pass. Return False on a timeout."""
         return self._scheduler.wait(self, lock, seconds)
 
     def on_acquired(self, lock: Lock) -> None:
         """Record that this thread has acquired a lock."""
-        self.locks_held += 1
-        self.lock_operations += 1
+        self._locks_held += 1
+        self._lock_operations += 1
         if not lock.is_condition_waiter:
             self._scheduler.record(Event(EventKind.ACQUIRES, self.name, line=lock.taken_in_line))
 
     def on_released(self, lock: Lock) -> None:
         """Record that this thread has released a lock, and let the threads that wait for it try again."""
-        self.locks_held -= 1
-        self.lock_operations += 1
+        self._locks_held -= 1
+        self._lock_operations += 1
         for other in self._scheduler.threads:
             if other.waits_for is lock:
                 other.is_blocked = False

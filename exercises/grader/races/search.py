@@ -11,6 +11,7 @@ This runs in the answer's process, for `service.py`. The grader judges the outco
 asking for more once one is wrong. `planner.py` chooses the schedules, simplest first.
 """
 
+from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 from time import perf_counter  # bound now: an answer may patch modules
 
@@ -57,24 +58,26 @@ class Exploration:
             # An outer section is a critical section that leads straight into another.
             if any(outer_sections(sections) for sections in outcome.sections.values()):
                 self._has_nested_locks = True
-            self._keep_if_new(outcome, new)
-            # A wait with a timeout can end in two ways, so run it again `impatient`, which makes it time out.
-            if outcome.has_timed_wait and outcome.end is None and _is_simple(outcome.schedule):
-                self._keep_if_new(self._runner.run(outcome.schedule, impatient=True), new)
+            for variant in self._with_timeout_variant(outcome):
+                variant.number = self._planner.tried.all + 1  # the planner counts a run only when it goes on
+                results = repr((variant.calls, variant.end))
+                if results not in self._seen_results:
+                    self._seen_results.add(results)
+                    new.append(variant)
             self._is_done = self._should_give_up(outcome)
-        return Progress(new, asdict(self._planner.tried), self._is_done, self._has_nested_locks)
+        return Progress(
+            outcomes=new, tried=asdict(self._planner.tried), done=self._is_done, nested=self._has_nested_locks
+        )
 
     def _run(self, schedule: Schedule) -> Outcome:
-        """Run a schedule. Of a simple one, record every step: the planner finds places to switch in them."""
-        return self._runner.run(schedule, all_steps=_is_simple(schedule))
+        """Run a schedule. With at most one switch, record every step: the planner picks switches from them."""
+        return self._runner.run(schedule, all_steps=_has_at_most_one_switch(schedule))
 
-    def _keep_if_new(self, outcome: Outcome, new: list[Outcome]) -> None:
-        """Number an outcome, and add it to `new` unless an earlier run had the same results and end."""
-        outcome.number = self._planner.tried.all + 1
-        results = repr((outcome.calls, outcome.end))
-        if results not in self._seen_results:
-            self._seen_results.add(results)
-            new.append(outcome)
+    def _with_timeout_variant(self, outcome: Outcome) -> Iterator[Outcome]:
+        """Yield an outcome. A wait with a timeout can end in two ways, so also yield a run that times out."""
+        yield outcome
+        if outcome.has_timed_wait and outcome.end is None and _has_at_most_one_switch(outcome.schedule):
+            yield self._runner.run(outcome.schedule, impatient=True)
 
     def _should_give_up(self, outcome: Outcome) -> bool:
         """Return whether to end the search. Undecided runs are slow, and may leave threads that never end."""
@@ -87,6 +90,5 @@ class Exploration:
         return self._endless_loops >= MOST_ENDLESS_LOOPS
 
 
-def _is_simple(schedule: Schedule) -> bool:
-    """Return whether a schedule has at most one switch."""
+def _has_at_most_one_switch(schedule: Schedule) -> bool:
     return len(schedule.switches) <= 1
