@@ -214,7 +214,7 @@ class Worker:
 
     def _supervise(self, poll: Callable[[HandlerThreads], None], *, keeps_polling: bool) -> None:
         """Start the worker's threads, watch them until `poll` returns or `stop` is called, and end them."""
-        is_over = threading.Event()
+        has_shut_down = threading.Event()
         errors: list[BaseException] = []
         threads = HandlerThreads(self._settings.threads, partial(self._work, keeps_polling=keeps_polling))
 
@@ -225,26 +225,29 @@ class Worker:
                 errors.append(error)
 
         self._stall.restart()
-        _start_thread("heartbeat", lambda: self._heart.run(is_over.is_set))
+        _start_thread("heartbeat", lambda: self._heart.run(has_shut_down.is_set))
         polling_thread = _start_thread("poller", poll_and_keep_error)
         try:
             while polling_thread.is_alive() and not self._stop.is_set():
                 polling_thread.join(WATCH_MILLIS / 1000)
-                self._watch(threads)
+                self._record_stall(threads)
+                self._enforce_timeout(threads)
         finally:
             self._shut_down(threads, polling_thread)
             threads.close()
-            is_over.set()
+            has_shut_down.set()  # last, so that leases are renewed during the grace period
         if errors:
             raise errors[0]
 
-    def _watch(self, threads: HandlerThreads) -> None:
-        """Record a stall of the process, and fail the attempts whose handlers have run for too long."""
+    def _record_stall(self, threads: HandlerThreads) -> None:
+        """Record in each run how long the process has stood still, which can explain a lost lease."""
         stalled_millis = self._stall.stalled_millis()
         for run in threads.running():
             run.standstill_millis = max(run.standstill_millis, stalled_millis)
         self._stall.restart()
 
+    def _enforce_timeout(self, threads: HandlerThreads) -> None:
+        """Fail the attempts whose handlers have run for too long."""
         timeout = self._timeout_millis
         if timeout is None:
             return
@@ -264,7 +267,8 @@ class Worker:
         releasing_thread = _start_thread("releaser", lambda: self._reporter.release(threads.take_back()))
 
         while not (threads.wait_for_end(WATCH_MILLIS) or self._stop.is_grace_over()):
-            self._watch(threads)
+            self._record_stall(threads)
+            self._enforce_timeout(threads)
         self._end_late_handlers(threads)
         for thread in (releasing_thread, polling_thread):
             thread.join(max(0, last_calls_end - real_time.now()) / 1000)
@@ -293,7 +297,8 @@ class Worker:
 
     def _work(self, run: Run, threads: HandlerThreads, *, keeps_polling: bool) -> bool:
         """Run one job to its end and report it; return False if it timed out, and another thread has it."""
-        if run.ending is None:  # else this thread has taken over a run that timed out, and only reports it
+        has_timed_out = run.ending is not None  # then this thread has taken the run over, only to report it
+        if not has_timed_out:
             if self._stop.is_set():
                 self._reporter.release([run])
             elif self._heart.is_lost(run.held):
