@@ -33,6 +33,7 @@ def test_state_that_outlives_an_object_is_noticed(source: str) -> None:
     "source",
     [
         "class Q:\n LIMIT = 3\n def __init__(self, name='', types=()): self.jobs = []",
+        "class Q:\n def view(self, job): return vars(job)",
         "import enum\nclass Q:\n class Status(enum.Enum):\n  DONE = 1",
         "import dataclasses as d\n@d.dataclass\nclass Q:\n jobs: list = d.field(default_factory=list)",
     ],

@@ -2,7 +2,9 @@
 
 Each run gets a new object of the answer's class. But a global list, or a counter on the class, would survive
 the run and change the next one. For such an answer, `service.py` executes the file again before each run. That
-is slower, so it's only done where needed. State in a closure or on a function's attribute isn't noticed.
+is several times slower, so it's only done where needed.
+
+Not noticed: state in a closure, an attribute that a class or function only gets later, and `globals()[...]`.
 """
 
 from collections.abc import Mapping
@@ -25,13 +27,15 @@ STATELESS_MODULES = frozenset({"typing", "__future__", "logging", "re", "datacla
 
 def keeps_state(module_globals: Mapping[str, object], reassigned: Reassigned) -> bool:
     """Return whether a global, a class attribute or a default argument of the answer may change."""
-    if reassigned.any_attribute or reassigned.global_names & set(module_globals):
+    if reassigned.global_names & set(module_globals):
         return True
     assigned_attributes = reassigned.attributes | reassigned.set_in_init
     for cls in _answers_classes(module_globals):
         if _class_attributes(cls) & assigned_attributes:
             return True
-        if not issubclass(cls, Enum) and _holds_mutable_value(vars(cls)):
+        if issubclass(cls, Enum):
+            continue
+        if _holds_mutable_value(vars(cls)) or (reassigned.any_attribute and _has_class_variable(cls)):
             return True
     return _holds_mutable_value(module_globals)
 
@@ -52,6 +56,12 @@ def _class_attributes(cls: type) -> set[str]:
     """Return the attributes that all objects of a class share, so no slots and no dataclass fields."""
     names = {name for name, value in vars(cls).items() if not isinstance(value, MemberDescriptorType)}
     return names - set(getattr(cls, "__dataclass_fields__", ()))
+
+
+def _has_class_variable(cls: type) -> bool:
+    """Return whether a class has a shared value for `setattr` to replace. Methods and properties are none."""
+    values = [vars(cls)[name] for name in _class_attributes(cls) if not name.startswith("__")]
+    return any(not hasattr(value, "__get__") for value in values)
 
 
 def _holds_mutable_value(namespace: Mapping[str, object]) -> bool:
