@@ -1,5 +1,7 @@
 """Lessons 06 to 11 tell the truth, and catch the misconceptions about what a learner writes in them."""
 
+import threading
+from queue import SimpleQueue
 from typing import Any
 
 import lesson  # type: ignore[import-not-found]
@@ -24,6 +26,37 @@ def test_a_lock_around_look_and_taking_is_proven() -> None:
     assert session.text("change-this").startswith("✗ A gets J1, B gets J1.")
     assert "self.owner[job] = worker" in session.text("change-this")
     assert session.shown["sixteen"][-1] == "1000 hand-outs of 1000 jobs\n"
+
+
+def test_a_thread_that_the_kernel_starts_during_the_search_is_not_the_learners() -> None:
+    requests, replies = SimpleQueue(), SimpleQueue()
+
+    def kernel():
+        while requests.get():
+            threading.Thread().start()
+            replies.put(None)
+
+    class Safe:
+        def __init__(self):
+            requests.put("start a thread")
+            replies.get()
+
+        def poll(self, worker):
+            return worker
+
+    threading.Thread(target=kernel, daemon=True).start()
+    try:
+        assert lesson.race(Safe).found == ""
+    finally:
+        requests.put(None)
+
+
+def test_a_class_that_starts_threads_gets_no_verdict() -> None:
+    class Starts:
+        def poll(self, worker):
+            threading.Thread(name=worker).start()
+
+    assert lesson.race(Starts).found.startswith("No verdict: your code starts threads of its own")
 
 
 def test_a_switch_can_be_chosen() -> None:

@@ -24,6 +24,8 @@ _REAL_SLEEP = time.sleep
 _REAL_MONOTONIC = time.monotonic
 _REAL_TIME = time.time
 _REAL_START = threading.Thread.start
+_BYSTANDERS: set[int | None] = set()
+"""The ids of other threads that ran before `patched`, such as a Jupyter kernel's. They aren't the answer's."""
 
 
 def install() -> None:
@@ -36,10 +38,12 @@ def install() -> None:
 def patched() -> Iterator[None]:
     """Apply all patches during the `with` block. A lock that is made there stays a patched one."""
     originals = [getattr(patch.owner, patch.name, None) for patch in PATCHES]
+    _BYSTANDERS.update({thread.ident for thread in threading.enumerate()} - {threading.get_ident()})
     install()
     try:
         yield
     finally:
+        _BYSTANDERS.clear()
         for patch, original in zip(PATCHES, originals, strict=True):
             setattr(patch.owner, patch.name, original)
 
@@ -63,7 +67,8 @@ def sleep(seconds: float) -> None:
 
 
 def _start_thread(thread: threading.Thread) -> None:
-    CONTROL.own_threads_started = True  # the scheduler doesn't control this thread, so the run gives no verdict
+    if CONTROL.current_thread() is not None or threading.get_ident() not in _BYSTANDERS:
+        CONTROL.own_threads_started = True  # the scheduler doesn't control it, so the run gives no verdict
     _REAL_START(thread)
 
 

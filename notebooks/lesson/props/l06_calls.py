@@ -78,6 +78,8 @@ def is_plainly_wrong(outcome: Outcome) -> bool:
 
 def describe_results(outcome: Outcome) -> str:
     """Return what the threads got, such as "A gets J1, B gets nothing"."""
+    if outcome.end and outcome.end["kind"] == "undecided":
+        return f"No verdict: {outcome.end['why']}"
     if outcome.end:
         return "a thread waits forever"
     parts = []

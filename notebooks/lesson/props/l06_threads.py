@@ -30,7 +30,7 @@ class Race:
             outcomes, self.tried = _try_all_schedules(self._calls)
             if wrong := _first_wrong(outcomes):
                 self._failing = self._calls.runner.run(wrong.schedule, watch=True)  # again, to note its lines
-                self.found = describe_results(self._failing)
+                self.found = describe_results(wrong)
 
     def shown(self) -> Shown:
         """Show the shortest failing interleaving with a column per thread, or else how many were tried."""
