@@ -166,19 +166,22 @@ def test_the_route_for_fastapi_starts_one_report(app):
     httpx = need_library("httpx")
     need_library("fastapi")
 
-    async def post(*addresses):
+    async def send(method, *addresses):
         transport = httpx.ASGITransport(import_module("api").api)
         async with httpx.AsyncClient(transport=transport, base_url="http://localhost") as client:
-            return [await client.post(address) for address in addresses]
+            return [await client.request(method, address) for address in addresses]
 
     good = "/years/2025/reports?key=form-1"
-    requests = post(good, good, "/years/2025/reports?key=", "/years/10000/reports?key=form-1")
+    requests = send("POST", good, good, "/years/2025/reports?key=", "/years/10000/reports?key=form-1")
     with ThreadPoolExecutor(1) as pool:  # after a browser test, this thread has Playwright's event loop
         answers = pool.submit(asyncio.run, requests).result()
     assert [answer.status_code for answer in answers] == [202, 202, 422, 422]
     assert answers[0].json() == answers[1].json() == {"status": "/reports/J1"}
     app.worker.run_once()
-    assert app.client.get("/reports/J1").json == {"state": "done", "percent": 100}
+    with ThreadPoolExecutor(1) as pool:
+        done, unknown = pool.submit(asyncio.run, send("GET", "/reports/J1", "/reports/J9")).result()
+    assert done.json() == {"state": "done", "percent": 100}
+    assert unknown.status_code == 404
 
 
 def test_the_starting_values_survive_the_outage_that_they_name():
