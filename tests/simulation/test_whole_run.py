@@ -183,6 +183,7 @@ def test_every_wrong_guess_has_its_label_at_every_width(name):
 def test_each_effect_says_what_became_of_its_report():
     said = " ".join(written(first_row("zombie").row, WIDTHS[-1]))
     assert "A's report refused" in said
+    assert "A sends it;" in said
     assert "B's report accepted" in said
     assert "A's report is lost" in written(first_row("lost_acknowledgement").row, WIDTHS[-1])
 

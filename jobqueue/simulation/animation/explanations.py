@@ -23,7 +23,7 @@ def add_explanations(story: StoryRow, world: World) -> None:
     _add_deadlines_and_redrives(story)
     _add_outages(story, world)
     _explain_early_deaths(story, world)
-    _explain_effects_without_report(story)
+    _explain_unaccepted_effects(story)
     _show_spare_leases(story)
 
 
@@ -81,20 +81,28 @@ def _explain_early_deaths(story: StoryRow, world: World) -> None:
             pins[-1] = replace(pins[-1], words=("its retry would start after the deadline", "retry too late"))
 
 
-def _explain_effects_without_report(story: StoryRow) -> None:
-    """Label a side effect with what the worker did, such as "A sends the mail", if it has no label yet.
+def _explain_unaccepted_effects(story: StoryRow) -> None:
+    """Label a side effect with what the worker did, such as "A sends the mail", if its report didn't count.
 
     `drawing/outside_lane.py` labels an effect with its report, and leaves it "plain" if none arrived.
+    "Refused" alone would read as if the mail hadn't gone out.
     """
     job_types = {job.job_id: job.type for job in story.timeline.jobs}
     effect_at = {effect.at: effect for effect in story.timeline.effects}
     pins = story.row.lanes[-1].pins
     for index, pin in enumerate(pins):
-        if pin.look == "plain" and not pin.words and pin.at in effect_at:
-            effect = effect_at[pin.at]
-            text = f"{effect.worker} {kind_of(job_types[effect.job_id]).action}"
-            two_lines = text.replace(" the ", "\nthe ")
+        effect = effect_at.get(pin.at)
+        if effect is None:
+            continue
+
+        action = kind_of(job_types[effect.job_id]).action
+        if pin.look == "plain" and not pin.words:
+            two_lines = f"{effect.worker} {action}".replace(" the ", "\nthe ")
             pins[index] = replace(pin, words=(two_lines,))
+        elif effect.fate == "refused" and pin.look == "ghost" and pin.sign.startswith("icon-"):
+            verb, *_ = action.split()
+            two_lines = f"{effect.worker} {verb} it;\n{effect.worker}'s report refused"
+            pins[index] = replace(pin, words=(two_lines, *pin.words))
 
 
 def _show_spare_leases(story: StoryRow) -> None:
