@@ -42,5 +42,10 @@ def masked(text: str) -> str:
     >>> masked("unexpected argument (postgresql://ada:se/c@ret@db/shop)"), masked("jobs.db?password=secret")
     ('unexpected argument (postgresql://ada:***@db/shop)', 'jobs.db?password=***')
     """
-    text = _BEFORE_HOST.sub(r"\1\2***@", text)
+    for match in _BEFORE_HOST.finditer(text):
+        # In "db:5432/shop?password=se@cret", the @ is inside the password, so what follows it is secret too.
+        if _NAMED.search(match[0]):
+            text = text[: match.end()]
+            break
+    text = _BEFORE_HOST.sub(r"\1\2***@", text)  # only one of the two groups has matched
     return _NAMED.sub(r"\1***", text)

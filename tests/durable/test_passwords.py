@@ -9,6 +9,7 @@ from click.testing import CliRunner
 from exercises import postgres_server
 from jobqueue import StoreError, open_queue
 from jobqueue.client import QueueClient
+from jobqueue.wording import masked
 from tests.systems import need_library
 from webui.cli import main
 from webui.live.opening import without_secrets
@@ -120,3 +121,7 @@ def test_a_command_gives_the_whole_advice_on_a_wrong_url(host):
 
 def test_an_ordinary_extra_argument_is_shown():
     assert "(tasks.py)" in CliRunner().invoke(main, ["worker", "tasks.py"]).output
+
+
+def test_a_named_password_with_an_at_sign_is_hidden_after_a_port():
+    assert masked("postgresql://db:5432/shop?password=se@cret") == "postgresql://db:***@"
