@@ -52,6 +52,18 @@ def test_work_that_is_done_twice_is_done_once(tmp_path: Path, type_: Any, payloa
     assert len(list(tmp_path.iterdir())) == 2
 
 
+def test_a_retry_can_overtake_its_zombie_in_one_process(tmp_path, monkeypatch):
+    def after_the_retry(draft, path):
+        patch.undo()
+        run(tmp_path, "invoice", "Bo")
+        return draft.replace(path)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "replace", after_the_retry)
+        run(tmp_path, "invoice", "Bo")
+    assert [path.name for path in tmp_path.iterdir()] == ["invoice-J1.html"]
+
+
 def test_a_mail_is_a_mail(tmp_path: Path) -> None:
     """Its header cannot be broken out of, and its id is the job's."""
     reported = {"to": "bo@example.org", "subject": "Hi\r\nBcc: all@example.org", "text": "Good day \N{ZOMBIE}"}
@@ -71,6 +83,8 @@ def test_a_mail_is_a_mail(tmp_path: Path) -> None:
         ("invoice", {"lines": 5}),
         ("resize", {"width": "wide"}),
         ("resize", {"width": 0}),
+        ("resize", {"width": float("inf")}),
+        ("invoice", {"lines": [["x", float("inf")]]}),
         ("resize", {"width": 10**9, "height": 10**9}),
     ],
 )

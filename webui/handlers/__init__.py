@@ -5,7 +5,6 @@ Each demo handler is idempotent: it writes one file, named after the job, and re
 
 import json
 import logging
-import os
 import re
 import sys
 from collections.abc import Callable
@@ -15,6 +14,7 @@ from importlib import import_module
 from io import BytesIO
 from pathlib import Path
 from typing import Any
+from uuid import uuid4
 
 from jobqueue.arguments import error_text
 from jobqueue.handler_calls import traceback_of
@@ -62,7 +62,7 @@ def invoice(context: Context, folder: Path) -> str:
     rows = asked.get("lines", [["Service", 1000]])
     try:
         lines = [(str(what), int(cents)) for what, cents in rows]
-    except (TypeError, ValueError) as error:
+    except (TypeError, ValueError, OverflowError) as error:
         raise PermanentError(f"lines: expected pairs of what and cents: {error}") from error
     _call("the tax service", context, asked)
     body = "".join(f"<tr><td>{escape(what)}<td>{cents / 100:.2f}" for what, cents in lines)
@@ -85,7 +85,7 @@ def resize(context: Context, folder: Path) -> str:
     asked = _payload(context, "name")
     try:
         size = int(asked.get("width", 320)), int(asked.get("height", 200))
-    except (TypeError, ValueError) as error:
+    except (TypeError, ValueError, OverflowError) as error:
         raise PermanentError(f"width, height: expected whole numbers: {error}") from error
     if not all(1 <= edge <= LONGEST_EDGE for edge in size):
         raise PermanentError(f"width, height: expected 1 to {LONGEST_EDGE}, found {size}")
@@ -115,7 +115,7 @@ def _payload(context: Context, plain: str) -> dict[str, Any]:
 def _write_atomically(path: Path, content: bytes) -> str:
     """Write a file atomically and return its path. A killed process leaves the old file, or none."""
     path.parent.mkdir(parents=True, exist_ok=True)
-    part = path.with_suffix(f".{os.getpid()}.part")
+    part = path.with_suffix(f".{uuid4()}.part")  # a zombie in this process can be writing its own
     part.write_bytes(content)
     part.replace(path)
     return str(path)
@@ -160,7 +160,7 @@ def own_handlers(module: str) -> dict[str, Handler]:
     try:
         found = handlers_in(names)
         warnings = missed_marks(marks, names)
-    except (TypeError, ValueError) as error:
+    except (TypeError, ValueError, OverflowError) as error:
         raise HandlersError(f"{module}: {error}") from error
     if listed_in(names) is None:
         words = f"{module}.handlers is no mapping from types to functions"
