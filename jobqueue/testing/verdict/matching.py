@@ -6,7 +6,7 @@ comparison.py calls `match`.
 """
 
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from itertools import chain
 from typing import NamedTuple
 
@@ -75,17 +75,29 @@ def _maximum_matching(patterns: int, effects: int, fits: Callable[[int, int], bo
     """
     pattern_of: dict[int, int] = {}
 
-    def find_effect(pattern: int, tried: set[int]) -> bool:
+    def candidates(pattern: int, tried: set[int]) -> Iterator[int]:
         free_first = sorted(range(effects), key=lambda effect: effect in pattern_of)
         for effect in free_first:
-            if effect in tried or not fits(pattern, effect):
-                continue
-            tried.add(effect)
-            if effect not in pattern_of or find_effect(pattern_of[effect], tried):
-                pattern_of[effect] = pattern
-                return True
-        return False
+            if effect not in tried and fits(pattern, effect):
+                tried.add(effect)
+                yield effect
 
     for pattern in range(patterns):
-        find_effect(pattern, set())
+        tried: set[int] = set()
+        # Each pattern on the stack has lost its effect to the one below. A large batch is too deep to recurse.
+        stack = [(pattern, candidates(pattern, tried))]
+        wanted_by: dict[int, int] = {}
+        while stack:
+            seeker, its_candidates = stack[-1]
+            effect = next(its_candidates, None)
+            if effect is None:
+                stack.pop()
+                continue
+
+            wanted_by[seeker] = effect
+            if effect not in pattern_of:  # it's free, so each pattern on the stack gets what it wants
+                pattern_of.update({wanted_by[waiting]: waiting for waiting, _ in stack})
+                break
+            owner = pattern_of[effect]
+            stack.append((owner, candidates(owner, tried)))
     return pattern_of
