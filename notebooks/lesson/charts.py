@@ -101,11 +101,12 @@ def tiles(*intervals: tuple[str, int, int], words: Callable[[int], str] = str) -
     """
     first = min(begin for _, begin, _ in intervals)
     last = max(end for _, _, end in intervals)
+    length = (last - first) or 1  # all intervals can be empty
     parts = []
     sentences = []
     for name, begin, end in intervals:
-        left = (begin - first) / (last - first)  # as shares of the axis
-        right = (end - first) / (last - first)
+        left = (begin - first) / length  # as shares of the axis
+        right = (end - first) / length
         parts.append(legend({name: "plain"}))
         parts.append(plot.axis([plot.interval(left, right)]))
         parts.append(plot.axis([plot.label(words(begin), left), plot.label(words(end), right)]))

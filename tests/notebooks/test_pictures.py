@@ -202,3 +202,7 @@ def test_scenes_have_the_boards_icons_and_faces():
 
 def test_the_state_diagram_has_the_words_of_a_live_jobs_page():
     assert lesson.life(EventLog(), "J1").text == LifeDiagram(words=job_path._WORDS).summary()
+
+
+def test_an_empty_interval_can_be_drawn():
+    assert lesson.tiles(("lease", 5, 5)).text == "lease: from 5, up to but not including 5"
