@@ -10,7 +10,6 @@ Paths get forward slashes and composed accents (NFC), whichever system packed th
 import io
 import lzma
 import os
-import re
 import zipfile
 import zlib
 from dataclasses import dataclass, field
@@ -138,7 +137,7 @@ class _Reader:
             status = file.stat()
             if _should_read(path, status.st_size):
                 self._check_limits(size=status.st_size)
-                self._add(path, read_regular(file, size_limit(path.name)), depth=0)
+                self._store_or_unzip(path, read_regular(file, size_limit(path.name)), depth=0)
             else:
                 self._add_unread(path, status.st_size)
             if is_dated:
@@ -175,14 +174,15 @@ class _Reader:
             return
         try:
             with archive.open(member) as file:
-                self._add(path, file.read(member.file_size), depth)
+                self._store_or_unzip(path, file.read(member.file_size), depth)
         except DAMAGED:
             self.listing.refused[path] = "it can't be unpacked: it's damaged, or has a password"
 
     def _add_unread(self, path: PurePosixPath, size: int) -> None:
         """List a file that isn't read: as refused if it could hold an answer, or else without content."""
         limit = size_limit(path.name)
-        is_plain_text = re.search(r"(?i)(?<!\.py)(?<!\.ipynb)\.txt$", path.name)  # log.txt, but not ex01.py.txt
+        name = path.name.lower()
+        is_plain_text = name.endswith(".txt") and not name.endswith((".py.txt", ".ipynb.txt"))
         if limit and not is_plain_text:
             self.listing.refused[path] = (
                 f"it has {_size_text(size)}, and the limit for such a file is {_size_text(limit)}"
@@ -190,7 +190,7 @@ class _Reader:
         else:
             self.listing.files[path] = b""
 
-    def _add(self, path: PurePosixPath, content: bytes, depth: int) -> None:
+    def _store_or_unzip(self, path: PurePosixPath, content: bytes, depth: int) -> None:
         """Add a file that was read. A zip file is opened, and its members are added instead."""
         self._bytes_read += len(content)
         if path.suffix.lower() != ".zip":
@@ -203,6 +203,7 @@ class _Reader:
                 self.add_zip(io.BytesIO(content), path, depth + 1)
             except _RefusedError as refused:  # one learner's zip file doesn't stop the class
                 self.listing.refused[path] = str(refused)
+                return
             if self._file_count == count_before:
                 self.listing.refused[path] = "it's empty"
 

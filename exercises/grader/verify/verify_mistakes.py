@@ -1,7 +1,7 @@
 """Verifies an exercise's known mistakes: each fails its check, is diagnosed rightly, and is recorded rightly.
 
 Each variant (`Form`) of each mistake is built into the solution, and graded like a learner's answer. Both
-`mistake_problems` and `verdicts_problems` do that; the second gets its results from the cache.
+`mistake_problems` and `verdicts_problems` do that; the second gets its results from `cache.py`.
 
     killed_by   the check that a variant must fail; if it passes, the variant *survives*
     happy_path  the exercise's basic check, which a mistake's first variant must still pass
@@ -128,8 +128,9 @@ def _grade_variants(exercise: Exercise, *, quick: bool) -> list[_Graded]:
     forms = list(_all_forms(exercise))
     texts = []
     for number, (_, form) in enumerate(forms):
-        takes_all_checks = not quick or not form.fails or number % WHOLE_ONE_IN == 0
-        only = () if takes_all_checks else (exercise.happy_path, form.killed_by, *form.fails)
+        recorded_failures = form.fails  # from verdicts.toml
+        takes_all_checks = not quick or not recorded_failures or number % WHOLE_ONE_IN == 0
+        only = () if takes_all_checks else (exercise.happy_path, form.killed_by, *recorded_failures)
         texts.append(Text(form.applied_to(solution), frozenset(only)))
     results = graded(exercise, texts)
     return [_Graded(mistake, form, result) for (mistake, form), result in zip(forms, results, strict=True)]

@@ -37,6 +37,7 @@ class OrmConnection:
     """One connection of an ORM. Creating it adds it to `orm_connections`.
 
     Attributes:
+        world: the state of the present run of the crash test.
         library: `Tag.DJANGO` or `Tag.SQLALCHEMY`.
         dbapi: the DB-API connection.
         driver: the driver's own connection. It's `dbapi`, unless that adapts an async driver.
@@ -77,7 +78,7 @@ class OrmConnection:
 
 
 def orm_connections(world: World) -> list[OrmConnection]:
-    """Return the connections that this run has used."""
+    """Return this run's own list of its connections, which starts empty and which callers add to."""
     return world.per_run("ORM connections", list[OrmConnection])
 
 
@@ -87,5 +88,8 @@ def connections_of(world: World, attempt: Attempt | None) -> list[OrmConnection]
 
 
 def early_sub_tasks(world: World) -> dict[int, Attempt]:
-    """Return the numbers of the jobs that were submitted inside a transaction, with the attempt that did it."""
+    """Return the numbers of the jobs that were submitted inside a transaction, with the attempt that did it.
+
+    They are early because they can start before that commits. libraries/sub_tasks.py adds to this dict.
+    """
     return world.per_run("early sub-tasks", dict[int, Attempt])

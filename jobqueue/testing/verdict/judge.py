@@ -1,4 +1,7 @@
-"""With `auto`: decides whether a run's effects are right.
+"""Decides whether a run's effects are right, for `crash_test(auto=True)`, which needs no assertions.
+
+An effect is what a job leaves behind, such as a row or a mail. Say a run without faults sends one request to a
+bank, and a run with a crash sends two. That is a difference, and the judge writes it into the run's `Story`.
 
 calibration.py creates the `Judge` from three runs without a fault, and player.py calls `judge` after each run.
 comparison.py's `Reference` does the comparing. The judge plays further runs when it needs another reference.
@@ -21,6 +24,7 @@ SHIFT_SECONDS = 61
 """How far one fault-free run's clock is set ahead: enough to change both seconds and minutes in a text."""
 
 _MOST_DIFFERENCES = 8
+_FAULTS_THAT_END_A_JOB = {CRASH, ERROR, LOST_REPLY}  # a frozen worker still finishes
 
 
 class Play(Protocol):
@@ -47,7 +51,7 @@ class Judge:
         self._reference = Reference(runs)
         self._references_without: dict[frozenset[int], Reference | None] = {}
         self.subjects = list(dict.fromkeys(effect.subject for effect in runs[0].effects))
-        findings.notes = dict.fromkeys(self._notes()) | findings.notes  # ours come first
+        findings.notes = dict.fromkeys(self._notes()) | findings.notes  # an ordered set, with ours first
 
     def _notes(self) -> Iterator[str]:
         """Yield the report's sentences on what is compared."""
@@ -109,7 +113,7 @@ class Judge:
 
         last_writes = {step.subject or step.name: step for step in story.steps if step.changed}
         self._warn_of_larger_data(outcome, last_writes)
-        self._warn_of_mixed_tokens(outcome, last_writes)
+        self._warn_of_mixed_random_values(outcome, last_writes)
 
     def _warn_of_larger_data(self, outcome: Outcome, last_writes: dict[str, Line]) -> None:
         """Warn if binary data has grown, as an archive does when a retry appends to it again."""
@@ -121,7 +125,7 @@ class Judge:
                     about=f"grown {subject}",
                 )
 
-    def _warn_of_mixed_tokens(self, outcome: Outcome, last_writes: dict[str, Line]) -> None:
+    def _warn_of_mixed_random_values(self, outcome: Outcome, last_writes: dict[str, Line]) -> None:
         """Warn if two tables or services got their random values from different attempts at one job."""
         drawn_at = self._findings.draws_token_at
         if not drawn_at:
@@ -138,10 +142,10 @@ class Judge:
 
     def _without_failed_producers(self, story: Story, producers: list[int]) -> Iterator[Reference]:
         """Yield the other acceptable results: those of runs without some of the producers that failed."""
-        struck_jobs = {line.job for line in story.lines if line.fault in {CRASH, ERROR, LOST_REPLY}}
-        failed = [index for index, job in enumerate(producers) if job in struck_jobs]
-        for size in range(1, len(failed) + 1):
-            for left_out in combinations(failed, size):
+        struck_jobs = {line.job for line in story.lines if line.fault in _FAULTS_THAT_END_A_JOB}
+        failed_indexes = [index for index, job in enumerate(producers) if job in struck_jobs]
+        for size in range(1, len(failed_indexes) + 1):
+            for left_out in combinations(failed_indexes, size):
                 if reference := self._reference_without(frozenset(left_out)):
                     yield reference
 
