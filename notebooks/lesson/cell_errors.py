@@ -196,6 +196,8 @@ def _only_shows(source: str) -> bool:
         statements = ast.parse(source).body
     except SyntaxError:  # a cell with a magic
         return False
+    if all(isinstance(statement, ast.Pass) for statement in statements):
+        return False  # a step that the learner has commented out has still run
     return all(_SHOWING_STATEMENT.match(ast.unparse(statement)) for statement in statements)
 
 

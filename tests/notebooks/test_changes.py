@@ -297,6 +297,13 @@ def test_a_question_under_a_changed_run_says_that_it_is_the_original(monkeypatch
     assert repr(asked).startswith("The original lesson asks: ") is is_marked
 
 
+@pytest.mark.parametrize("nothing", ['# finish("A", a)', "pass"])
+def test_a_step_that_was_commented_out_is_no_wrong_order(nothing):
+    cells = changed_up_to("03_zombies_and_fencing", 'finish("A", a)', nothing, 'reveal("03/invoices"')
+    assert cells["a-reports"] == nothing
+    assert cell_errors.disorder(list(cells.values())) is None
+
+
 QUEUE = """import lesson
 from jobqueue import *
 clock = ManualClock()
