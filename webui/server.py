@@ -11,9 +11,6 @@ from werkzeug.serving import BaseWSGIServer, WSGIRequestHandler, make_server
 DEFAULT_PORTS = (8000, 8001, 8002, 8003, 8004)
 _ANY_FREE_PORT = 0
 
-# SO_REUSEADDR gives a restarted board its port at once. On Windows it would let two boards share one.
-_ADDRESS_OPTION = getattr(socket, "SO_EXCLUSIVEADDRUSE", socket.SO_REUSEADDR)
-
 
 class PortTakenError(Exception):
     """Another program listens at the port that was asked for."""
@@ -48,7 +45,9 @@ def listen(host: str, port: int | None, *, defaults: Sequence[int] = DEFAULT_POR
 def _listen_at(host: str, port: int, description: str) -> socket.socket:
     """Return a socket that listens at one port. `description` names the address in an error."""
     sock = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
-    sock.setsockopt(socket.SOL_SOCKET, _ADDRESS_OPTION, 1)
+    # SO_REUSEADDR gives a restarted board its port at once. On Windows it would let two boards share one.
+    address_option = getattr(socket, "SO_EXCLUSIVEADDRUSE", socket.SO_REUSEADDR)
+    sock.setsockopt(socket.SOL_SOCKET, address_option, 1)
     try:
         sock.bind((host, port))
         sock.listen(128)
