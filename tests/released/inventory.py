@@ -1,4 +1,4 @@
-"""Lists what a checkout offers to programs: names with their parameters, flags, routes, pages, extras.
+"""Lists what a checkout offers to programs: names with their parameters, modules, flags, routes, pages, extras.
 
 At a release, run it in that release's checkout and keep the list:
 
@@ -116,6 +116,15 @@ def public(lines, root):
             yield line
 
 
+def modules(root):
+    """Yield each module of the packages. An exercise's own files are data, and a `__main__` is a program."""
+    for package in (root / "jobqueue", root / "webui", root / "exercises", root / "notebooks/lesson"):
+        for file in package.rglob("*.py"):
+            name = ".".join(file.relative_to(package.parent).with_suffix("").parts)
+            if file.with_name("__init__.py").exists() and file.stem != "__main__":
+                yield f"module {name.removesuffix('.__init__')}"
+
+
 def flags():
     main = importlib.import_module("webui.cli").main
     for name, command in main.commands.items():
@@ -155,4 +164,5 @@ def extras(root):
 if __name__ == "__main__":
     here = Path.cwd()
     sys.path[:0] = [str(here), str(here / "notebooks")]
-    print("\n".join(sorted({*public(names(here), here), *flags(), *routes(), *pages(here), *extras(here)})))
+    lines = {*public(names(here), here), *modules(here), *flags(), *routes(), *pages(here), *extras(here)}
+    print("\n".join(sorted(lines)))

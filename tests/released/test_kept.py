@@ -32,6 +32,10 @@ def read(release, name):
     return (KEPT / release / name).read_text(encoding="utf-8")
 
 
+def releases_with(name):
+    return [release for release in RELEASES if (KEPT / release / name).exists()]
+
+
 def lessons(release):
     """Return the code cells of each lesson, by its name."""
     parts = ("\n" + read(release, "lessons.txt")).split("\n# lesson ")[1:]
@@ -45,18 +49,21 @@ def run(release, name):
     return session
 
 
-WITH_A_WORKER = ("232a99b3", "00_start_here")
 COPIES = [(release, name) for release in RELEASES for name in lessons(release)]
+WITH_A_WORKER = {
+    ("232a99b3", "00_start_here"): "Ready: Ada.txt",
+    ("bb3a49b7", "00_start_here"): "Ready: report-J1.txt",
+}
 
 
-def test_a_copy_of_the_lesson_with_a_real_worker_runs_in_a_kernel(kernel):  # noqa: F811 - the fixture
-    release, name = WITH_A_WORKER
+@pytest.mark.parametrize(("release", "name"), WITH_A_WORKER)
+def test_a_copy_of_the_lesson_with_a_real_worker_runs_in_a_kernel(kernel, release, name):  # noqa: F811 - the fixture
     said = "\n".join(kernel.run(cell) for cell in lessons(release)[name])
-    assert "Ready: Ada.txt" in said
+    assert WITH_A_WORKER[release, name] in said
     assert "The answer is “1 report, 2 emails”" in said
 
 
-@pytest.mark.parametrize(("release", "name"), [copy for copy in COPIES if copy != WITH_A_WORKER])
+@pytest.mark.parametrize(("release", "name"), [copy for copy in COPIES if copy not in WITH_A_WORKER])
 def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     session = run(release, name)
@@ -96,7 +103,7 @@ def test_a_saved_test_passes_and_can_fail(release, story):
         run_saved(source.replace("world.effects == {", 'world.effects == {"J99": 1, '))
 
 
-@pytest.mark.parametrize("release", ["5184304e", "94d66229", "232a99b3"])
+@pytest.mark.parametrize("release", releases_with("saved_mission.txt"))
 def test_a_saved_mission_fails_on_the_flawed_queue_and_passes_on_the_right_one(release):
     names = {}
     exec(read(release, "saved_mission.txt"), names)  # noqa: S102 - a test that a mission wrote
@@ -215,7 +222,7 @@ def test_what_has_passed_stays_passed_when_there_are_new_checks(learner):
     assert Progress.read(Path()).next_open(catalogue(), find("ex01")).short == "ex03"
 
 
-@pytest.mark.parametrize("release", ["056418b", "94d66229", "232a99b3"])
+@pytest.mark.parametrize("release", releases_with("grade_record.json"))
 def test_a_grade_record_opens_whole(release):
     saved = json.loads(read(release, "grade_record.json"))
     record = Record.read(saved)

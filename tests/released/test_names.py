@@ -1,9 +1,10 @@
-"""Every name, parameter, flag, route and extra that a release offered is still there; see inventory.py."""
+"""Every name, parameter, module, flag, route and extra of a release is still there; see inventory.py."""
 
 import inspect
 import sys
 import tomllib
 from functools import cache
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -66,6 +67,11 @@ def test_names_take_the_arguments_that_they_took(release):
     refusals = {place: refusal(place, words) for place, *words in names}
     assert {place: why for place, why in refusals.items() if why} == {}
     assert len(refusals) > 500
+
+
+def test_modules_are_at_their_paths(release):
+    """The lists have modules from 0.4.0 on. One that has moved needs a row in `jobqueue.released.MOVED`."""
+    assert [module for _, module in offered(release, "module") if find_spec(module) is None] == []
 
 
 @cache
