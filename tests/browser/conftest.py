@@ -62,6 +62,15 @@ def tinker(page: Page, url: str) -> None:
     page.locator("#tinkers[aria-expanded=false]").click()
 
 
+def is_uncovered(page: Page, selector: str) -> bool:
+    """Return whether the middle of an element is in the window, with nothing on top of it."""
+    script = """element => {
+      const { x, y, width, height } = element.getBoundingClientRect();
+      return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+    }"""
+    return bool(page.locator(selector).evaluate(script))
+
+
 def check_access(page: Page, looks: Looks | None = None) -> None:
     """Check the page that is open: axe finds nothing, and nothing is wider than the window.
 

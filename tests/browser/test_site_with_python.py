@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import expect
 
 from jobqueue.simulation.load import PRESETS
-from tests.browser.conftest import ALL_LOOKS, check_access
+from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
 from tests.browser.test_site import OnlyFiles
 from webui.site.build import build
 from webui.site.pages import Site
@@ -70,8 +70,12 @@ def test_a_zombie_pays_twice_and_a_mission_is_won_with_one_start_of_python(visit
     assert loads_of_python() == 0
     expect(page.locator("#caption")).to_contain_text("This is a still picture")
     expect(page.locator("#pause")).to_have_text("Play")
+    page.set_viewport_size({"width": 1366, "height": 600})
+    assert is_uncovered(page, "#pause")
+    page.set_viewport_size({"width": 1280, "height": 844})
     page.get_by_role("button", name="Play in your browser").click()
     expect(page.get_by_role("progressbar")).to_be_visible()
+    expect(page.locator("#caption")).to_contain_text("Python ...")
     expect(page.locator("#python")).to_be_hidden(**STARTED)
     caption = page.get_by_role("status")
     page.get_by_role("button", name="Freeze", exact=True).nth(1).click()

@@ -48,7 +48,7 @@ class Camera:
             self.tick()
 
     def wait_for(self, words):
-        for _ in range(50):
+        for _ in range(100):
             if words in self.page.get_by_role("status").inner_text():
                 return
             self.tick()
@@ -75,7 +75,7 @@ def record(page, folder):
 
 
 def play(page, site, clock):
-    """Make a zombie pay twice; return all frames, and the one just before it wakes."""
+    """Make a zombie pay twice, then follow a broken job. Return all frames, and the one before Wake."""
     page.set_viewport_size({"width": 1136, "height": 800})
     page.emulate_media(color_scheme="light")
     page.add_init_script("window.setInterval = () => 0")
@@ -86,13 +86,16 @@ def play(page, site, clock):
     camera = Camera(page, clock)
     camera.wait(1400)
     camera.press("Freeze")
-    camera.wait_for("You made a zombie")
-    camera.wait(2400)
+    camera.wait_for("Now wake")
+    camera.wait(1000)
     still = camera.frames[-1]
     camera.press("Wake")
     camera.pointer = (camera.box["width"] * 0.82, camera.box["height"] * 0.1)  # clear of the words that come
     camera.wait_for("can't undo a payment")
-    camera.wait(400)
+    camera.wait(4000)
+    camera.press("+ A broken job")
+    camera.wait_for("A dead letter")
+    camera.wait(600)
     return camera.frames, still
 
 

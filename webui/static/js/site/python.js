@@ -11,6 +11,8 @@ let started = bar?.hidden ? Promise.resolve() : null;
 
 function show(words, share) {
   bar.querySelector("[role=status]").textContent = words;
+  const caption = document.querySelector("[data-python-status]"); // the front page's
+  if (caption) caption.textContent = share < 1 ? `${words} ${Math.floor(share * 20) * 5}%` : words;
   bar.querySelector("button").hidden = share !== undefined;
   const progress = bar.querySelector("progress");
   progress.hidden = share === undefined;
