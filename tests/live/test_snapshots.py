@@ -201,6 +201,28 @@ def test_the_news_say_who_lost_a_job_and_who_has_it_now(clock: ManualClock) -> N
     ]
 
 
+def test_what_happened_while_nobody_looked_is_not_dated_now(clock: ManualClock) -> None:
+    queue: Any = JobQueue(clock, RetryPolicy(2, 0, 0))
+    recent = Recent(queue.history)
+    began_at = clock.now()
+    queue.submit("mail")
+    queue.poll("anna", 5000)
+    recent.note(queue.stats(), queue.list_jobs(status="RUNNING"))
+    clock.advance(7000)
+    queue.fail("J1", queue.poll("bo", 5000).token)
+    clock.advance_to(began_at + 3_600_000)
+    recent.note(queue.stats(), [])
+    queue.complete(queue.submit("mail"), queue.poll("bo", 1000).token)
+    recent.note(queue.stats(), [])
+    assert [(line.at - began_at, line.text) for line in reversed(recent.feed.lines)] == [
+        (5000, "anna's lease on J1 expired"),
+        (7000, "bo took over J1 from anna"),
+        (3_600_000, "1 failed in the 1 h since the last update"),
+        (3_600_000, "1 job became a dead letter in the 1 h since the last update"),
+        (3_600_000, "1 done"),
+    ]
+
+
 def test_many_failures_are_counted_and_not_looked_up(live: Live, monkeypatch: pytest.MonkeyPatch) -> None:
     """A tick in which fifty jobs fail costs no look at each."""
     live.page()

@@ -1,13 +1,16 @@
 """The overview's list of latest events, such as "12 done, 1 failed" or "bo took over J3 from anna".
 
-`recent.py` finds out what has happened, and this module words it.
+`recent.py` finds out what has happened, and this module words it. Nobody looks at the queue while no page is
+open, so a count can cover hours. Its line then says so.
 """
 
-from collections import deque
 from dataclasses import dataclass
+from operator import attrgetter
 from typing import NamedTuple
 
 from jobqueue import Attempt, JobView, Outcome
+from webui.live.instants import span
+from webui.live.trend import GAP_MILLIS
 
 MOST_LINES = 30
 SHOWN_ERROR = 80  # characters
@@ -35,19 +38,21 @@ class Feed:
     """The latest `MOST_LINES` events, newest first."""
 
     def __init__(self) -> None:
-        self.lines: deque[Line] = deque(maxlen=MOST_LINES)
+        self.lines: list[Line] = []
 
-    def count_attempts(self, at: int, done: int, failed: int) -> None:
+    def count_attempts(self, at: int, done: int, failed: int, since: int) -> None:
         """Add attempts to the newest line if that is a tally, or else start a new tally."""
         if done <= 0 and failed <= 0:
             return
-        if self.lines and (earlier := self.lines[0].tally) is not None:
+        period = _period(since, at)
+        if not period and self.lines and (earlier := self.lines[0].tally) is not None:
             done += earlier.done
             failed += earlier.failed
-            self.lines.popleft()
+            self.lines.pop(0)
         counts = {"done": done, "failed": failed}
         text = ", ".join(f"{count:,} {outcome}" for outcome, count in counts.items() if count > 0)
-        self.lines.appendleft(Line(at, "ok" if done > 0 else "run", text, tally=Tally(done, failed)))
+        tally = None if period else Tally(done, failed)
+        self._add(Line(at, "ok" if done > 0 else "run", text + period, tally=tally))
 
     def add_failure(self, at: int, job: JobView, attempt: Attempt) -> None:
         """Add a line for an attempt that failed or expired. `job` is the job as it was while it ran."""
@@ -56,14 +61,23 @@ class Feed:
         else:
             error = attempt.error or "no error given"
             line = Line(at, "run", f"{job.id} failed on {job.worker_id}: {error[:SHOWN_ERROR]}", job.id)
-        self.lines.appendleft(line)
+        self._add(line)
 
-    def add_dead_letters(self, at: int, count: int) -> None:
+    def add_dead_letters(self, at: int, count: int, since: int) -> None:
         """Add a line for new dead letters, if there are any. The template links a "dead" line to their page."""
         if count > 0:
             what = "job became a dead letter" if count == 1 else "jobs became dead letters"
-            self.lines.appendleft(Line(at, "dead", f"{count:,} {what}"))
+            self._add(Line(at, "dead", f"{count:,} {what}{_period(since, at)}"))
 
     def add_takeover(self, at: int, job: JobView, successor: str) -> None:
         """Add a line for a job that the worker `successor` has leased after its lease expired."""
-        self.lines.appendleft(Line(at, "run", f"{successor} took over {job.id} from {job.worker_id}", job.id))
+        self._add(Line(at, "run", f"{successor} took over {job.id} from {job.worker_id}", job.id))
+
+    def _add(self, line: Line) -> None:
+        """Insert a line by its time: a job's history can date it before lines that are already there."""
+        self.lines = sorted([line, *self.lines], key=attrgetter("at"), reverse=True)[:MOST_LINES]
+
+
+def _period(since: int, at: int) -> str:
+    """Return the words for a count between two snapshots; "" if they are so close that it happened just now."""
+    return f" in the {span(at - since)} since the last update" if at - since > GAP_MILLIS else ""

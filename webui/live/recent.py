@@ -124,10 +124,11 @@ class Recent:
             at,
             done=current.stats.attempts_succeeded - previous.stats.attempts_succeeded,
             failed=current.failures - previous.failures - len(named),
+            since=previous.stats.at,
         )
         for job, attempt in named:
-            self.feed.add_failure(at, job, attempt)
-        self.feed.add_dead_letters(at, current.dead_letters - previous.dead_letters)
+            self.feed.add_failure(at if attempt.ended_at is None else attempt.ended_at, job, attempt)
+        self.feed.add_dead_letters(at, current.dead_letters - previous.dead_letters, since=previous.stats.at)
 
 
 class Takeovers:
@@ -155,7 +156,7 @@ class Takeovers:
                 successor = later[0].worker_id
                 del self._lost[job.id]
                 self.successors[job.worker_id or "", job.id] = successor
-                self._feed.add_takeover(current.stats.at, job, successor)
+                self._feed.add_takeover(later[0].started_at, job, successor)
         self._lost = _newest(self._lost)
         self.successors = _newest(self.successors)
 
