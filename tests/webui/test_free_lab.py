@@ -278,6 +278,16 @@ def test_each_stop_of_a_slider_is_a_setting_that_it_reads_back() -> None:
             assert [(each["position"], each["words"]) for each in after] == expected
 
 
+def test_the_backoff_slider_raises_a_cap_that_is_in_its_way() -> None:
+    typed = form_of_recipe(OPENING) | {"max_backoff_millis": "2.5"}
+    (stops,) = (slider["stops"] for slider in sliders_of(typed) if slider["label"] == "Backoff")
+    forms = [form_of_recipe(parse_recipe(typed | stops[seconds]["fields"])) for seconds in (2, 10)]
+    assert [(form["base_backoff_millis"], form["max_backoff_millis"]) for form in forms] == [
+        ("2", "2.5"),
+        ("10", "10"),
+    ]
+
+
 def test_a_run_has_its_outcome_and_its_address(client: FlaskClient) -> None:
     """Four jobs with three attempts each, all during an outage; a wrong field is named."""
     typed = USUAL | {"outage1_type": "mail", "outage1_ends_at": "100"}

@@ -71,6 +71,7 @@ def sliders_of(form: Mapping[str, str]) -> list[Slider]:
     work = float(form["worker1_work_millis"])
     lease = float(form["worker1_lease_millis"])
     attempts = float(form["max_attempts"])
+    backoff = float(form["base_backoff_millis"])
     return [
         _slider("Jobs", "", jobs, {count: _job_fields(form, count) for count in range(1, 31)}),
         _slider(
@@ -82,6 +83,7 @@ def sliders_of(form: Mapping[str, str]) -> list[Slider]:
         _slider("Lease", " s", lease, {time: _in_every_worker("lease_millis", time) for time in range(1, 16)}),
         _slider("Outage", " s", outage, {length: _outage_fields(form, length) for length in range(21)}),
         _slider("Attempts", "", attempts, {count: {"max_attempts": str(count)} for count in range(1, 7)}),
+        _slider("Backoff", " s", backoff, {time: _backoff_fields(form, time) for time in range(11)}),
     ]
 
 
@@ -109,6 +111,12 @@ def _worker_fields(form: Mapping[str, str], count: int) -> dict[str, str]:
 
 def _in_every_worker(field: str, value: int) -> dict[str, str]:
     return {f"worker{row}_{field}": str(value) for row in _ROWS}
+
+
+def _backoff_fields(form: Mapping[str, str], backoff: int) -> dict[str, str]:
+    """Set the first backoff, and raise the longest one if that would be shorter."""
+    longest = max(form["max_backoff_millis"], str(backoff), key=float)
+    return {"base_backoff_millis": str(backoff), "max_backoff_millis": longest}
 
 
 def _outage_fields(form: Mapping[str, str], length: int) -> dict[str, str]:
