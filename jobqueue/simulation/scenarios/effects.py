@@ -267,7 +267,7 @@ UNCERTAIN_REDRIVE = story(
             "To avoid duplicates, a parcel's job gets only one attempt. Its worker crashes, and the job "
             "becomes a dead letter that says 'lease expired'. An operator redrives it."
         ),
-        question="What does that dead letter tell the operator about the parcel?",
+        question="What does the dead letter tell the operator about the parcel?",
         options=(Option("It wasn't shipped", value=0), Option("Nothing", value=1)),
         captions=(
             Caption(On("effect", "J1", attempt=1), "A ships the parcel.", "It hasn't reported yet."),

@@ -329,7 +329,7 @@ DEADLINE = story(
             "deadline the second is running, and the third is still in line, after a report overtook it."
         ),
         numbers=(Count(On("submit", ("J1", "J2", "J4"))), When(On("fail", "J1"))),
-        question="How many of them become dead letters?",
+        question="How many of the login codes become dead letters?",
         options=(Option("None", 0), Option("1 code", 1), Option("2 codes", 2), Option("All 3", 3)),
         captions=(
             Caption(On("lease", "J1"), "A tries to send the first code.", "No attempt can start from 6 s on."),

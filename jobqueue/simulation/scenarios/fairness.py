@@ -177,7 +177,7 @@ BORROWING = story(
             "The cycle is HHHNNL, but only two high jobs are waiting. Once they're done, the high slots have "
             "no jobs of their own. Normal and low have plenty."
         ),
-        question="From then on, how many normal jobs run for each low one?",
+        question="Once the high jobs are done, how many normal jobs run for each low one?",
         options=(Option("2 jobs", 2), Option("3 jobs", 3), Option("5 jobs", 5)),
         captions=(
             Caption(

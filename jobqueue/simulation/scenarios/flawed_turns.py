@@ -260,7 +260,7 @@ KEEPS_CREDIT = story(
             "thumbnails that cost 1 each, and then 40 at once. The flawed queue lets an idle tenant keep its "
             "credit."
         ),
-        question="How many thumbnails of that batch run in a row?",
+        question="How many of acme's thumbnails run in a row?",
         options=(
             Option("1 thumbnail", 1),
             Option("10 thumbnails", 10),
