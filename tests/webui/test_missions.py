@@ -70,6 +70,8 @@ def test_every_mission_has_whole_pages(client: FlaskClient, name: str) -> None:
     won = Parsed(client.get(f"/missions/{name}?made={way}").text)
     links = [a.get("href", "") for a in won.all("a")]
     assert f"/lessons/{MISSIONS[name].lesson}" in links
+    if name != list(MISSIONS)[-1]:  # no path is chosen, so Next follows the list
+        assert f"/missions/{list(MISSIONS)[list(MISSIONS).index(name) + 1]}" in links
     right = next(link for link in links if "queue=right" in link and "made=" in link)
     tried = client.get(right)
     check_page(tried.text)

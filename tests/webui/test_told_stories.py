@@ -122,7 +122,7 @@ def test_a_job_that_ages_at_its_hand_out_has_its_new_band():
 @pytest.mark.parametrize(
     ("name", "following"),
     [
-        ("late_poll", "/scenarios/zombie"),  # on the default path, which leaves out the heartbeat
+        ("late_poll", "/scenarios/zombie"),  # on the path, which leaves out the heartbeat
         ("flawed_by_id", "/scenarios/effect_then_crash"),
         ("effect_then_crash", "/course"),
         ("backoff", "/scenarios/jitter"),  # off the path
@@ -132,8 +132,19 @@ def test_a_job_that_ages_at_its_hand_out_has_its_new_band():
     ],
 )
 def test_next_follows_the_path_or_else_the_catalogue(client, name, following):
+    client.post("/progress/path", data={"path": "first"})
     links = Parsed(client.get(f"/scenarios/{name}").text).all("a")
     assert [link["href"] for link in links if link.get("id") == "following"] == [following]
+
+
+def test_without_a_chosen_path_next_leads_through_every_card_of_the_catalogue(client):
+    address = "/scenarios/life_of_a_job"
+    seen = []
+    while address != "/course":
+        seen.append(address.removeprefix("/scenarios/"))
+        links = Parsed(client.get(address).text).all("a")
+        (address,) = (link["href"] for link in links if link.get("id") == "following")
+    assert sorted(seen) == sorted(name for name, story in SCENARIOS.items() if story.guide.teaser)
 
 
 def test_a_mistyped_story_suggests_the_right_one(client):

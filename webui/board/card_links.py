@@ -92,12 +92,12 @@ def _closest_mission(story: Scenario) -> Mission | None:
 
 
 def next_link(story: Scenario, main: Scenario) -> Link:
-    """Return the link onward: along the learner's path if the story is on it, else through the catalogue."""
-    path = learner.progress().course.chosen
-    on_path = set(chain.from_iterable(idea.stories for idea in path.ideas))
-    if story.name in on_path:
+    """Return the link onward: along a chosen path if the story is on it, else through the catalogue."""
+    path = learner.chosen_path()
+    on_path = set(chain.from_iterable(idea.stories for idea in path.ideas)) if path else set()
+    if path and story.name in on_path:
         name = next_story(story, path)
-    elif main.name in on_path:
+    elif path and main.name in on_path:
         name = next_story(main, path)
     else:
         name = card_after(main)

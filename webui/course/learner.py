@@ -19,6 +19,7 @@ from threading import Lock
 
 from flask import Response, abort, after_this_request, current_app, request
 
+from exercises.course import FIRST_HOUR, CoursePath
 from exercises.grader import ExerciseError
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
@@ -26,6 +27,8 @@ from jobqueue.simulation.missions import MISSIONS
 
 WINS_COOKIE = "won"
 COURSE_COOKIE = "course"
+CHOICE_COOKIE = "chose_path"
+"""Set once a path is chosen. Progress starts on the first hour, so it can't tell that choice from none."""
 _A_YEAR = 365 * 86_400
 _MOVE_COUNT = re.compile(r"[1-9][0-9]{0,2}")
 _MOST_BYTES = 20_000
@@ -43,6 +46,20 @@ def progress() -> Progress:
     if is_shared():
         return Progress(Path(), missions=_cookie_wins(), course=_cookie_course())
     return Progress.read(Path(current_app.config["WORK_FOLDER"]))
+
+
+def chosen_path() -> CoursePath | None:
+    """Return the current learner's path; None if they have never chosen one."""
+    standing = progress().course
+    has_chosen = standing.path != FIRST_HOUR or CHOICE_COOKIE in request.cookies
+    return standing.chosen if has_chosen else None
+
+
+def choose_path(name: str) -> None:
+    """Save the current learner's choice of a path."""
+    with changing("Your path") as current:
+        current.course.path = name
+    _set_cookie(CHOICE_COOKIE, "yes")
 
 
 @contextmanager
@@ -82,12 +99,15 @@ def _set_cookies(current: Progress) -> None:
     course = urlsafe_b64encode(zlib.compress(json.dumps(asdict(current.course)).encode())).decode()
     # As in "zombie-4.no_cap-7": each mission that was won, with its number of moves.
     wins = ".".join(f"{name}-{moves}" for name, moves in current.missions.items())
+    _set_cookie(WINS_COOKIE, wins)
+    _set_cookie(COURSE_COOKIE, course)
 
+
+def _set_cookie(name: str, text: str) -> None:
     @after_this_request
-    def set_them(response: Response) -> Response:
-        for name, text in {WINS_COOKIE: wins, COURSE_COOKIE: course}.items():
-            path = f"{request.script_root}/"
-            response.set_cookie(name, text, max_age=_A_YEAR, path=path, httponly=True, samesite="Lax")
+    def set_it(response: Response) -> Response:
+        path = f"{request.script_root}/"
+        response.set_cookie(name, text, max_age=_A_YEAR, path=path, httponly=True, samesite="Lax")
         return response
 
 

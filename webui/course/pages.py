@@ -14,7 +14,7 @@ from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.missions import MISSIONS
 from webui.course import learner
-from webui.course.map import exercise_item, exercises, lesson_item, row_of
+from webui.course.map import beyond_path, exercise_item, exercises, lesson_item, row_of
 from webui.course.questions import Question, find_question, missed_questions
 from webui.reading.prose import prose
 
@@ -44,6 +44,7 @@ def render_map(progress: Progress) -> str:
         standing=standing,
         paths=PATHS,
         rows=rows,
+        beyond=beyond_path(rows, progress),
         following=standing.next_idea(),
         ahead=outlook(progress),
         missed=len(missed_questions(standing)),
@@ -168,6 +169,5 @@ def choose_path() -> BaseResponse:
     name = request.form.get("path", "")
     if name not in PATHS:
         abort(422, f"There is no such path. The course has {', '.join(PATHS)}.")
-    with learner.changing("Your path") as progress:
-        progress.course.path = name
+    learner.choose_path(name)
     return redirect(url_for("course.home"), 303)

@@ -11,6 +11,7 @@ queue's code that the page shows. The *outlook* says whether the mission can sti
 import re
 from collections.abc import Sequence
 from functools import lru_cache, partial
+from itertools import pairwise
 from typing import NamedTuple
 
 from flask import render_template, url_for
@@ -162,8 +163,9 @@ def _on_right_queue(name: str, moves: tuple[Move, ...]) -> OnRightQueue:
 
 
 def _next_mission(mission: Mission) -> Mission | None:
-    """Return the next mission on the learner's path; None after the last, and after a learner's own."""
+    """Return the next mission on a chosen path, else in the list. None after the last, or a learner's own."""
     if mission.name not in MISSIONS:
         return None
-    name = next_mission(mission, learner.progress().course.chosen)
+    path = learner.chosen_path()
+    name = next_mission(mission, path) if path else dict(pairwise(MISSIONS)).get(mission.name)
     return MISSIONS[name] if name else None

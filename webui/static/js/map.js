@@ -2,7 +2,7 @@
 
 if (matchMedia("(max-width: 800px)").matches) {
   for (const chapter of document.querySelectorAll("[data-folds]")) chapter.open = false;
-  for (const heading of document.querySelectorAll(".idea:not(.next):has(.cell:not(.learn) a) h3")) {
+  for (const heading of document.querySelectorAll(".idea:not(.next, #beyond *):has(.cell:not(.learn) a) h3")) {
     const button = Object.assign(document.createElement("button"), { className: "plain", ariaExpanded: false });
     button.append(...heading.childNodes);
     button.addEventListener("click", () => (button.ariaExpanded = button.ariaExpanded === "false"));
