@@ -88,7 +88,7 @@ def test_every_text_can_be_read_at_each_key_moment(page: Page, site: str, name: 
 
     if GUIDES[name].knob:  # with every value tried
         page.set_viewport_size({"width": 1366, "height": 650})
-        while (button := page.locator(".values .tile").first).is_visible():
+        for button in page.locator(".values a").all():
             button.click()
         assert page.evaluate(PROBLEMS) + page.evaluate(ANSWER) == []
 

@@ -236,3 +236,29 @@ def test_the_line_of_an_overlap_meets_only_the_counted_attempts():
 
 def test_every_story_has_words_for_its_mark():
     assert [name for name, guide in GUIDES.items() if "{}" not in guide.answer.mark] == []
+
+
+@pytest.mark.parametrize("name", TOLD)
+def test_an_effect_is_drawn_as_harm_exactly_if_it_is_a_duplicate(name):
+    for run in runs_of(name):
+        pins = [
+            pin for pin in run.row.lanes[-1].pins if pin.sign.startswith("icon-") and pin.sign != "icon-lost"
+        ]
+        jobs = [pin.effect.job_id for pin in pins]
+        assert [pin.look == "dead" for pin in pins] == [job in jobs[:index] for index, job in enumerate(jobs)]
+
+
+def test_a_lull_leaves_its_room_to_the_answer_and_the_axis_says_so():
+    row = first_row("late_poll").row
+    axis = TimeAxis([row], shortens_lull=True)
+    flag_at = float(re.search(r'tl-line tl-mark" x1="([\d.]+)%', axis.row_html(row))[1])
+    assert 33 < flag_at < 50
+    ticks = set(re.findall(r">([^<]+)</text>", axis.axis_html().replace("\xa0", " ")))
+    assert {"6 s", "… not to scale …", "60 s"} <= ticks
+    assert "30 s" not in ticks
+
+
+@pytest.mark.parametrize("name", ["zombie", "backoff", "starvation"])
+def test_a_long_lease_a_backoff_and_a_measured_wait_stay_to_scale(name):
+    row = first_row(name).row
+    assert TimeAxis([row], shortens_lull=True).row_html(row) == TimeAxis([row]).row_html(row)

@@ -22,7 +22,7 @@ class Ending:
 
     name: str  # of the stop's scenario
     value: str  # the knob's value, as people read it; empty without a knob
-    invitation: str  # the label of the button that tries this stop
+    invitation: str  # what trying this stop means, such as "Make the lease 40 s"
     is_shown: bool  # whether the page plays this stop
     is_default: bool  # whether this is the story's own setting
     is_suggested: bool  # whether this is the stop to try first

@@ -35,7 +35,7 @@ class DrawnStop:
 def drawn_alone(name: str) -> DrawnStop:
     """Draw one scenario large, on an axis of its own."""
     runs = runs_of(name)
-    axis = TimeAxis([run.row for run in runs])
+    axis = TimeAxis([run.row for run in runs], shortens_lull=True)
     return DrawnStop(axis.axis_html(), _draw_rows(axis, runs))
 
 

@@ -24,6 +24,7 @@ def add_explanations(story: StoryRow, world: World) -> None:
     _add_outages(story, world)
     _explain_early_deaths(story, world)
     _explain_unaccepted_effects(story)
+    _show_duplicates_as_harm(story)
     _show_spare_leases(story)
 
 
@@ -103,6 +104,29 @@ def _explain_unaccepted_effects(story: StoryRow) -> None:
             verb, *_ = action.split()
             two_lines = f"{effect.worker} {verb} it;\n{effect.worker}'s report refused"
             pins[index] = replace(pin, words=(two_lines, *pin.words))
+
+
+def _show_duplicates_as_harm(story: StoryRow) -> None:
+    """Draw each side effect after a job's first in red, even if the queue accepted the report."""
+    job_types = {job.job_id: job.type for job in story.timeline.jobs}
+    has_late_report = any(mark.kind in {"refused", "believed"} for mark in story.timeline.marks)
+    pins = story.row.lanes[-1].pins
+    seen = set()
+    for index, pin in enumerate(pins):
+        if (effect := pin.effect) is None:
+            continue
+        if effect.job_id in seen:
+            kind = kind_of(job_types[effect.job_id])
+            if has_late_report:  # then it matters whose report counts
+                words = (f"a duplicate;\n{effect.worker}'s report {effect.fate}", *pin.words)
+            else:
+                words = (
+                    f"{effect.worker} {kind.action} again".replace(" the ", "\nthe "),
+                    "duplicate",
+                    "again",
+                )
+            pins[index] = replace(pin, look="dead", words=words)
+        seen.add(effect.job_id)
 
 
 def _show_spare_leases(story: StoryRow) -> None:

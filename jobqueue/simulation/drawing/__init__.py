@@ -6,6 +6,7 @@ icons.py          the icons of jobs and the faces of workers
 rows.py           what a picture on a time axis is made of: lanes, spans, pins, flags
 lanes.py          a timeline as such lanes; outside_lane.py has what the queue can't see
 time_axis.py      the one renderer of such rows; time_axis_style.py has its looks
+lull.py           a long time in which nothing happens, which the axis can shorten
 labels.py         a row's texts at one width; header_labels.py has those above the lanes
 pin_labels.py     a lane's pins with their texts; pin_layout.py keeps the pins apart
 canvas.py         the coordinates that labels use; room.py has the free pixels, signs.py the SVG

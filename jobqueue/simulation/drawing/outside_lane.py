@@ -107,7 +107,7 @@ def _effect_pins(effect: Effect, icon: str, *, show_job: bool) -> list[Pin]:
 
     The label names the report, since a refusal doesn't undo the effect.
     """
-    pin = Pin(effect.at, "plain", f"icon-{icon}")
+    pin = Pin(effect.at, "plain", f"icon-{icon}", effect=effect)
     if effect.fate == "crashed":
         return [pin]
 

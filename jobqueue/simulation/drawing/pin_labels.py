@@ -84,11 +84,12 @@ def _text_below(place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequ
     for wording in pin.words:
         width = signs.label_width(wording) + _BETWEEN_TEXTS
         # The text can slide aside, as long as some of it stays below the sign.
+        reach = width + ICON_SIZE * (pin.scale - 1) / 2
         middle = room.take_nearest(
             width,
             near=_away_from(neighbour_xs, sign_x, width),
-            left=max([sign_x - width, *left_limits]),
-            right=min([sign_x + width, *right_limits]),
+            left=max([sign_x - reach, *left_limits]),
+            right=min([sign_x + reach, *right_limits]),
         )
         if middle is not None:
             top = ICON_SIZE // 2 * pin.scale + _BELOW_ICON

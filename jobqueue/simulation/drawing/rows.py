@@ -15,6 +15,7 @@ from math import ceil
 
 from jobqueue.simulation.drawing.icons import SYMBOLS
 from jobqueue.simulation.drawing.svg import percent
+from jobqueue.simulation.timeline import Effect
 
 LANE = 34
 """The usual height of a lane."""
@@ -98,6 +99,7 @@ class Pin:
         is_minor: whether it's left out where it touches a later pin. Other pins move aside.
         pile: how many small squares it shows in place of a sign: one for each attempt too short to draw.
         scale: how much its number and its sign are enlarged.
+        effect: the side effect that it stands for, if any.
     """
 
     at: int
@@ -109,6 +111,7 @@ class Pin:
     is_minor: bool = False
     pile: int = 0
     scale: float = 1
+    effect: Effect | None = None
 
     @property
     def disc_width(self) -> float:

@@ -1,4 +1,4 @@
-"""Draws rows of lanes on a linear time axis. Stories, lessons and downloads all use this one renderer.
+"""Draws rows of lanes on a time axis. Stories, lessons and downloads all use this one renderer.
 
     axis = TimeAxis([row])
     html = axis.axis_html() + axis.row_html(row)
@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from jobqueue.simulation.drawing import signs
 from jobqueue.simulation.drawing.canvas import Canvas
 from jobqueue.simulation.drawing.labels import NAME_GAP, WIDEST_GUTTER, labels_of
+from jobqueue.simulation.drawing.lull import find_lull
 from jobqueue.simulation.drawing.room import Room
 from jobqueue.simulation.drawing.rows import RIGHT_MARGIN, Flag, Lane, Line, Pin, Row, Span, Words, width_of
 from jobqueue.simulation.drawing.svg import frame, percent, tag
@@ -45,14 +46,24 @@ class TimeAxis:
         end: an instant that it has to reach anyway.
         begin: the instant at its left end.
         ticks: the instants to label, most important first; by default round ones.
+        shortens_lull: draw a long time in which nothing happens shorter, and say so on the axis.
     """
 
-    def __init__(self, rows: Sequence[Row], end: int = 0, begin: int = 0, ticks: Sequence[Line] = ()) -> None:
+    def __init__(
+        self,
+        rows: Sequence[Row],
+        end: int = 0,
+        begin: int = 0,
+        ticks: Sequence[Line] = (),
+        *,
+        shortens_lull: bool = False,
+    ) -> None:
         self._begin = begin
         self._end = max(end, *(row.end for row in rows), begin)
         if self._end == begin:  # nothing has happened, but an axis needs a length
             self._end += 1000
         self._ticks = ticks
+        self._lull = find_lull(rows, self._begin, self._end) if shortens_lull else None
 
         lanes = [lane for row in rows for lane in row.lanes if lane.name]
         self._wide_gutter = _wide_gutter(lanes)
@@ -94,7 +105,11 @@ class TimeAxis:
 
     def _fraction_of(self, at: int) -> float:
         """Return where an instant is, from 0 to 1; one outside of the axis is at its edge."""
-        return min(max((at - self._begin) / (self._end - self._begin), 0), 1)
+        return min(max(self._length_until(at) / self._length_until(self._end), 0), 1)
+
+    def _length_until(self, at: int) -> int:
+        """Return how many milliseconds are drawn left of an instant."""
+        return at - self._begin - (self._lull.left_out_before(at) if self._lull else 0)
 
     def _x(self, at: int) -> str:
         return percent(self._fraction_of(at))
@@ -121,9 +136,14 @@ class TimeAxis:
 
     def _round_ticks(self, plot: int) -> list[Line]:
         """Return evenly spaced ticks at round instants, as many as an axis of `plot` pixels has room for."""
-        step = _round_step(self._end - self._begin, plot)
+        step = _round_step(self._length_until(self._end), plot)
         first = (self._begin + step - 1) // step * step  # rounded up to a multiple of `step`
-        return [Line(at, (brief(at),), "quiet") for at in range(first, self._end + 1, step)]
+        ticks = [Line(at, (brief(at),), "quiet") for at in range(first, self._end + 1, step)]
+        if not (lull := self._lull):
+            return ticks
+        note = "… not to scale …" if plot >= _NARROW_BELOW else "…"
+        outside = [tick for tick in ticks if not lull.start < tick.at < lull.end]
+        return [Line((lull.start + lull.end) // 2, (note,), "quiet"), *outside]
 
     # -- shapes, which are the same at every width -------------------------------------------------------
 

@@ -16,11 +16,10 @@ export class Knob {
     for (const link of all(".stop:not(.tried) > a")) if (stored(`tried ${link.dataset.stop}`)) this.addRow(link);
   }
 
-  /** Give a stop its row, in place of its button. */
+  /** Give a stop its row. */
   addRow(link) {
     link.parentElement.classList.add("tried");
     this.root.classList.add("comparing");
-    find(`.values [data-stop="${link.dataset.stop}"]`).remove();
   }
 
   /** The link of the chosen stop, unless that is the page's own run. */
@@ -32,15 +31,17 @@ export class Knob {
   /** Choose a stop by its scenario's name; by default the page's own. */
   choose(name = this.own?.dataset.stop) {
     if (!name) return;
+    for (const link of all("[data-stop]")) {
+      link.classList.toggle("on", link.dataset.stop === name);
+      link.ariaCurrent = link.dataset.stop === name || null;
+    }
     for (const link of all(".stop > a")) {
       const isOn = link.dataset.stop === name,
         row = link.parentElement;
-      for (const element of [link, row]) element.classList.toggle("on", isOn);
-      link.ariaCurrent = isOn || null;
+      row.classList.toggle("on", isOn);
       if (isOn && !row.matches(".tried")) {
         this.addRow(link);
         row.classList.add("filling");
-        link.focus({ preventScroll: true }); // the button that had the focus is gone
       }
     }
     for (const ending of all("[data-ending]")) ending.hidden = ending.dataset.ending !== name;
@@ -54,13 +55,12 @@ export class Knob {
     const picture = all("#whole-run > div").find((part) => part.offsetHeight),
       plots = [...picture.querySelectorAll(".rows .tl-plot")].filter((plot) => plot.getBoundingClientRect().height),
       drawnHeight = (plot) => Number(plot.getAttribute("height"));
-    root.style.minHeight = "";
+    root.style.height = picture.style.minHeight = "";
     root.style.setProperty("--zoom", 1);
     for (const plot of plots) plot.style.height = "";
 
     // A phone would rather scroll than squeeze the picture.
-    const buttons = root.offsetHeight - picture.offsetHeight,
-      left = roomFor(root, last, more) - buttons,
+    const left = roomFor(root, last, more),
       room = innerWidth > 760 ? Math.min(left, root.offsetWidth * 0.55) : Math.max(left, LEAST_ON_A_PHONE),
       largest = Math.min(room / picture.offsetHeight, root.offsetWidth / COMFORTABLE[picture.className]),
       zoom = Math.floor(clamp(largest, 1, LARGEST) * 20) / 20,
@@ -68,6 +68,7 @@ export class Knob {
       stretch = clamp(1 + spare / plots.reduce((sum, plot) => sum + drawnHeight(plot), 0), 1, MOST_STRETCH);
     root.style.setProperty("--zoom", zoom);
     for (const plot of plots) plot.style.height = `${Math.floor(drawnHeight(plot) * stretch)}px`;
-    if (innerWidth > 760) root.style.minHeight = `${Math.floor(room + buttons)}px`;
+    if (innerWidth > 760) picture.style.minHeight = `${Math.floor(room / zoom)}px`;
+    root.style.height = `${Math.ceil(picture.offsetHeight * zoom)}px`; // scaling alone takes no room
   }
 }
