@@ -36,7 +36,11 @@ class Camera:
     def tick(self):
         self.clock.advance(TICK)
         self.page.evaluate(MOVE, "tick")
-        for _ in range(TICK // FRAME_MILLIS):
+        self.page.evaluate("document.activeElement.blur()")  # a mouse's user sees no focus ring
+        self.shoot(TICK)
+
+    def shoot(self, millis):
+        for _ in range(millis // FRAME_MILLIS):
             self.page.evaluate(ANIMATE, FRAME_MILLIS)
             frame = Image.open(BytesIO(self.page.screenshot(clip=self.box))).convert("RGB")
             x, y = self.pointer
@@ -95,7 +99,7 @@ def play(page, site, clock):
     camera.wait(4000)
     camera.press("+ A broken job")
     camera.wait_for("A dead letter")
-    camera.wait(600)
+    camera.shoot(600)  # the jobs come to rest
     return camera.frames, still
 
 
