@@ -10,6 +10,7 @@ from types import MappingProxyType
 
 from jobqueue.arguments import check_instance, check_integer
 from jobqueue.errors import AdmissionError
+from jobqueue.model import band_of
 
 RETRY_AFTER_MILLIS = 1000
 """The wait that an `AdmissionError` suggests to the producer. It's a guess: room can free up at any time."""
@@ -21,32 +22,33 @@ class Limits:
 
     Queued means PENDING, delayed jobs too; running means a valid lease, so a crashed worker's slot is free
     again when its lease expires. Only submits are refused, never retries, releases or redrives.
-    `max_running_per_band` maps band letters to limits, such as `{"L": 2}`.
+    The limits per band map band letters to numbers, such as `{"L": 2}`. A queued job counts in the band of its
+    own priority, also after it has aged.
     """
 
     max_queued: int | None = None
     max_queued_per_tenant: int | None = None
     max_running_per_tenant: int | None = None
     max_running_per_band: Mapping[str, int] | None = None
+    max_queued_per_band: Mapping[str, int] | None = None
 
     def __post_init__(self) -> None:
         """Refuse limits that aren't numbers, and unknown bands."""
         for name in ("max_queued", "max_queued_per_tenant", "max_running_per_tenant"):
             if getattr(self, name) is not None:
                 check_integer(name, getattr(self, name), low=0)
-        if self.max_running_per_band is not None:
-            check_instance("max_running_per_band", self.max_running_per_band, Mapping)
-            # A copy: a limit must not change because somebody goes on using the dict.
-            object.__setattr__(self, "max_running_per_band", MappingProxyType(dict(self.max_running_per_band)))
-        for band, most in (self.max_running_per_band or {}).items():
-            if band not in {"H", "N", "L"}:
-                raise ValueError(f"max_running_per_band: {band!a} is not a band, expected H, N or L")
-            check_integer(f"max_running_per_band[{band}]", most, low=0)
+        for name in ("max_running_per_band", "max_queued_per_band"):
+            if getattr(self, name) is not None:
+                object.__setattr__(self, name, _checked_by_band(name, getattr(self, name)))
 
     @property
     def limits_submits(self) -> bool:
         """Whether a submit can be refused because too many jobs are waiting."""
-        return self.max_queued is not None or self.max_queued_per_tenant is not None
+        return (
+            self.max_queued is not None
+            or self.max_queued_per_tenant is not None
+            or bool(self.max_queued_per_band)
+        )
 
     def admit(self, tenant: str, queued: Callable[[str | None], int]) -> None:
         """Refuse a submit if the queue or its tenant already has as many waiting jobs as allowed.
@@ -59,6 +61,28 @@ class Limits:
             raise _too_many("the queue", waiting, self.max_queued)
         if self.max_queued_per_tenant is not None and (waiting := queued(tenant)) >= self.max_queued_per_tenant:
             raise _too_many(f"tenant {tenant}", waiting, self.max_queued_per_tenant)
+
+    def admit_to_band(self, priority: int, queued: Callable[[str], int]) -> None:
+        """Refuse a submit if the band of its priority already has as many waiting jobs as allowed.
+
+        Args:
+            priority: the job's priority.
+            queued: returns how many jobs of a band are waiting.
+        """
+        band = band_of(priority)
+        most = (self.max_queued_per_band or {}).get(band)
+        if most is not None and (waiting := queued(band)) >= most:
+            raise _too_many(f"band {band}", waiting, most)
+
+
+def _checked_by_band(name: str, limits: Mapping[str, int]) -> Mapping[str, int]:
+    """Return a read-only copy of limits by band, since the caller can go on using the dict."""
+    check_instance(name, limits, Mapping)
+    for band, most in limits.items():
+        if band not in {"H", "N", "L"}:
+            raise ValueError(f"{name}: {band!a} is not a band, expected H, N or L")
+        check_integer(f"{name}[{band}]", most, low=0)
+    return MappingProxyType(dict(limits))
 
 
 def _too_many(owner: str, waiting: int, most: int) -> AdmissionError:

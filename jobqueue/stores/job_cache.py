@@ -1,6 +1,6 @@
 """What one transaction has read, so that it reads no job twice."""
 
-from jobqueue.model import PENDING
+from jobqueue.model import PENDING, Job, band_of
 from jobqueue.stores.prefetch import NOTHING, Found
 from jobqueue.stores.rows import StoredJob
 
@@ -12,12 +12,16 @@ class JobCache:
         has_prefetched: whether the transaction has run its first statement, the prefetch.
         found: the result of its latest prefetch.
         by_number: each job's current row, by the job's number.
+        queued_by_tenant: the counts of PENDING jobs that a submit has read; None stands for all tenants.
+        queued_by_band: the same by band.
     """
 
     def __init__(self) -> None:
         self.has_prefetched = False
         self.found = NOTHING
         self.by_number: dict[int, StoredJob] = {}
+        self.queued_by_tenant: dict[str | None, int] = {}
+        self.queued_by_band: dict[str, int] = {}
 
     def keep(self, stored: StoredJob) -> None:
         """Keep a job's current row, in place of any older one."""
@@ -29,6 +33,15 @@ class JobCache:
         self.found = found
         for stored in found.jobs:
             self.keep(stored)
+
+    def count_new(self, job: Job) -> None:
+        """Add a new job to the counts that were read, so that a batch needn't read them for each job."""
+        for tenant in (None, job.tenant):
+            if tenant in self.queued_by_tenant:
+                self.queued_by_tenant[tenant] += 1
+        band = band_of(job.priority)
+        if band in self.queued_by_band:
+            self.queued_by_band[band] += 1
 
     def has_due_job(self, now: int) -> bool:
         """Return whether one of the jobs expires, becomes ready or ages by `now`."""

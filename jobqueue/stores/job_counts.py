@@ -60,3 +60,9 @@ QUEUED = """
         - (SELECT count(*) FROM jobs WHERE status = 'RUNNING' AND :tenant IN ('', tenant))
 """
 """The query for a tenant's number of PENDING jobs; an empty `:tenant` counts all tenants."""
+
+QUEUED_IN_BAND = f"""
+    SELECT coalesce((SELECT sum(jobs) FROM counts WHERE status = 'LIVE' AND band = :band), 0)
+        - (SELECT count(*) FROM jobs WHERE status = 'RUNNING' AND {band_sql()} = :band)
+"""
+"""The query for the number of PENDING jobs whose priority is of `:band`."""

@@ -17,12 +17,13 @@ the shape of `LANE_HEADS`, so start there:
 A name in braces is SQL that `Dialect.sql` fills in; an f-string writes it `{{skip}}`.
 """
 
+from collections.abc import Callable
 from typing import NamedTuple
 
 from jobqueue.arguments import LONGEST_NAME
 from jobqueue.model import BANDS
 from jobqueue.scheduling.lanes import Ticket
-from jobqueue.stores.lane_walk import first_head, next_head, next_in_lane
+from jobqueue.stores.lane_walk import first_head, next_head, next_in_group, next_in_lane, next_type
 from jobqueue.stores.statements import IS_SETTLED, LANE, ORDER, columns, columns_of
 
 TICKET = "number, band, type, is_retry, tenant, cost, rank0, rank1, rank2"
@@ -91,6 +92,40 @@ _WALK_ALL_LANES = f"SELECT ({first_head()}) UNION ALL {next_head()}"
 
 LANE_HEADS = f"WITH RECURSIVE head(number) AS ({_WALK_ALL_LANES}) {_TICKETS} {_OPEN_HEADS}"
 
+# -- the heads of some types ---------------------------------------------------------------------------------
+
+# `kind` has the types that the poll can take, for first attempts and for retries. If it asks for any type,
+# `ready_type` finds them, with one lookup for each.
+_KINDS = f"""
+    ready_type(type) AS (
+        SELECT {next_type("''")} WHERE :any_type = 1
+        UNION ALL
+        SELECT {next_type("ready_type.type")} FROM ready_type WHERE type IS NOT NULL),
+    kind(type, is_retry) AS (
+        SELECT type, is_retry
+        FROM (SELECT type FROM ready_type WHERE type IS NOT NULL UNION ALL {{names:types}}) AS asked
+        CROSS JOIN (SELECT 0 AS is_retry UNION ALL SELECT 1) AS first_or_retry
+        WHERE type NOT IN (SELECT type FROM paused)
+          AND (:all_open = 1 OR (
+            type NOT IN ({{names:closed_types}}) AND (is_retry = 0 OR type NOT IN ({{names:held_types}})))))
+"""
+
+_BANDS = " UNION ALL ".join(f"SELECT '{band}' AS band" for band in BANDS)
+_OF_LANE = """band = CAST(lane.band AS TEXT) AND tenant = CAST(lane.tenant AS TEXT)
+    AND type = CAST(lane.type AS TEXT) AND is_retry >= lane.is_retry"""
+
+# The same as `LANE_HEADS`, but it visits no lane of another type. Each group's walk starts before all names.
+HEADS_OF_TYPES = f"""
+    WITH RECURSIVE {_KINDS},
+    lane(band, type, is_retry, tenant) AS (
+        SELECT band, type, is_retry, CAST('' AS TEXT){{by_bytes}} FROM kind CROSS JOIN ({_BANDS}) AS bands
+        UNION ALL
+        SELECT band, type, is_retry, {next_in_group("lane", "lane.band", after="lane.tenant")}
+        FROM lane WHERE tenant IS NOT NULL),
+    head(number) AS {{materialized}} (SELECT ({first_head(_OF_LANE)}) FROM lane WHERE tenant > '')
+    {_TICKETS} {_OPEN_HEADS}
+"""
+
 # -- the heads of some tenants -------------------------------------------------------------------------------
 
 
@@ -114,28 +149,37 @@ HEADS_OF_TENANTS = f"""
 # -- round robin: only the tenants whose turn it is ----------------------------------------------------------
 
 
-def _next_turn(table: str) -> str:
-    """Return the SQL for the tenant whose turn follows a table's `tenant` in its `band`, wrapping around."""
-    band = f"CAST({table}.band AS TEXT)"  # the casts: see `_walk_lanes_of`
-    following = _next_open_tenant(band, after=f"CAST({table}.tenant AS TEXT)")
-    first = _next_open_tenant(band, after="''")
-    return f"coalesce(({following}), ({first}))"
+def _next_tenant(band: str, after: str) -> str:
+    """Return the query for a band's next tenant by name that has an open lane, or is at its limit.
 
-
-def _next_open_tenant(band: str, after: str) -> str:
-    """Return the query for a band's next tenant by name that has an open lane.
-
-    A walk is costly, so it only begins if the next tenant's first lane is closed. It ends at an open one.
+    Usually that's the very next tenant. Otherwise it's the first among the next tenants of each open group.
     """
-    later = f"band = {band} AND tenant > {after}"
     return f"""
-        SELECT CASE WHEN {_IS_OPEN} THEN jobs.tenant ELSE (
-            WITH RECURSIVE head(number) AS (
-                SELECT ({first_head(later)}) UNION ALL {next_head(within=["band"], stop_at=_IS_OPEN)})
-            SELECT jobs.tenant {_OPEN_HEADS}) END
-        FROM jobs WHERE is_ready = 1 AND {later}
+        SELECT CASE WHEN {_IS_OPEN} OR (:all_open = 0 AND jobs.tenant IN ({{names:full_tenants}}))
+            THEN jobs.tenant ELSE (SELECT min({next_in_group("kind", band, after)}) FROM kind) END
+        FROM jobs WHERE is_ready = 1 AND band = {band} AND tenant > {after}
         ORDER BY {columns_of("jobs", LANE)}, {ORDER} LIMIT 1
     """
+
+
+def _next_tenant_below_limit(band: str, after: str) -> str:
+    """Return the query that repeats `_next_tenant` until it finds a tenant that isn't at its limit."""
+    return f"""
+        WITH RECURSIVE tried(tenant) AS (
+            SELECT CAST({after} AS TEXT){{by_bytes}}
+            UNION ALL
+            SELECT ({_next_tenant(band, after="CAST(tried.tenant AS TEXT)")}) FROM tried
+            WHERE tenant = {after} OR tenant IN ({{names:full_tenants}}))
+        SELECT tenant FROM tried WHERE tenant > {after} AND tenant NOT IN ({{names:full_tenants}})
+    """
+
+
+def _next_turn(table: str, next_tenant: Callable[[str, str], str] = _next_tenant) -> str:
+    """Return the SQL for the tenant whose turn follows a table's `tenant` in its `band`, wrapping around."""
+    band = f"CAST({table}.band AS TEXT)"  # the casts: see `_walk_lanes_of`
+    following = next_tenant(band, f"CAST({table}.tenant AS TEXT)")
+    first = next_tenant(band, "''")
+    return f"coalesce(({following}), ({first}))"
 
 
 # The tenant that each band served last. It's a table so that the search for the next one is in a statement only
@@ -144,20 +188,26 @@ _SERVED = " UNION ALL ".join(
     f"SELECT '{band}', CAST(:after_{band.lower()} AS TEXT){{by_bytes}}" for band in BANDS
 )
 
-# For one job. `turn` has the next tenant of each band.
-NEXT_HEADS = f"""
-    WITH RECURSIVE served(band, tenant) AS ({_SERVED}),
-    turn(band, tenant) AS {{materialized}} (SELECT band, {_next_turn("served")} FROM served),
-    head(number) AS ({_walk_lanes_of("turn")})
-    {_TICKETS} {_OPEN_HEADS}
-"""
+
+def _next_heads(next_turn: str) -> str:
+    """Return the query for the heads that can be the next job. `turn` has the next tenant of each band."""
+    return f"""
+        WITH RECURSIVE {_KINDS}, served(band, tenant) AS ({_SERVED}),
+        turn(band, tenant) AS {{materialized}} (SELECT band, {next_turn} FROM served),
+        head(number) AS ({_walk_lanes_of("turn")})
+        {_TICKETS} {_OPEN_HEADS}
+    """
+
+
+NEXT_HEADS = _next_heads(_next_turn("served"))
+NEXT_HEADS_UNDER_LIMITS = _next_heads(_next_turn("served", _next_tenant_below_limit))
 
 # For a batch of `:most` jobs.
 #   turns   the tenants of each band's next `:most` turns; `turn` has each of them once
 #   deep    the first jobs of their lanes. The tenants share the picks, so it's a little over an even share.
 # The last column says that a job is the last one read of a lane that may have more.
 NEXT_TICKETS = f"""
-    WITH RECURSIVE served(band, tenant) AS ({_SERVED}),
+    WITH RECURSIVE {_KINDS}, served(band, tenant) AS ({_SERVED}),
     turns(band, tenant, place) AS (
         SELECT band, tenant, 0 FROM served
         UNION ALL

@@ -12,6 +12,9 @@ index is sorted by these four columns, and then by rank:
 A walk visits only the heads, with a few index lookups for each, however many jobs are between them. It's a
 recursive table `head(number)`: `first_head` gives its first row, and `next_head` leads from a row to the next.
 
+That would also visit every tenant whose types a poll can't take. So a second index, `jobs_of_groups`, has the
+tenants of each *group*: the ready jobs with the same type, band and `is_retry`.
+
 Each function returns SQL, and takes SQL for its conditions. A name in braces is left for `Dialect.sql`.
 """
 
@@ -28,25 +31,42 @@ _TYPE_OR_BEYOND = (
     "CASE WHEN :all_open = 0 AND jobs.tenant IN ({names:full_tenants}) THEN :beyond ELSE jobs.type END"
 )
 
+# The condition of `jobs_of_groups`. A planner doesn't see that it means `is_ready = 1`, so it never uses one of
+# the two indexes for the other's queries, where it would have to read a whole backlog.
+IS_IN_GROUP = "is_ready * 1 = 1"
+
+
+def next_type(after: str) -> str:
+    """Return the expression for the next type by name that has a ready job; NULL behind the last."""
+    return f"(SELECT type FROM jobs WHERE {IS_IN_GROUP} AND type > {after} ORDER BY type LIMIT 1)"
+
+
+def next_in_group(table: str, band: str, after: str) -> str:
+    """Return the expression for the next tenant by name in the group of a table's `type` and `is_retry`."""
+    return f"""(
+        SELECT tenant FROM jobs
+        WHERE {IS_IN_GROUP} AND type = CAST({table}.type AS TEXT) AND band = {band}
+          AND is_retry = {table}.is_retry AND tenant > {after}
+        ORDER BY tenant LIMIT 1)"""
+
 
 def first_head(where: str = "true") -> str:
     """Return the query for the head of the first lane among the ready jobs that match `where`."""
     return f"SELECT number FROM jobs WHERE is_ready = 1 AND {where} ORDER BY {LANE}, {ORDER} LIMIT 1"
 
 
-def next_head(*, within: Sequence[str] = (), stop_at: str = "false") -> str:
+def next_head(*, within: Sequence[str] = ()) -> str:
     """Return the step from a row of `head` to the head of the next lane. It gives NULL at the end of the walk.
 
     Args:
-        within: the leading columns that keep their values: none, `["band"]` or `["band", "tenant"]`.
-        stop_at: a condition on `jobs`; the walk ends at the first head that meets it.
+        within: the leading columns that keep their values: none, or `["band", "tenant"]`.
     """
     after = {name: f"jobs.{name}" for name in _LANE_COLUMNS if name not in within}
     if "tenant" not in within:
         after["type"] = _TYPE_OR_BEYOND
     # CROSS JOIN keeps the planner from turning the join around.
     return f"""
-        SELECT CASE WHEN {stop_at} THEN NULL ELSE {_next_in_index(within, after)} END
+        SELECT {_next_in_index(within, after)}
         FROM head CROSS JOIN {{job_of_head}} WHERE jobs.number = head.number
     """
 

@@ -17,6 +17,7 @@ from jobqueue.clock import MonotonicClock
 from jobqueue.errors import StoreError
 from jobqueue.store import Need
 from jobqueue.stores.database import Database
+from jobqueue.stores.lane_walk import IS_IN_GROUP
 
 _logger = logging.getLogger(__name__)
 
@@ -41,13 +42,16 @@ NEEDS: Mapping[Need, IndexGroup] = {
     ),
     # Fair scheduling: the first entry of each lane, from lane to lane, without the jobs in between; what runs.
     "lanes": IndexGroup(
-        "jobs_in_lanes",
+        "jobs_of_groups",
         [
             _BY_STATUS,
             """
-            CREATE INDEX jobs_in_lanes ON jobs (band, tenant, type, is_retry, rank0, rank1, rank2, number)
+            CREATE INDEX IF NOT EXISTS jobs_in_lanes
+            ON jobs (band, tenant, type, is_retry, rank0, rank1, rank2, number)
             WHERE is_ready = 1
             """,
+            # The tenants that wait with one type, without those of other types in between.
+            f"CREATE INDEX jobs_of_groups ON jobs (type, band, is_retry, tenant) WHERE {IS_IN_GROUP}",
         ],
     ),
     # A page of the jobs in one state, of one tenant or type. Those that run are few and found by their state:

@@ -68,3 +68,6 @@ def _widened(used: tuple[str, ...]) -> tuple[str, ...]:
 
 WIDE_COLUMNS_OF = {operation: _widened(used) for operation, used in COLUMNS_OF.items()}
 """The columns that each operation reads with listeners or other options: all but unneeded long texts."""
+
+SWEPT_COLUMNS = _widened(())
+"""The columns that the sweep reads: no long texts."""

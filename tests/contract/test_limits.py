@@ -59,6 +59,30 @@ def test_a_submit_beyond_the_limit_is_refused(make_limited: Any, log: EventLog, 
     assert queue.submit("mail", tenant="a") == "J3"
 
 
+def test_a_flood_of_low_jobs_gets_no_urgent_one_refused(make_limited):
+    queue = make_limited(max_queued=4, max_queued_per_band={"L": 2})
+    low_jobs = [{"type": "mail", "priority": -n, "tenant": f"shop {n}"} for n in (1, 2, 3)]
+    first, second, refusal = queue.submit_many(low_jobs)
+    assert (first, second) == ("J1", "J2")
+    assert "band L has 2 of 2 allowed jobs waiting" in str(refusal)
+    lease = polled(queue)
+    assert queue.submit("mail", priority=-1) == "J3", "a running job isn't queued"
+    queue.fail(lease.job_id, lease.token)
+    with pytest.raises(AdmissionError, match="band L has 3 of 2"):
+        queue.submit("mail", priority=-1)
+    assert queue.submit("password reset", priority=100) == "J4"
+
+
+def test_an_aged_job_is_queued_in_the_band_of_its_own_priority(make_queue, clock):
+    limits = Limits(max_queued_per_band={"L": 1, "H": 1})
+    queue = banded(make_queue, clock, WeightedBands(aging_millis=10), limits=limits)
+    queue.submit("mail", priority=-1)
+    clock.advance(20)
+    assert queue.submit("mail", priority=1) == "J2"
+    with pytest.raises(AdmissionError, match="band L has 1 of 1"):
+        queue.submit("mail", priority=-1)
+
+
 def test_a_limit_per_tenant_is_for_each_of_them(make_limited: Any) -> None:
     """One tenant's flood closes the door to nobody else; the whole queue's limit closes it to all."""
     queue = make_limited(max_queued_per_tenant=2, max_queued=3)
@@ -239,6 +263,9 @@ def test_a_limit_is_never_exceeded_whatever_happens(
     [
         ({"max_queued": -1}, ValueError),
         ({"max_queued_per_tenant": True}, TypeError),
+        ({"max_queued_per_band": 5}, TypeError),
+        ({"max_queued_per_band": {"low": 5}}, ValueError),
+        ({"max_queued_per_band": {"L": -1}}, ValueError),
         ({"max_running_per_tenant": 1.5}, TypeError),
         ({"max_running_per_band": {"X": 1}}, ValueError),
         ({"max_running_per_band": {"H": -1}}, ValueError),

@@ -112,6 +112,7 @@ def test_statements_are_prepared_only_where_they_last(postgres: Any, clock: Any)
     pooled(queue, "DISCARD ALL").submit("mail")
     del queue._database.begin
     queue.submit("mail")
+    queue.poll("w", 1000)  # the first poll also sets the store's aging
     assert prepared() == 0
     assert len(statements_of(queue, lambda: queue.poll("w", 1000))) == 1, "no more statements than before"
 

@@ -15,6 +15,7 @@ from jobqueue import (
     Submission,
     SystemClock,
     UnknownJobError,
+    WeightedBands,
 )
 from jobqueue.client import QueueClient
 from tests.durable.conftest import POLICY
@@ -52,6 +53,20 @@ def test_the_job_exists_if_and_only_if_the_caller_commits(place, clock, writes_f
         assert orders(own) == writes_first
     (lease,) = queue.poll_many("w", 1000, 10)
     assert (lease.job_id, lease.payload, lease.tenant) == (job_id, '{"to":"100% :Bo"}', "acme")
+
+
+def test_it_keeps_a_bands_limit_and_follows_the_workers_aging(place, clock):
+    producer = place.open(clock, POLICY, limits=Limits(max_queued_per_band={"L": 1}))
+    worker = place.open(clock, POLICY, scheduler=WeightedBands(aging_millis=10))
+    worker.submit_many({"type": "mail", "priority": priority, "deadline_millis": 5} for priority in (-1, 0))
+    clock.advance(5)
+    with connect(place, autocommit=True) as own:
+        low = producer.submit("mail", priority=-1, connection=own)
+        with pytest.raises(AdmissionError, match="band L has 1 of 1"):
+            producer.submit("mail", priority=-1, connection=own)
+        producer.submit("mail", priority=1, connection=own)
+    clock.advance(20)
+    assert worker.poll("w", 1000).job_id == low
 
 
 def test_refusals_leave_the_transaction_usable(place, clock):

@@ -17,6 +17,7 @@ from exercises.grader.judging.catalogue import catalogue, find
 from jobqueue import JobQueue, ManualClock, RetryPolicy, open_queue
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import FINISHED
+from jobqueue.retry import RetryRule
 from jobqueue.simulation import glossary
 from jobqueue.stores.fast_path import leased
 from jobqueue.stores.postgres.sql import claim
@@ -122,7 +123,7 @@ def _schema() -> str:
 
 def _claim() -> str:
     """Return PostgreSQL's claim for jobs of any type. Only its line breaks are made here."""
-    columns = leased(Lifecycle(RetryPolicy(3, 1000, 60_000)), "A", 30_000).columns
+    columns = leased(Lifecycle(RetryRule(RetryPolicy(3, 1000, 60_000))), "A", 30_000).columns
     sql = " ".join(claim(columns, has_types=False).split()).replace(" ,", ",").replace("( ", "(")
     lines, depth = [""], 0
     for part in re.split(

@@ -74,6 +74,10 @@ class NaiveQueue(NaiveViews):
             raise RefusedError("AdmissionError")
         if rules.max_queued_per_tenant is not None and of_tenant >= rules.max_queued_per_tenant:
             raise RefusedError("AdmissionError")
+        band = rules.band(order["priority"], now, now)
+        bands = [rules.band(job.priority, now, now) for job in self.jobs if job.status == "PENDING"]
+        if band in rules.max_queued_per_band and bands.count(band) >= rules.max_queued_per_band[band]:
+            raise RefusedError("AdmissionError")
         self.submitted += 1
         self.jobs.append(NaiveJob(self.submitted, **order, run_at=due, deadline=deadline, submitted_at=now))
         self.jobs[-1].pending_since = now

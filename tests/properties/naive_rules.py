@@ -42,6 +42,7 @@ class ModelOptions:
     max_queued_per_tenant: int | None = None
     max_running_per_tenant: int | None = None
     max_running_per_band: dict[str, int] = field(default_factory=dict)
+    max_queued_per_band: dict[str, int] = field(default_factory=dict)
 
     def options(self) -> dict[str, Any]:
         """Return the same rules as arguments of a `JobQueue`."""
@@ -54,6 +55,7 @@ class ModelOptions:
                 self.max_queued_per_tenant,
                 self.max_running_per_tenant,
                 self.max_running_per_band or None,
+                self.max_queued_per_band or None,
             ),
             "jitter": self.jitter and Jitter(self.jitter),
             "retry_budget": self.budget and RetryBudget(*self.budget),

@@ -50,6 +50,7 @@ MODEL_OPTIONS = st.builds(
     max_queued_per_tenant=st.sampled_from([None, None, 5]),
     max_running_per_tenant=st.sampled_from([None, None, None, 1, 3]),
     max_running_per_band=st.sampled_from([{}, {}, {}, {"H": 1}, {"N": 2, "L": 1}]),
+    max_queued_per_band=st.sampled_from([{}, {}, {}, {"L": 2}, {"H": 3, "N": 4}]),
 )
 JOBS = st.sampled_from([0, 3, 12, 24])
 BACKOFFS = st.sampled_from([(0, 0), (500, 500), (1000, 60_000), (1000, 1500)])

@@ -4,7 +4,7 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from jobqueue import RetryPolicy
+from jobqueue import ManualClock, RetryPolicy
 from webui.cli import main
 from webui.live.opening import Rules, open_shared, without_secrets
 from webui.live.rule_flags import rule_flags
@@ -15,6 +15,7 @@ from webui.live.rule_flags import rule_flags
     [
         ("", Rules(RetryPolicy(5, 1000, 60_000), None, is_fair=True)),
         ("--max-attempts 2 --backoff 0.25 --max-backoff 3", Rules(RetryPolicy(2, 250, 3000))),
+        ("--aging 60", Rules(aging_millis=60_000)),
         ("--backoff 300", Rules(RetryPolicy(5, 300_000, 300_000))),
         ("--max-backoff 0.1", Rules(RetryPolicy(5, 100, 100))),
         ("--timeout 1.5 --order strict", Rules(timeout_millis=1500, is_fair=False)),
@@ -28,7 +29,15 @@ def test_flags_become_rules(flags, rules):
 @pytest.mark.parametrize("command", ["worker", "board"])
 @pytest.mark.parametrize(
     "flags",
-    ["--max-attempts 0", "--backoff nan", "--timeout 0", "--timeout inf", "--backoff 5 --max-backoff 1"],
+    [
+        "--max-attempts 0",
+        "--backoff nan",
+        "--timeout 0",
+        "--timeout inf",
+        "--aging 0",
+        "--aging 60 --order strict",
+        "--backoff 5 --max-backoff 1",
+    ],
 )
 def test_a_bad_value_is_refused_by_its_flag(command, flags):
     result = CliRunner().invoke(main, [command, "--db", "memory:", *flags.split()])
@@ -64,3 +73,14 @@ def test_the_order_is_fair_or_strict(is_fair, order):
     queue = open_shared("memory:", Rules(is_fair=is_fair))
     queue.submit_many([{"type": band, "priority": 1 if band == "H" else -1} for band in "LHHHH"])
     assert "".join(lease.type for lease in queue.poll_many("w", 1000, 5)) == order
+
+
+@pytest.mark.parametrize(("aging_millis", "first"), [(None, "urgent"), (60_000, "old")])
+def test_jobs_age_only_with_the_flag(monkeypatch, aging_millis, first):
+    clock = ManualClock()
+    monkeypatch.setattr("webui.live.opening.SystemClock", lambda: clock)
+    queue = open_shared("memory:", Rules(aging_millis=aging_millis))
+    queue.submit("old")
+    clock.advance(60_000)
+    queue.submit("urgent", priority=100)
+    assert queue.poll("w", 1000).type == first

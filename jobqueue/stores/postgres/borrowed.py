@@ -10,9 +10,10 @@ from psycopg.pq import TransactionStatus
 from psycopg.rows import tuple_row
 
 from jobqueue.errors import NEEDS_OPEN, NEEDS_WRITABLE, NOT_DONE, PERHAPS_DONE, REPEAT_TRANSACTION, StoreError
-from jobqueue.stores.database import Read, Row, other_database
+from jobqueue.stores.database import KeyTakenError, Read, Row, other_database
 from jobqueue.stores.lock_order import ADMISSION_LOCK
 from jobqueue.stores.postgres.envelope import Envelope
+from jobqueue.stores.postgres.failures import is_taken_key
 from jobqueue.stores.postgres.messages import with_named
 
 IDENTITY = "SELECT current_database(), CAST(extract(epoch FROM pg_postmaster_start_time()) AS text)"
@@ -61,7 +62,7 @@ def borrowed(
             if ADMISSION_LOCK in locks and isolation in _SNAPSHOT_LEVELS:
                 raise ValueError(
                     f"connection: a {isolation.upper()} transaction can't count the jobs that others submit, "
-                    "so max_queued and max_queued_per_tenant wouldn't hold. Use READ COMMITTED, or a queue "
+                    "so max_queued, also per tenant or band, wouldn't hold. Use READ COMMITTED, or a queue "
                     "without these limits."
                 )
             read(_SET, {**envelope.access_settings, "client_encoding": "UTF8"})
@@ -73,9 +74,11 @@ def borrowed(
     except psycopg.Error as error:
         known = NEEDS_OPEN if was_closed else _advice(error, connection)
         found = " ".join(str(error).split())
-        if isinstance(error, errors.UniqueViolation) and "request_key" in (error.diag.message_detail or ""):
+        kind = StoreError
+        if is_taken_key(error):
+            kind = KeyTakenError
             found = "another transaction committed this request key after yours took its snapshot"
-        raise StoreError(f"cannot submit in PostgreSQL over your connection: {found}; {known}") from error
+        raise kind(f"cannot submit in PostgreSQL over your connection: {found}; {known}") from error
 
 
 def _decoded(value: object) -> object:
@@ -89,6 +92,8 @@ def _advice(error: psycopg.Error, connection: psycopg.Connection[Any]) -> str:
         return PERHAPS_DONE if connection.autocommit else f"{NEEDS_OPEN}, and repeat your whole transaction"
     if isinstance(error, errors.ReadOnlySqlTransaction | errors.InsufficientPrivilege):
         return NEEDS_WRITABLE
+    if isinstance(error, errors.OutOfMemory):
+        return "each request key holds a lock until you commit, so use fewer keys in one transaction"
     is_conflict = isinstance(
         error, errors.UniqueViolation | errors.SerializationFailure | errors.DeadlockDetected
     )

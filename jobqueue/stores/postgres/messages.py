@@ -85,6 +85,15 @@ def calling(name: str, sql: str, values: Mapping[str, Any]) -> str:
     return f"EXECUTE {name}({', '.join(arguments)})" if arguments else f"EXECUTE {name}"
 
 
+def inlined(sql: str, values: Mapping[str, Any]) -> str:
+    """Return a statement with its values in place of its parameters, for a session that can't prepare it.
+
+    >>> inlined("SELECT :a, :b", {"a": -5, "b": ":a"})
+    "SELECT (-5), (E':a')"
+    """
+    return _PARAMETER.sub(lambda found: f"({literal(values[found[1]])})", sql)
+
+
 def together(
     writes: Iterable[tuple[Write, Mapping[str, Any]]],
 ) -> Iterator[tuple[str, Mapping[str, Any]]]:
