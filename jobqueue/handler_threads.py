@@ -176,6 +176,11 @@ class HandlerThreads:
         with self._change:
             return not self._waiting and not self._has_job_that_runs_alone()
 
+    def is_batch_over(self) -> bool:
+        """Return whether no queued job can start now."""
+        with self._change:
+            return not self._can_begin()
+
     def wait_for_free(self, millis: int) -> int:
         """Wait up to `millis` for a free thread; return how many jobs could start now."""
         with self._change:

@@ -7,6 +7,7 @@
     handler 1..n    takes a run and calls its handler,              `Worker._work`, handler_threads.py
                     then reports how that ended                     worker_reports.py
     heartbeat       renews all leases meanwhile                     heartbeat.py
+    reporter        with `report_together`, sends late successes    worker_successes.py
     the caller's    watches for timeouts and for `stop`             `Worker._supervise`
 
 The thread that calls `run` never calls the queue, so a handler or a request that hangs holds up nobody else.
@@ -15,13 +16,14 @@ Nothing that a handler or a listener raises ends the worker.
 
 import logging
 import threading
-from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from functools import partial
 from random import Random
 
-from jobqueue.arguments import check_integer, check_name, error_text
+from jobqueue.arguments import check_flag, check_integer, check_name
 from jobqueue.clock import MonotonicClock, TimeSource
+from jobqueue.handler_calls import Ending
 from jobqueue.handler_lookup import by_type
 from jobqueue.handler_threads import HandlerThreads, Run
 from jobqueue.handlers import Context as Context  # noqa: PLC0414 - programs import both from here, with types
@@ -33,6 +35,7 @@ from jobqueue.model import Lease
 from jobqueue.worker_polling import Poller
 from jobqueue.worker_queue import LeasingQueue, PollSettings
 from jobqueue.worker_reports import Reporter
+from jobqueue.worker_successes import Successes
 from jobqueue.worker_timers import WATCH_MILLIS, StallTimer, StopSignal
 
 _logger = logging.getLogger(__name__)
@@ -57,11 +60,14 @@ class Worker:
         queue: a `JobQueue` or a `QueueClient`.
         handlers: for each type of job, a callable that takes a `Context`; or a list of those that `@handler`
             has marked. It can be `async`. If it returns, the job is completed, with text or JSON as its result.
-        worker_id: its name in histories and on pages; it gives no rights.
+        worker_id: its name in histories and on pages; it gives no rights. Set the attribute of the same name
+            to rename the worker from its next poll on, as after a fork.
         lease_millis: how long a lease lasts. A handler can take longer, because the worker renews the lease.
         threads: how many handlers run at once.
         types: which types to poll for; by default all that have a handler.
         batch: how many jobs to poll for at once, if that is more than the free threads; the rest wait.
+        report_together: report a batch's successes in one call, `complete_many`, after 50 ms at most. A crash
+            then also repeats the finished jobs that weren't reported yet.
         margin_millis: how long before its end an unconfirmed lease counts as lost; by default a tenth of it.
         grace_millis: how long running jobs can continue after `stop`. Then `context.cancelled` turns true, and
             a second later an `async` handler is cancelled. If a handler then raises, its job is released: the
@@ -88,6 +94,7 @@ class Worker:
         threads: int = 1,
         types: Iterable[str] | None = None,
         batch: int = 1,
+        report_together: bool = False,
         margin_millis: int | None = None,
         grace_millis: int = 10_000,
         timeout_millis: int | None = None,
@@ -98,13 +105,15 @@ class Worker:
         tell: Tell | None = None,
     ) -> None:
         handlers = by_type(handlers)
+        self.worker_id = check_name("worker_id", worker_id)
         self._settings = settings = PollSettings(
-            worker_id=check_name("worker_id", worker_id),
+            worker_id=lambda: self.worker_id,
             lease_millis=check_integer("lease_millis", lease_millis, low=1),
             types=_checked_types(types, handlers),
             threads=check_integer("threads", threads, low=1),
             batch=check_integer("batch", batch, low=1),
         )
+        check_flag("report_together", report_together)
         grace_millis = check_integer("grace_millis", grace_millis, low=0)
         if timeout_millis is not None:
             check_integer("timeout_millis", timeout_millis, low=1)
@@ -140,17 +149,9 @@ class Worker:
             wait=wait,
             emit=self._emit,
         )
+        self._successes = Successes(self._reporter.report_successes) if report_together else None
         self._in_handlers: set[Run] = set()  # runs whose handlers haven't returned, even after a timeout
         self._outlasted: list[Run] = []  # still running when the grace period was over
-
-    @property
-    def worker_id(self) -> str:
-        """The worker's name. Set it to rename the worker from its next poll on, as after a fork."""
-        return self._settings.worker_id
-
-    @worker_id.setter
-    def worker_id(self, worker_id: str) -> None:
-        self._settings.worker_id = worker_id
 
     def stop(self) -> None:
         """Stop the worker: it releases the jobs that it hasn't started, and lets running jobs finish.
@@ -226,7 +227,16 @@ class Worker:
 
         self._stall.restart()
         _start_thread("heartbeat", lambda: self._heart.run(has_shut_down.is_set))
-        polling_thread = _start_thread("poller", poll_and_keep_error)
+        try:
+            with self._sending_successes():
+                self._watch(threads, _start_thread("poller", poll_and_keep_error))
+        finally:
+            has_shut_down.set()  # last, so that leases are renewed during the grace period
+        if errors:
+            raise errors[0]
+
+    def _watch(self, threads: HandlerThreads, polling_thread: threading.Thread) -> None:
+        """Enforce timeouts until the polling ends or `stop` is called, then end the handler threads."""
         try:
             while polling_thread.is_alive() and not self._stop.is_set():
                 polling_thread.join(WATCH_MILLIS / 1000)
@@ -235,9 +245,20 @@ class Worker:
         finally:
             self._shut_down(threads, polling_thread)
             threads.close()
-            has_shut_down.set()  # last, so that leases are renewed during the grace period
-        if errors:
-            raise errors[0]
+
+    @contextmanager
+    def _sending_successes(self) -> Iterator[None]:
+        """With `report_together`, send the successes that wait for too long, and the last ones at the end."""
+        if self._successes is None:
+            yield
+            return
+        handlers_ended = threading.Event()
+        reporting_thread = _start_thread("reporter", partial(self._successes.send_until, handlers_ended))
+        try:
+            yield
+        finally:
+            handlers_ended.set()
+            reporting_thread.join(LAST_CALLS_MILLIS / 1000)
 
     def _record_stall(self, threads: HandlerThreads) -> None:
         """Record in each run how long the process has stood still, which can explain a lost lease."""
@@ -302,21 +323,26 @@ class Worker:
             if self._stop.is_set():
                 self._reporter.release([run])
             elif self._heart.is_lost(run.held):
-                self._reporter.abandon(run, "its lease is over before it was begun")
+                self._reporter.release_unconfirmed(run)
             elif not self._run_handler(run):
                 return False
-        if run.ending is None:  # it was released or abandoned
-            return True
-
-        ending = self._reporter.final_ending(run.lease, run.ending)
-        wants_next_job = threads.can_go_on if keeps_polling else lambda: False
-        try:
-            polled = self._reporter.report(run, ending, wants_next_job)
-            if polled is not None:
-                self._poller.hand_over(threads, polled, free=1, wakes=False)
-        except BaseException as error:  # whatever the queue raises: the lease runs out, as after a crash
-            self._reporter.abandon(run, f"its report failed: {error_text(error)}")
+        if run.ending is not None:  # else it was released or abandoned
+            ending = self._reporter.final_ending(run.lease, run.ending)
+            if self._successes is not None and ending.error is None:
+                self._successes.add(run)
+            else:
+                self._report(run, ending, threads, keeps_polling=keeps_polling)
+        if self._successes is not None and threads.is_batch_over():
+            self._successes.send()
         return True
+
+    def _report(self, run: Run, ending: Ending, threads: HandlerThreads, *, keeps_polling: bool) -> None:
+        """Report one job, and queue the next one if the same commit has leased it."""
+        wants_next_job = threads.can_go_on if keeps_polling else lambda: False
+        polled = self._reporter.report(run, ending, wants_next_job)
+        if polled is not None:
+            with suppress(BaseException):  # whatever the queue raises, this thread must go on
+                self._poller.hand_over(threads, polled, free=1, wakes=False)
 
     def _run_handler(self, run: Run) -> bool:
         """Run a job's handler in this thread; return False if it timed out first."""

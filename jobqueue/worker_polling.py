@@ -2,7 +2,7 @@
 
 `Worker` runs `Poller.poll_until_stopped` in a thread of its own. `hand_over` starts renewing each lease, and
 queues a `Run` for the handler threads. It releases at once what the worker shouldn't keep: everything after a
-stop, and the jobs that a possible poison job could take down with it (see `poison.py`).
+stop or a very slow poll, and the jobs that a possible poison job could take down (see `poison.py`).
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -65,6 +65,7 @@ class Poller:
         # With one job at a time, a poison job can't take others with it.
         self._guard = PoisonGuard(queue) if settings.threads > 1 or settings.batch > 1 else None
         self._takes_batches = True  # False while the latest jobs include one that the guard keeps apart
+        self._was_slow = False  # the latest poll with a job took half a lease or more
         self._long_poll_millis = 0  # how long the queue may wait for work before it answers a poll
         if worker_queue.polls_wait(queue):
             self._long_poll_millis = min(LONGEST_CLAIM_MILLIS, settings.lease_millis // _LONG_POLL_PARTS)
@@ -115,17 +116,25 @@ class Poller:
 
     def poll(self, threads: HandlerThreads, free: int, *, wait_millis: int = 0) -> int:
         """Poll for `free` jobs, or a whole batch, and pass them to the threads; return how many were kept."""
+        was_slow = self._was_slow
+        kept = self.hand_over(threads, self._ask(free, wait_millis), free=free)
+        if self._was_slow and not was_slow and not self._stop.is_set():  # its jobs were released
+            kept = self.hand_over(threads, self._ask(free, wait_millis), free=free)
+        return kept
+
+    def _ask(self, free: int, wait_millis: int) -> Polled:
+        """Send one poll."""
         settings = self._settings
         asked_at = self._time.now()
         limit = max(free, settings.batch) if self._takes_batches else free
         long_poll = {"wait_millis": wait_millis} if wait_millis else {}  # other queues don't take the argument
         leases = self._queue.poll_many(
-            settings.worker_id, settings.lease_millis, limit, types=settings.types, **long_poll
+            settings.worker_id(), settings.lease_millis, limit, types=settings.types, **long_poll
         )
         if self._heart.is_unanswered:
             self._heart.is_unanswered = False
             self._emit("answered", None, "")
-        return self.hand_over(threads, Polled(leases, asked_at), free=free)
+        return Polled(leases, asked_at)
 
     def hand_over(self, threads: HandlerThreads, polled: Polled, *, free: int, wakes: bool = True) -> int:
         """Pass newly leased jobs to the handler threads, and return how many were kept; release the others.
@@ -143,7 +152,12 @@ class Poller:
         if runs:
             self._takes_batches = not any(care.no_batch for care in cares)
 
-        kept = self._runs_to_keep(runs, free)
+        # The worker counts a lease from when it asked. After a slow poll, as behind a backlog, too little is
+        # left to renew it in time. But if every poll is slow, asking again wouldn't help.
+        is_slow = 2 * (self._time.now() - polled.asked_at) >= self._settings.lease_millis
+        kept = [] if is_slow and not self._was_slow else self._runs_to_keep(runs, free)
+        if runs:
+            self._was_slow = is_slow
         # Release the others before any handler starts: it could crash the process at once.
         self._reporter.release(runs[len(kept) :])
         refused = threads.add(kept, wakes=wakes)

@@ -16,7 +16,7 @@ from jobqueue.model import Attempt, Lease
 class PollSettings:
     """The arguments of a `Worker` that say what it polls for."""
 
-    worker_id: str
+    worker_id: Callable[[], str]  # a program can rename its worker at any time
     lease_millis: int
     types: list[str]
     threads: int
@@ -54,6 +54,13 @@ class RenewsMany(Protocol):
         """Extend the lease of each (job id, token); return the leases, or the errors that refused them."""
 
 
+class CompletesMany(Protocol):
+    """A queue that takes several successes in one call."""
+
+    def complete_many(self, items: list[tuple[str, str, str | None]], /) -> Sequence[Exception | None]:
+        """Complete each (job id, token, result); return for each None, or the error that refused it."""
+
+
 class Notifies(Protocol):
     """A queue that wakes an idle worker when there is work."""
 
@@ -80,6 +87,11 @@ class SavesCommits(Protocol):
 def renews_many(queue: object) -> TypeGuard[RenewsMany]:
     """Return whether a queue has `renew_many`."""
     return getattr(queue, "renew_many", None) is not None
+
+
+def completes_many(queue: object) -> TypeGuard[CompletesMany]:
+    """Return whether a queue has `complete_many`."""
+    return getattr(queue, "complete_many", None) is not None
 
 
 def notifies(queue: object) -> TypeGuard[Notifies]:

@@ -94,6 +94,13 @@ class Reporter:
         Returns:
             What was leased along with the report, often nothing. None if the report wasn't accepted.
         """
+        try:
+            return self._report(run, ending, wants_next_job)
+        except BaseException as error:  # whatever the queue raises: the lease runs out, as after a crash
+            self.abandon(run, f"its report failed: {error_text(error)}")
+            return None
+
+    def _report(self, run: Run, ending: Ending, wants_next_job: Callable[[], bool]) -> Polled | None:
         if self._heart.is_lost(run.held):
             self.abandon(run, "its lease is no longer confirmed, so nothing is reported")
             self._explain_loss(run)
@@ -108,9 +115,7 @@ class Reporter:
                 # Perhaps it arrived: the same report again is accepted by the API, and refused by a store.
                 self._heart.unanswered(run.lease, error)
             except JobQueueError as refusal:
-                # The job is no longer ours, whatever we think: asking again could only do harm.
-                self._emit("refused", run.lease, str(refusal))
-                self._heart.drop(run.held)
+                self._refused(run, refusal)
                 return None
             except (TypeError, ValueError) as error:
                 ending = _simplified(ending, error)
@@ -120,10 +125,47 @@ class Reporter:
                 return None
             self._wait(RETRY_MILLIS)
 
+        self._accepted(run, ending)
+        return Polled(next_leases, asked_at)
+
+    def report_successes(self, runs: list[Run]) -> None:
+        """Complete jobs in one call. Any that it neither accepts nor refuses get a `report` of their own."""
+        endings = {run: run.ending for run in runs if run.ending is not None}
+        held = [run for run in endings if not self._heart.is_lost(run.held)]
+        items = [(run.lease.job_id, run.lease.token, endings[run].result) for run in held]
+        answers: dict[Run, Exception | None] = {}
+        if items and worker_queue.completes_many(self._queue):
+            with suppress(BaseException):  # the single reports meet the same error, and deal with it
+                answers = dict(zip(held, self._queue.complete_many(items), strict=True))
+
+        for run, ending in endings.items():
+            answer = answers.get(run)
+            if run in answers and answer is None:
+                self._accepted(run, ending)
+            elif isinstance(answer, JobQueueError) and not isinstance(answer, StoreError):
+                self._refused(run, answer)
+            else:
+                self.report(run, ending, wants_next_job=lambda: False)
+
+    def _accepted(self, run: Run, ending: Ending) -> None:
         self._heart.drop(run.held)
         self._heart.denied = None
         self._emit_ending(run.lease, ending)
-        return Polled(next_leases, asked_at)
+
+    def _refused(self, run: Run, refusal: JobQueueError) -> None:
+        # The job is no longer ours, whatever we think: asking again could only do harm.
+        self._emit("refused", run.lease, str(refusal))
+        self._heart.drop(run.held)
+
+    def release_unconfirmed(self, run: Run) -> None:
+        """Give back a job whose lease may be lost before it began, so that it keeps its attempt if it can."""
+        if not run.held.is_refused:
+            with suppress(Exception):  # the lease has really expired, or the store is down
+                self._queue.release(run.lease.job_id, run.lease.token)
+                self._heart.drop(run.held)
+                self._emit("released", run.lease, "its lease wasn't confirmed in time to begin it")
+                return
+        self.abandon(run, "its lease is over before it was begun")
 
     def release(self, runs: list[Run]) -> None:
         """Stop renewing these jobs' leases, then release the jobs."""

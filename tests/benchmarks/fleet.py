@@ -3,9 +3,13 @@
 Each worker is a process with one thread and an empty handler. A proxy adds 10 ms to each round trip, as if the
 server were on another machine. It prints the jobs per second, and how much processor time the server needs for
 a job. PgQueuer takes part if it's installed. It needs a system with `fork`.
+
+A fleet that is *behind* has a backlog that is minutes old, a tenth of its attempts fail, and a third of its
+jobs fall due while it works. Only successes count, so it can reach 0.9 of the plain rate at best.
 """
 
 import asyncio
+import logging
 import multiprocessing
 import socket
 import sys
@@ -14,13 +18,16 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
 from importlib import import_module
+from itertools import count
+from operator import truediv
+from statistics import median
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 import psycopg
 from psycopg.conninfo import conninfo_to_dict
 
-from jobqueue import StrictPriority, Worker, open_queue
+from jobqueue import ManualClock, StrictPriority, SystemClock, Worker, open_queue
 from webui.bench import postgres, races
 
 ROUND_TRIP_SECONDS = 0.010
@@ -28,6 +35,8 @@ FLEETS = (1, 2, 4, 8, 16)
 BATCH = 10
 TENANTS = 5
 LONGEST_WAIT_SECONDS = 120
+BACKLOG_MILLIS = 150_000
+STREAM_MILLIS = 8000  # a little longer than a run
 
 FORKING = multiprocessing.get_context("fork")
 CountJob = Callable[[], None]
@@ -80,27 +89,58 @@ def running(target: Callable[[], object], copies: int = 1) -> Iterator[None]:
 
 
 class Contestant(NamedTuple):
-    """A queue: how to fill it with some jobs, and how to run one of its workers."""
+    """A row of the table: how to fill a queue with some jobs, and how to run one of its workers."""
 
     name: str
+    batch: int
+    jobs_per_worker: int
     fill: Callable[[str, int], None]
     work: Callable[[str, int, CountJob], None]
+    compared_with: str | None = None  # the name of an earlier row with the same batch
+
+
+def mail(number: int, run_at: int | None = None) -> dict[str, Any]:
+    """Return a job. Together they are of all bands and several tenants."""
+    tenant = f"shop {number % TENANTS}"
+    return {"type": "mail", "tenant": tenant, "priority": number % 3 - 1, "run_at_millis": run_at}
 
 
 def fill_jobkit(url: str, jobs: int, **options: Any) -> None:
-    """Submit jobs of all bands and several tenants."""
+    """Submit jobs that are ready."""
     with open_queue(url, **options) as queue:
         queue.poll("w", 1, types=["mail"])  # it makes the indexes
-        queue.submit_many(
-            {"type": "mail", "tenant": f"shop {number % TENANTS}", "priority": number % 3 - 1}
-            for number in range(jobs)
-        )
+        queue.submit_many(map(mail, range(jobs)))
 
 
-def work_jobkit(url: str, batch: int, count_job: CountJob, **options: Any) -> None:
+def fill_behind(url: str, jobs: int, **options: Any) -> None:
+    """Submit a backlog that has built up over minutes, and jobs that fall due one by one."""
+    began_at = SystemClock().now() - BACKLOG_MILLIS
+    with open_queue(url, ManualClock(began_at), **options) as queue:
+        queue.poll("w", 1, types=["mail"])
+        queue.submit_many(mail(number, began_at + BACKLOG_MILLIS * number // jobs) for number in range(jobs))
+    with open_queue(url, **options) as queue:
+        queue.sweep()
+        now = SystemClock().now()
+        delayed = jobs // 2
+        queue.submit_many(mail(number, now + STREAM_MILLIS * number // delayed) for number in range(delayed))
+
+
+def work_jobkit(
+    url: str, batch: int, count_job: CountJob, *, fails: bool = False, together: bool = False, **options: Any
+) -> None:
     """Run the worker that `jobkit worker --batch` runs, without its log."""
-    handlers = {"mail": lambda _: count_job()}
-    Worker(open_queue(url, **options), handlers, worker_id="w", lease_millis=30_000, batch=batch).run()
+    attempts = count(1)
+
+    def send(_context: object) -> None:
+        if fails and next(attempts) % 10 == 0:
+            raise ConnectionError
+        count_job()
+
+    logging.getLogger("jobqueue.handlers").disabled = True
+    queue = open_queue(url, **options)
+    Worker(
+        queue, {"mail": send}, worker_id="w", lease_millis=30_000, batch=batch, report_together=together
+    ).run()
 
 
 def fill_pgqueuer(url: str, jobs: int) -> None:
@@ -113,24 +153,36 @@ def work_pgqueuer(url: str, batch: int, count_job: CountJob) -> None:
     """Run PgQueuer's own worker, with its defaults but for the batch size."""
     pgqueuer = import_module("pgqueuer")
 
-    async def mail(_job: object) -> None:
+    async def send(_job: object) -> None:
         count_job()
 
     async def run() -> None:
         connection = await import_module("asyncpg").connect(url)
         manager = pgqueuer.QueueManager(pgqueuer.Queries(pgqueuer.AsyncpgDriver(connection)))
-        manager.entrypoint("mail")(mail)
+        manager.entrypoint("mail")(send)
         await manager.run(batch_size=batch)
 
     asyncio.run(run())
 
 
 def contestants() -> Iterator[Contestant]:
-    """Yield jobkit in both orders, and PgQueuer."""
-    for name, options in {"fair": {}, "strict": {"scheduler": StrictPriority()}}.items():
-        yield Contestant(f"jobkit, {name}", partial(fill_jobkit, **options), partial(work_jobkit, **options))
+    """Yield PgQueuer, and jobkit in both orders: plain, behind, and reporting together."""
+    pgqueuer = None
     if version := postgres.PGQUEUER.version():
-        yield Contestant(f"PgQueuer {version}", fill_pgqueuer, work_pgqueuer)
+        pgqueuer = f"PgQueuer {version}"
+        yield Contestant(pgqueuer, 1, 120, fill_pgqueuer, work_pgqueuer)
+        yield Contestant(pgqueuer, BATCH, 1200, fill_pgqueuer, work_pgqueuer)
+    for order, options in {"fair": {}, "strict": {"scheduler": StrictPriority()}}.items():
+        name = f"jobkit, {order}"
+        fill = partial(fill_jobkit, **options)
+        work = partial(work_jobkit, **options)
+        for batch, jobs in ((1, 120), (BATCH, 400)):
+            yield Contestant(name, batch, jobs, fill, work)
+            behind = partial(fill_behind, **options), partial(work, fails=True)
+            yield Contestant(f"{name}, behind", batch, jobs, *behind, compared_with=name)
+        yield Contestant(
+            f"{name}, together", BATCH, 1200, fill, partial(work, together=True), compared_with=pgqueuer
+        )
 
 
 # -- measuring -----------------------------------------------------------------------------------------------
@@ -186,28 +238,30 @@ def main(*, is_short: bool) -> None:
     server = races.new_server() or sys.exit("There is no PostgreSQL server to start.")
     fleets = (1, 8) if is_short else FLEETS
     print(races.machine())
-    print(f"| Workers | Batch | {' | '.join(map(str, fleets))} | Server's time per job |")
-    print(f"|---|--:|{'--:|' * len(fleets)}--:|")
+    print(f"| Workers | Batch | {' | '.join(map(str, fleets))} | Server's time per job | Ratio |")
+    print(f"|---|--:|{'--:|' * len(fleets)}--:|--:|")
     with (
         socket.create_server(("127.0.0.1", 0)) as listener,
         running(lambda: asyncio.run(serve_proxy(listener, server))),
         postgres.databases(server) as new_database,
     ):
         proxy = f"postgresql://postgres@127.0.0.1:{listener.getsockname()[1]}"
+        measured: dict[tuple[str, int], list[float]] = {}
         for contestant in contestants():
-            for batch, jobs_per_worker in ((1, 120), (BATCH, 400)):
-                rates = []
-                for workers in fleets:
-                    url, jobs = new_database(), workers * jobs_per_worker
-                    contestant.fill(url, jobs)
-                    work = partial(contestant.work, f"{proxy}{urlsplit(url).path}?sslmode=disable", batch)
-                    rate, server_millis = measure(work, url, workers, jobs)
-                    rates.append(f"{rate:,.0f}")
-                # The server's time is that of the largest fleet.
-                print(
-                    f"| {contestant.name} | {batch} | {' | '.join(rates)} | {server_millis:.2f} ms |",
-                    flush=True,
-                )
+            batch = contestant.batch
+            rates = measured[contestant.name, batch] = []
+            for workers in fleets:
+                url, jobs = new_database(), workers * contestant.jobs_per_worker
+                contestant.fill(url, jobs)
+                work = partial(contestant.work, f"{proxy}{urlsplit(url).path}?sslmode=disable", batch)
+                rate, server_millis = measure(work, url, workers, jobs)
+                rates.append(rate)
+            ratio = ""
+            if contestant.compared_with is not None:
+                ratio = f"{median(map(truediv, rates, measured[contestant.compared_with, batch])):.2f}"
+            cells = " | ".join(f"{rate:,.0f}" for rate in rates)
+            # The server's time is that of the largest fleet.
+            print(f"| {contestant.name} | {batch} | {cells} | {server_millis:.2f} ms | {ratio} |", flush=True)
 
 
 if __name__ == "__main__":

@@ -271,3 +271,12 @@ def test_a_zombie_is_refused(queue: Any, clock: Any) -> None:
     clock.advance(1000)
     with pytest.raises(StaleTokenError):
         queue.complete("J1", lease.token)
+
+
+def test_the_workers_id_is_a_plain_attribute(queue, make_worker):
+    """So `mock.patch.object` can replace it, and a subclass can set it before `__init__`."""
+    worker = make_worker(lambda _: None)
+    vars(worker)["worker_id"] = "renamed"
+    queue.submit("mail")
+    worker.run_once()
+    assert queue.history("J1")[0].worker_id == "renamed"
