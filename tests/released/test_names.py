@@ -90,10 +90,16 @@ def test_commands_flags_routes_and_extras_are_there(release, monkeypatch, tmp_pa
     assert len(wanted) > 100
 
 
-def test_pages_are_there(release):
+@pytest.fixture(scope="module")
+def status_of():
+    """Return a function that gives a page's status. Releases share most pages, so it asks for each once."""
     client = create_app().test_client()
+    return cache(lambda page: client.head(page, follow_redirects=True).status_code)
+
+
+def test_pages_are_there(release, status_of):
     pages = [page for _, page in offered(release, "page")]
-    assert [page for page in pages if client.head(page, follow_redirects=True).status_code != 200] == []
+    assert [page for page in pages if status_of(page) != 200] == []
     assert len(pages) > 50
 
 
