@@ -1,0 +1,77 @@
+"""A teacher's renumbered copy of any released exercise still loads, grades, and names its known mistakes."""
+
+from dataclasses import replace
+
+import pytest
+
+from exercises.grader.judging.catalogue import find, load
+from exercises.grader.judging.diagnosis import diagnose
+from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.verify.grading_pool import graded
+from tests.exercises.graded_answers import need_server_for
+from tests.released.sources import RELEASES, sources
+
+COPIES = [
+    (release, path.parent.name)
+    for release in RELEASES
+    for path in sources(release, "exercises")
+    if path.name == "exercise.toml"
+]
+WITH_OLD_HELPERS = ("232a99b3", "ex17_coding_round")
+
+
+@pytest.fixture
+def copy(release, name, tmp_path):
+    folder = tmp_path / f"ex{int(name[2:4]) + 50}_mine"
+    for path, text in sources(release, "exercises").items():
+        if path.is_relative_to(name):
+            file = folder / path.relative_to(name)
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(text, encoding="utf-8")
+    return load(folder)
+
+
+def results_of(exercise, fails):
+    """Return the results of an answer that fails these checks with these labels, and passes the others."""
+    results = []
+    for check in exercise.checks:
+        result = CheckResult(check.name, check.task, check.points, check.promise, Verdict.PASS)
+        if check.name in fails:
+            result = replace(result, verdict=Verdict.FAIL, how=fails[check.name])
+        results.append(result)
+    return results
+
+
+@pytest.mark.parametrize(("release", "name"), COPIES)
+def test_a_copy_names_its_mistakes_by_todays_labels(copy, name):
+    """Nothing needs grading: `jobkit verify` shows that today's verdicts.toml has the harness's labels."""
+    original = find(name)
+    lost = []
+    for mistake in copy.misconceptions:
+        recorded = mistake.forms[0]
+        successor = original.mistake(mistake.id)
+        if not recorded.fails or successor is None or successor.forms[0].edits != recorded.edits:
+            continue
+        fails = {check: successor.forms[0].fails.get(check, how) for check, how in recorded.fails.items()}
+        diagnosis = diagnose(results_of(copy, fails), copy.misconceptions)
+        if diagnosis is None or diagnosis.misconception != mistake.id:
+            lost.append(mistake.id)
+    assert lost == []
+
+
+@pytest.mark.parametrize(
+    ("release", "name"),
+    [pytest.param(*case, marks=() if case == WITH_OLD_HELPERS else pytest.mark.long) for case in COPIES],
+)
+def test_a_copy_passes_its_solution(copy):
+    """Every check of a released exercise runs on today's harness."""
+    need_server_for(copy)
+    (result,) = graded(copy, [copy.text("solution.py")], hosts=1)
+    assert [check.name for check in result.checks if check.verdict is not Verdict.PASS] == []
+
+
+@pytest.mark.parametrize(("release", "name"), [("232a99b3", "ex07_whole_queue")])
+def test_a_copy_grades_and_names_a_mistake_whose_label_has_a_new_detail(copy):
+    answer = copy.mistake("renewal_may_shorten").applied_to(copy.text("solution.py"))
+    (result,) = graded(copy, [answer], hosts=1)
+    assert result.diagnosis.misconception == "renewal_may_shorten"
