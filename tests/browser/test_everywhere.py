@@ -247,7 +247,7 @@ def test_the_end_of_a_story_leads_to_the_next_one(page: Page, site: str) -> None
     expect(page.locator("#following")).to_be_hidden()
     page.keyboard.press("End")
     page.locator("#following").click()
-    expect(page.locator("h1")).to_have_text(SCENARIOS["zombie"].title)
+    expect(page.locator("h1")).to_have_text(SCENARIOS["heartbeat"].title)
 
 
 def test_a_lease_keeps_its_end_when_the_next_one_expires(page: Page, site: str) -> None:
