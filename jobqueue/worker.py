@@ -84,6 +84,8 @@ class Worker:
     A handler's traceback is kept with its job, and logged as a warning to the logger "jobqueue.handlers".
     """
 
+    worker_id: str
+
     def __init__(
         self,
         queue: LeasingQueue,

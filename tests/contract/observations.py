@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from jobqueue import JobQueue, JobQueueError, Lease, RetryPolicy, UnknownJobError, WeightedBands
+from jobqueue.stores import fast_path
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -62,6 +63,7 @@ def submit_as(queue: JobQueue, status: str) -> str:
 def use_policy(queue: JobQueue, policy: RetryPolicy) -> None:
     """Let a queue go on with another policy, and its replay too: as if it had been opened anew with that."""
     queue._lifecycle.retry = replace(queue._lifecycle.retry, policy=policy)
+    fast_path.leased.cache_clear()  # its decisions include the policy
     queue._options = replace(queue._options, policy=policy)
 
 

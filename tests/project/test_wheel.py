@@ -98,7 +98,7 @@ def test_the_installed_command_runs_from_an_empty_folder(installed: Any, tmp_pat
         "docs/reference/http.md",
     ):
         assert Path(found.strip(), name).is_file()
-    newest = re.search(r"(?m)^## (\S+)", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"))[1]
+    newest = re.search(r"(?m)^## (\d\S+)", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"))[1]
     assert jobkit("--version") == (0, f"jobkit, version {newest}\n")
     assert "zombie" in jobkit("trace", "zombie")[1]
     assert jobkit("start", "ex01")[0] == 0
