@@ -43,10 +43,6 @@ class KeyCalls(CoreQueue):
             self._check_unit(run_at_millis)
         if connection is not None:
             return self._submit_joined(connection, request)
-        return self._submit_keyed(request)
-
-    def _submit_keyed(self, request: JobRequest) -> Submission:
-        """Submit a job with a request key, in a transaction of its own."""
         with self._store.transaction(access_of_submits(request)):
             self._expire_due()
             return self._accept_once(request, self._now)

@@ -1,8 +1,8 @@
 """Whose `aging_millis` counts when several programs share a store.
 
-A ready job's band and rank are stored, so a store can have only one aging. Every queue ranks jobs with the
-store's, and reads it in each call. A queue sets it at its first poll, and never again: so two workers that
-disagree don't rewrite the backlog in turn. Producers and readers leave it alone.
+A ready job's band and rank are stored, so the store keeps the aging of its workers. A queue sets that at its
+first poll, and never again: so two workers that disagree don't rewrite the backlog in turn. From then on it
+ranks jobs with its own aging. Producers and readers use the store's, and read it in each call.
 
 Until the first poll there are no workers to follow. Then a queue can set it to answer which job is next.
 """
@@ -30,41 +30,35 @@ _RANK_AGAIN = """
 
 
 class Aging:
-    """Decides when one queue object sets its store's aging.
+    """Decides when one queue object, which has these connections, sets its store's aging."""
 
-    Args:
-        connections: the queue's pool.
-        own_millis: the `aging_millis` of the queue's scheduler.
-    """
-
-    def __init__(self, connections: Connections, own_millis: int | None) -> None:
+    def __init__(self, connections: Connections) -> None:
         self._connections = connections
         self._session = connections.first.session
-        self._own_millis = own_millis
-        self._has_polled = False
+        self._own_millis = self._session.ranking.own_aging
         self._has_looked = False
         self._has_warned = False
 
     def on_open(self) -> None:
         """Give a new store this queue's aging, so that its first poll has no backlog to rank again."""
-        if self._own_millis is not None and self._session.ranking.aging_millis is None:
+        if self._own_millis is not None and self._session.ranking.stored_aging is None:
             self._set(polls=False)
 
     def before_look(self) -> None:
         """Called before the queue says which job is next."""
-        if not self._has_looked and not self._has_polled:
+        if not self._has_looked and not self._session.ranking.has_polled:
             self._set(polls=False)
             self._has_looked = True
 
     def before_poll(self) -> None:
         """Set the store's aging at the queue's first poll."""
-        if not self._has_polled:
+        if not self._session.ranking.has_polled:
             self._set(polls=True)
-            self._has_polled = True
+            self._session.ranking.has_polled = True
 
     def after_poll(self) -> None:
         """Warn once if another queue has changed the store's aging since this one's first poll."""
-        stored_millis = self._session.ranking.aging_millis
+        stored_millis = self._session.ranking.stored_aging
         if stored_millis != self._own_millis and not self._has_warned:
             self._has_warned = True
             _warn("Another program that polls has changed", self._own_millis, stored_millis)
@@ -75,7 +69,7 @@ class Aging:
         # Usually there's nothing to do, so it only reads. `chosen` finds room for the first connection.
         with self._connections.chosen(CHANGING), session(READING):
             ((stored_millis, was_polled),) = session.read(_SETTING)
-        session.ranking.aging_millis = stored_millis
+        session.ranking.stored_aging = stored_millis
         differs = stored_millis != self._own_millis
         must_write = (differs or not was_polled) if polls else (differs and not was_polled)
         if not must_write:
@@ -92,14 +86,13 @@ class Aging:
                     _warn("This queue's first poll changes", stored_millis, self._own_millis)
                 session.write(_RANK_AGAIN, has_aging=int(self._own_millis is not None))
             session.write_at_commit(_STORE_SETTING, aging_millis=self._own_millis, polls=int(polls))
-        session.ranking.aging_millis = self._own_millis
+        session.ranking.stored_aging = self._own_millis
 
 
 def _warn(who_changes: str, old_millis: int | None, new_millis: int | None) -> None:
     old, new = ("none" if millis is None else f"{millis / 1000:g} s" for millis in (old_millis, new_millis))
     _logger.warning(
-        "%s the store's aging from %s to %s, for all workers. Give every program that polls the same "
-        "--aging, or aging_millis.",
+        "%s the store's aging from %s to %s. Give every program that polls the same --aging, or aging_millis.",
         who_changes,
         old,
         new,

@@ -10,10 +10,9 @@ from psycopg.pq import TransactionStatus
 from psycopg.rows import tuple_row
 
 from jobqueue.errors import NEEDS_OPEN, NEEDS_WRITABLE, NOT_DONE, PERHAPS_DONE, REPEAT_TRANSACTION, StoreError
-from jobqueue.stores.database import KeyTakenError, Read, Row, other_database
+from jobqueue.stores.database import Read, Row, other_database
 from jobqueue.stores.lock_order import ADMISSION_LOCK
 from jobqueue.stores.postgres.envelope import Envelope
-from jobqueue.stores.postgres.failures import is_taken_key
 from jobqueue.stores.postgres.messages import with_named
 
 IDENTITY = "SELECT current_database(), CAST(extract(epoch FROM pg_postmaster_start_time()) AS text)"
@@ -74,11 +73,9 @@ def borrowed(
     except psycopg.Error as error:
         known = NEEDS_OPEN if was_closed else _advice(error, connection)
         found = " ".join(str(error).split())
-        kind = StoreError
-        if is_taken_key(error):
-            kind = KeyTakenError
+        if isinstance(error, errors.UniqueViolation) and "request_key" in (error.diag.message_detail or ""):
             found = "another transaction committed this request key after yours took its snapshot"
-        raise kind(f"cannot submit in PostgreSQL over your connection: {found}; {known}") from error
+        raise StoreError(f"cannot submit in PostgreSQL over your connection: {found}; {known}") from error
 
 
 def _decoded(value: object) -> object:
