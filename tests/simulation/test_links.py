@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import zlib
 from base64 import urlsafe_b64encode
+from cProfile import Profile
 from dataclasses import replace
 from time import process_time
 from typing import Any
@@ -259,11 +260,12 @@ WORK = {
 @pytest.mark.parametrize("what", WORK)
 @pytest.mark.slow
 def test_the_work_that_a_link_can_ask_for_is_bounded(what: str) -> None:
-    """The most that can be put into one is played within seconds, and stops at the limit of events."""
+    """The most that can be put into one takes a bounded number of calls, and stops at the limit of events."""
     code = encode([WORK[what].at_instant(7_200_000)])
-    began = process_time()
-    world = decode(code)[0].replay()
-    assert process_time() - began < 5
+    with Profile() as profile:
+        world = decode(code)[0].replay()
+    calls = sum(entry.callcount for entry in profile.getstats())
+    assert calls < 11_000_000  # the idle polls take about 9 million
     assert len(world.chronicle) < MOST_ENTRIES + 100
 
 

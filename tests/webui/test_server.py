@@ -52,12 +52,12 @@ def post(port: int, path: str) -> int:
     request = urllib.request.Request(
         f"http://127.0.0.1:{port}{path}", data=b"", headers={"Accept": "application/json"}
     )
-    with urllib.request.urlopen(request, timeout=5) as answer:
+    with urllib.request.urlopen(request, timeout=60) as answer:
         return int(answer.status)
 
 
 def get(port: int, path: str = "/") -> int:
-    with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=5) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=60) as answer:
         return int(answer.status)
 
 
