@@ -91,3 +91,8 @@ class MonotonicClock:
 def let_others_run() -> None:
     """Let other threads run, if any want to."""
     time.sleep(0)
+
+
+def utc_text(millis: int) -> str:
+    """Return an instant of a `SystemClock` as a date and a time."""
+    return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(millis // 1000))

@@ -4,13 +4,14 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 
+from jobqueue.display.tables import ShownAsTable
 from jobqueue.events import EventKind
 from jobqueue.model import BANDS, DEAD, PENDING, RUNNING, Job, JobStatus, band_of
 from jobqueue.scheduling.interface import Schedule
 
 
 @dataclass(frozen=True, slots=True)
-class Stats:
+class Stats(ShownAsTable):
     """One consistent snapshot of a queue.
 
     Jobs count while they're kept. Attempts and redrives count for the life of the store; `refused_tokens` and

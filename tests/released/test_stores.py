@@ -14,6 +14,8 @@ import pytest
 
 from jobqueue import JobQueue, ManualClock, open_queue
 from jobqueue.stores import schema, secondary_indexes
+from jobqueue.stores.snapshot_query import read_snapshot
+from jobqueue.stores.urls import database_at
 from jobqueue.submission import JobRequest, job_request
 from tests.databases import need_postgres
 from tests.released.stores import story
@@ -36,7 +38,7 @@ def open_dump(tmp_path):
     """Return a function that restores a dump, or makes a new store if there is none, and opens it."""
     queues, schemas = [], []
 
-    def opened(engine, dump, clock):
+    def opened(engine, dump, clock, before_opening=lambda _database: None):
         name = f"kept_{tmp_path.parent.name}_{len(queues)}_{id(queues)}".replace("-", "_")
         if engine == "sqlite":
             url, place = f"sqlite:///{tmp_path}/{name}.db", {}
@@ -46,6 +48,7 @@ def open_dump(tmp_path):
             url, place = need_postgres(), {"schema": name}
             in_postgres(dump.replace(story.SCHEMA, name))
             schemas.append(name)
+        before_opening(database_at(url, dict(place)))
         queues.append(open_queue(url, clock, story.POLICY, **place, **story.OPTIONS))
         return queues[-1]
 
@@ -107,7 +110,14 @@ def test_a_kept_store_opens_whole_and_works_on(name, open_dump):
         chapter(twin, twin_clock)
         twin_clock.advance(1000 - twin_clock.now() % 1000)
     twin_clock.advance_to(clock.now())
-    queue = open_dump(engine, (FOLDER / f"{name}.sql").read_text(encoding="utf-8"), clock)
+
+    def is_shown_without_an_upgrade(database):
+        assert read_snapshot(database, clock.now()).counts == twin.stats().by_status
+        with database.looking() as (_read, version):
+            assert writers.split("+")[-1].startswith(f"{version}-")
+
+    dump = (FOLDER / f"{name}.sql").read_text(encoding="utf-8")
+    queue = open_dump(engine, dump, clock, is_shown_without_an_upgrade)
     assert all(queue.stats().by_status.values()), "it has jobs in every state"
     assert everything(queue) == everything(twin)
     assert work_on(queue, clock) == work_on(twin, twin_clock)

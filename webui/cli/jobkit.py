@@ -52,6 +52,7 @@ GROUPS = {
     "Run a queue": {
         "worker": Subcommand("worker", "worker", "Work on a live queue."),
         "board": Subcommand("serve", "board", "Serve the board, and a live queue with its API."),
+        "status": Subcommand("status", "status", "Show a queue's jobs, and change nothing."),
         "token": Subcommand("tokens", "token", "Make a token for the API."),
         "demo-load": Subcommand("demo_load", "demo_load", "Submit a mixture of jobs for workers to do."),
         "postgres": Subcommand("postgres", "postgres", "Run a PostgreSQL server, and print its URL."),

@@ -52,7 +52,7 @@ def open_schema(database: Database, schema: str, quoted: str) -> None:
     try:
         _check_encoding(database)
         # Usually there's nothing to do. Then it takes no lock, so a client that freezes here holds up nobody.
-        if is_newest(_version(database, schema)) and not is_behind(database):
+        if is_newest(version_of(database, schema)) and not is_behind(database):
             database.commit()
             return
         database.rollback()  # a commit can bring the upkeep with it, whose tables may not exist yet
@@ -63,7 +63,7 @@ def open_schema(database: Database, schema: str, quoted: str) -> None:
             "SELECT 1 FROM pg_namespace WHERE nspname = CAST(:name AS name)", {"name": schema}
         ):
             database.write(f"CREATE SCHEMA {quoted}", {})
-        migrate(database, f"schema {schema}", _version(database, schema), partial(_set_version, database))
+        migrate(database, f"schema {schema}", version_of(database, schema), partial(_set_version, database))
         catch_up(database)
         database.commit()
     except BaseException:
@@ -78,7 +78,7 @@ def _check_encoding(database: Database) -> None:
         raise StoreError(f"cannot open the database: its encoding is {encoding}, and text needs UTF8")
 
 
-def _version(database: Database, schema: str) -> int:
+def version_of(database: Database, schema: str) -> int:
     """Return the version of the tables; 0 where there are none; refuse another program's tables."""
     found = database.read("SELECT tablename FROM pg_tables WHERE schemaname = :schema", {"schema": schema})
     tables = [row[0] for row in found]

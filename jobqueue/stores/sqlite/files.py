@@ -45,13 +45,19 @@ class SqliteFiles:
         self._stamp_seen_at = 0
         self._can_trust_stamp = False  # if so, the same stamp means that no file was deleted or renamed
 
+    def fault_of_first_file(self) -> str | None:
+        """Return a message if the file that was first opened is gone or replaced; else None."""
+        if self._first_opened is not None and _identity(self._path) != self._first_opened:
+            return _gone(self._path)
+        return None
+
     def fault_before_connecting(self) -> str | None:
         """Return a message if the file that was first opened is gone or replaced; else forget `known`.
 
         SQLite deletes the log when its last connection closes, so a new connection can have new files.
         """
-        if self._first_opened is not None and _identity(self._path) != self._first_opened:
-            return _gone(self._path)
+        if fault := self.fault_of_first_file():
+            return fault
         self.known = None
         self._can_trust_stamp = False
         return None

@@ -1,0 +1,72 @@
+"""The parts of every display: elements in the board's colours, and users' text that is safe to show."""
+
+import re
+from html import escape
+
+from jobqueue.wording import masked
+
+COLOURS = {
+    "bg": ("#f5f2ea", "#110f0c"),
+    "line": ("#d9d2c2", "#403c32"),
+    "ink": ("#1f2328", "#ece8de"),
+    "ink-2": ("#565b63", "#aeaa9f"),
+    "wait": ("#585f6a", "#b4b3ad"),
+    "ready": ("#2456c7", "#8fb0ff"),
+    "run": ("#8a4f00", "#f0b45a"),
+    "ok": ("#17693f", "#6fd19a"),
+    "dead": ("#b3261e", "#ff8f86"),
+    "ghost": ("#6d43a6", "#c5a4f5"),
+    "wait-bg": ("#eceae4", "#2d2b26"),
+    "ready-bg": ("#e4ebfb", "#1e2a47"),
+    "run-bg": ("#fbefd9", "#3a2c12"),
+    "ok-bg": ("#dff2e6", "#16331f"),
+    "dead-bg": ("#fbe5e3", "#421d1a"),
+    "ghost-bg": ("#f0e8fb", "#2d2240"),
+}
+"""Each colour on light and on dark, as in the board's `tokens.css`."""
+
+READ_CHARACTERS = 2000
+"""How much of a user's text is searched for passwords. No display shows more."""
+
+# A field of a JSON payload or a dict, and all that follows it.
+_PASSWORD_FIELD = re.compile(r"""((?:password|passwd|pwd)\\?["']\s*:).*""", re.IGNORECASE | re.DOTALL)
+
+
+def excerpt(text: str, most: int) -> str:
+    r"""Return the start of a user's text as one printable line, without what looks like a password.
+
+    >>> excerpt("no route to\npostgresql://ada:secret@db/shop", 35)
+    'no route to postgresql://ada:***@d…'
+    """
+    # Masked before the cut, which could take the @ that gives a password away.
+    safe = _PASSWORD_FIELD.sub(r"\1 ***", masked(text[:READ_CHARACTERS]))
+    line = "".join(char if char.isprintable() else ascii(char)[1:-1] for char in " ".join(safe.split()))
+    return line if len(line) <= most else line[: most - 1] + "…"
+
+
+def escaped(text: str) -> str:
+    """Return text as HTML."""
+    # Without the spans, Jupyter typesets "$5 or $6" as a formula.
+    return re.sub(r"[$\\]", r"<span>\g<0></span>", escape(text, quote=False))
+
+
+def tag(name: str, html: str, style: str = "", **colours: str) -> str:
+    """Return an element. Each keyword is a CSS property, with a key of `COLOURS`."""
+    rules = [style] if style else []
+    for keyword, colour in colours.items():
+        light, dark = COLOURS[colour]
+        css_name = keyword.replace("_", "-")
+        # Twice: where `light-dark` is unknown or removed, all colours stay light.
+        rules += [f"{css_name}:{light}", f"{css_name}:light-dark({light},{dark})"]
+    attribute = f' style="{";".join(rules)}"' if rules else ""
+    return f"<{name}{attribute}>{html}</{name}>"
+
+
+def panel(title: str, html: str = "") -> str:
+    """Return the box around a display."""
+    style = (
+        "box-sizing:border-box;max-width:900px;margin:4px 0;padding:10px 14px 12px;border:1px solid;"
+        "border-radius:14px;font-size:13px;line-height:1.4;overflow-wrap:anywhere"
+    )
+    heading = tag("div", escaped(title), "font-size:15px")
+    return tag("div", heading + html, style, color="ink", background_color="bg", border_color="line")

@@ -1,0 +1,86 @@
+"""A queue's four columns: pending, running, dead and done. A notebook gets HTML, and a terminal text."""
+
+from collections.abc import Mapping
+
+from jobqueue.display.cards import facts_of, state_of
+from jobqueue.display.markup import escaped, excerpt, panel, tag
+from jobqueue.display.snapshot import Snapshot
+from jobqueue.display.times import instant
+from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Job, JobStatus
+
+_NAMES = {PENDING: "pending", RUNNING: "running", DEAD: "dead", SUCCEEDED: "done"}
+_COLOURS = {PENDING: "ready", RUNNING: "run", DEAD: "dead", SUCCEEDED: "ok"}
+_EMPTY = "No jobs. Those that you submit appear here."
+
+
+def as_line(counts: Mapping[JobStatus, int], expired: int) -> str:
+    """Return the columns' headings. They have no text of any job, so they're safe in a log."""
+    return ", ".join(f"{counts[status]:,} {_label(status, counts, expired)}" for status in _NAMES)
+
+
+def as_text(name: str, snapshot: Snapshot) -> str:
+    """Return the columns one below the other, with a line for each job."""
+    lines = [f"{name} at {instant(snapshot.now)}"]
+    for status, jobs in snapshot.columns.items():
+        lines.append(f"{snapshot.counts[status]:,} {_label(status, snapshot.counts, snapshot.expired)}")
+        for job in jobs:
+            state = state_of(job, snapshot)
+            words = f"{state.words}; {state.note}" if state.note else state.words
+            lines.append(f"  {job.id} {excerpt(job.type, 40)} ({facts_of(job, snapshot)}): {words}")
+        if rest := _rest(status, snapshot):
+            lines.append(f"  {rest}")
+    return "\n".join(lines)
+
+
+def as_html(name: str, snapshot: Snapshot) -> str:
+    """Return the columns side by side. Without their styles, they're four lists with headings."""
+    columns = "".join(_column(status, snapshot) for status in snapshot.columns)
+    html = tag("div", columns, "display:flex;flex-wrap:wrap;gap:4px 12px")
+    if not any(snapshot.counts.values()):
+        html += tag("div", _EMPTY, color="ink-2")
+    return panel(f"{name} at {instant(snapshot.now)}", html)
+
+
+def _label(status: JobStatus, counts: Mapping[JobStatus, int], expired: int) -> str:
+    """Return the words after a column's count."""
+    if status is RUNNING and expired:
+        return f"running ({expired:,} expired but not yet noticed)"
+    if status is SUCCEEDED and counts[CANCELLED]:
+        return f"done, {counts[CANCELLED]:,} cancelled"
+    return _NAMES[status]
+
+
+def _rest(status: JobStatus, snapshot: Snapshot) -> str:
+    """Return the line about a column's jobs that aren't shown; an empty one if all are."""
+    hidden = snapshot.counts[status] - len(snapshot.columns[status])
+    if status is SUCCEEDED:
+        hidden += snapshot.counts[CANCELLED]
+    return f"and {hidden:,} more" if hidden > 0 else ""
+
+
+def _column(status: JobStatus, snapshot: Snapshot) -> str:
+    count = tag("span", f"{snapshot.counts[status]:,}", "font-size:24px")
+    heading = tag("b", f"{count} {_label(status, snapshot.counts, snapshot.expired)}", color=_COLOURS[status])
+    items = "".join(_card(job, snapshot) for job in snapshot.columns[status])
+    if rest := _rest(status, snapshot):
+        items += tag("li", rest, "margin:6px 10px 0", color="ink-2")
+    listed = tag("ul", items, "list-style:none;margin:0;padding:0")
+    return tag("div", heading + listed, "flex:1 1 130px;min-width:0")
+
+
+def _card(job: Job, snapshot: Snapshot) -> str:
+    state = state_of(job, snapshot)
+    lines = [
+        tag("div", f"<b>{job.id}</b> {escaped(excerpt(job.type, 40))}"),
+        tag("div", escaped(facts_of(job, snapshot)), "font-size:12px", color="ink-2"),
+        tag("div", escaped(state.words), "font-weight:600", color=state.colour),
+    ]
+    if state.note:
+        lines.append(tag("div", escaped(state.note), "font-size:12px"))
+    if state.lease_left is not None:
+        bar = tag("div", "", f"height:5px;width:{state.lease_left:.0%}", background_color="run")
+        lines.append(tag("div", bar, "margin:3px 0;border-radius:3px;overflow:hidden", background_color="line"))
+
+    edge = "dashed" if state.colour in {"ghost", "wait"} else "solid"
+    style = f"margin:6px 0 0;padding:5px 9px;border:1px {edge};border-radius:9px"
+    return tag("li", "".join(lines), style, border_color=state.colour, background_color=f"{state.colour}-bg")

@@ -1,0 +1,60 @@
+"""What a display shows of a queue: the counts, and the first few jobs of each column."""
+
+from collections.abc import Callable, Collection, Iterable, Mapping
+from copy import copy
+from dataclasses import dataclass
+from heapq import nsmallest
+
+from jobqueue.clock import ManualClock, MonotonicClock, SystemClock, TimeSource
+from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Job, JobStatus
+
+MOST_JOBS = 5
+"""How many jobs a column shows."""
+
+
+@dataclass(frozen=True, slots=True)
+class Snapshot:
+    """A queue as it's stored.
+
+    Attributes:
+        now: the instant.
+        counts: the number of jobs in each state.
+        expired: how many of the RUNNING jobs have a lease that has run out.
+        columns: the jobs to show, from `columns_of`.
+        paused: which of their types are paused.
+        max_attempts_of: returns how many attempts a job can have; None if the store doesn't say.
+    """
+
+    now: int
+    counts: Mapping[JobStatus, int]
+    expired: int
+    columns: Mapping[JobStatus, list[Job]]
+    paused: Collection[str]
+    max_attempts_of: Callable[[Job], int | None]
+
+
+def time_to_show(time: TimeSource, last_call: int) -> int:
+    """Return a queue's time. Only the kit's own clocks are read: another one could tick, wait or raise."""
+    if type(time) in {ManualClock, SystemClock, MonotonicClock}:
+        return max(last_call, time.now())
+    return last_call
+
+
+def columns_of(jobs: Iterable[Job], now: int) -> dict[JobStatus, list[Job]]:
+    """Return copies of each column's first jobs. Cancelled jobs share the column of those that succeeded."""
+    columns: dict[JobStatus, list[Job]] = {PENDING: [], RUNNING: [], DEAD: [], SUCCEEDED: []}
+    for job in jobs:
+        status = job.status  # once: another thread can change it
+        columns[SUCCEEDED if status is CANCELLED else status].append(job)
+    for column in columns.values():
+        column[:] = map(copy, nsmallest(MOST_JOBS, column, key=lambda job: _place(job, now)))
+    return columns
+
+
+def _place(job: Job, now: int) -> tuple[int, ...]:
+    """Return a job's sort key: first the best ready job, the lease that ends next, the job that ended last."""
+    if job.status is PENDING:
+        return max(job.run_at, now), -job.priority, job.run_at, job.number
+    if job.status is RUNNING:
+        return job.lease_until or 0, job.number
+    return -(job.finished_at or job.failed_at or 0), -job.number

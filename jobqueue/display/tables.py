@@ -1,0 +1,57 @@
+"""Records as tables in a notebook. A field has the name and the value that it has in code."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import fields
+from itertools import islice
+from typing import Any
+
+from jobqueue.display.markup import READ_CHARACTERS, escaped, excerpt, panel, tag
+
+_MOST_ITEMS = 8
+"""How many items of a mapping or a tuple are shown."""
+
+_CELL = "padding:2px 14px 2px 0;border:0;text-align:left;vertical-align:top;font-size:13px"
+
+
+class ShownAsTable:
+    """Lets a notebook show a dataclass as a table of its fields, without those that are None or empty."""
+
+    __slots__ = ()
+
+    def _repr_html_(self: Any) -> str:
+        values = {field.name: _value_text(getattr(self, field.name)) for field in fields(self)}
+        rows = [(name, text) for name, text in values.items() if text]
+        return panel(type(self).__name__, table(("field", "value"), rows))
+
+    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
+        """Return the text that a notebook saves beside the table: `repr` can be huge, or have a password."""
+        return {"text/plain": excerpt(repr(self), READ_CHARACTERS // 2)}
+
+
+def table(headings: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    """Return a table of these texts."""
+    lines = ["".join(tag("th", escaped(heading), _CELL) for heading in headings)]
+    lines += ["".join(tag("td", escaped(text), _CELL) for text in row) for row in rows]
+    # Each row has its own colours, or Jupyter would give it stripes.
+    body = "".join(tag("tr", line, color="ink", background_color="bg") for line in lines)
+    return tag("table", body, "margin:4px 0 0;width:auto;table-layout:auto")
+
+
+def _value_text(value: object) -> str:
+    """Return a field's value as a short text; an empty one if there's nothing to show."""
+    if value is None:
+        return ""
+    if isinstance(value, Mapping):
+        return _first_of(
+            (f"{excerpt(key, 40)}: {_value_text(item)}" for key, item in value.items()), len(value)
+        )
+    if isinstance(value, tuple):
+        return _first_of(map(_value_text, value), len(value))
+    if isinstance(value, float):
+        return f"{value:.2f}"
+    return excerpt(str(value), 200)
+
+
+def _first_of(items: Iterable[str], count: int) -> str:
+    shown = ", ".join(islice(items, _MOST_ITEMS))
+    return shown if count <= _MOST_ITEMS else f"{shown}, and {count - _MOST_ITEMS:,} more"

@@ -1,0 +1,33 @@
+"""Instants and lengths of time, as a display writes them."""
+
+from jobqueue.clock import utc_text
+
+_MILLIS_IN = {"days": 86_400_000, "h": 3_600_000, "min": 60_000}
+_WALL_TIMES = range(10**12, 10**13)  # the years 2001 to 2286
+
+
+def duration(millis: int) -> str:
+    """Return a length of time. A short one is exact, since a lease with 1 ms left must not show as 0.
+
+    >>> duration(1), duration(299_999), duration(300_000), duration(18_000_000)
+    ('0.001 s', '299.999 s', '5 min', '5 h')
+    """
+    for unit, size in _MILLIS_IN.items():
+        if millis >= 5 * size:
+            return f"{round(millis / size):,} {unit}"
+    return _seconds(millis)
+
+
+def instant(millis: int) -> str:
+    """Return an instant: in seconds, or as a date if it looks like a wall clock's.
+
+    >>> instant(60_000), instant(1_800_000_000_000)
+    ('60 s', '2027-01-15 08:00:00 UTC')
+    """
+    if millis in _WALL_TIMES:
+        return utc_text(millis)
+    return _seconds(millis)
+
+
+def _seconds(millis: int) -> str:
+    return f"{millis / 1000:,.3f}".rstrip("0").rstrip(".") + " s"
