@@ -63,6 +63,13 @@ def message_card(lines: Sequence[str], *, right: bool | None = None) -> Shown:
     return Shown(card([tag("div", line) for line in lines], right=right), "\n".join(lines))
 
 
+def empty_log_card() -> Shown:
+    """Return the advice for a picture whose log has no events."""
+    return message_card(
+        ["Nothing to draw: the log is empty. Make the queue with JobQueue(..., log=log), and submit a job."]
+    )
+
+
 def picture(svg: str, share: float = 1) -> str:
     """Wrap an SVG in HTML that takes `share` of the width, and that scrolls in a narrow notebook."""
     wide = svg.replace("<svg ", f'<svg style="min-width:{640 * share:.0f}px;width:{share:.0%}" ', 1)

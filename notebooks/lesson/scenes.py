@@ -18,7 +18,7 @@ from jobqueue import EventLog
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.timeline import Bar as Attempt
 from jobqueue.simulation.timeline import Timeline, timeline
-from lesson.display import Shown
+from lesson.display import Shown, empty_log_card
 from lesson.job_lanes import job_lanes
 from lesson.lanes import Lane, draw_lanes
 from lesson.scene_parts import WORKER_STATES, actor_row, halves, icon_html
@@ -58,6 +58,8 @@ def scene(
             actors.append(_worker_row(name, claim, history, lanes_by_job, shows_token=leases))
         else:
             actors.append(actor_row(claim.state, name.replace("_", " "), claim.remark))
+    if not log.events:
+        return halves(empty_log_card(), actors)
     return halves(draw_lanes(list(lanes_by_job.values()), now), actors)
 
 

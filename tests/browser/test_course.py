@@ -18,7 +18,7 @@ def with_outputs(monkeypatch):
 def test_a_learner_chooses_a_path_guesses_finishes_and_reviews(page, with_outputs):
     page.goto(with_outputs)
     page.get_by_role("link", name="Course", exact=True).click()
-    page.get_by_role("button", name="The first hour").click()
+    page.get_by_role("button", name="First steps").click()
     page.get_by_role("link", name="Start →").click()
     page.get_by_role("slider").press("Home")
     expect(page.get_by_text("waits 3.1 s")).to_be_visible()

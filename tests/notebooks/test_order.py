@@ -40,6 +40,20 @@ def test_a_skipped_task_or_a_repeated_reveal_is_no_wrong_order_and_a_skipped_ste
     assert "out of order" in disorder([cells[cell] for cell in story])
 
 
+@pytest.mark.parametrize(
+    ("section", "old", "new", "is_wrong"),
+    [
+        (["long-outage", "no-cap", "no-cap-run"], "= 10", "= 9", False),
+        (["many", "crowd", "together-run"], "= 30", "= 20", False),  # its function has a queue of its own
+        (["work", "second-fails", "second-reveal"], "500", "600", True),  # its job has moved on
+    ],
+)
+def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(section, old, new, is_wrong):
+    cells = code_cells("04_backoff_and_jitter")
+    edited, *below = (cells[cell] for cell in section)
+    assert bool(disorder([*cells.values(), edited.replace(old, new), *below])) is is_wrong
+
+
 def test_the_clock_is_explained_in_seconds():
     assert reasons(*zombies("imports", "a-polls", "at-lease-end", "b-polls", "at-lease-end")) == [
         "This cell belongs at 30.0 s, but the clock is already at 31.0 s: a cell ran twice or too early."

@@ -28,7 +28,7 @@ from jobqueue.simulation.missions import MISSIONS
 WINS_COOKIE = "won"
 COURSE_COOKIE = "course"
 CHOICE_COOKIE = "chose_path"
-"""Set once a path is chosen. Progress starts on the first hour, so it can't tell that choice from none."""
+"""Set once a path is chosen. Progress starts on the first path, so it can't tell that choice from none."""
 _A_YEAR = 365 * 86_400
 _MOVE_COUNT = re.compile(r"[1-9][0-9]{0,2}")
 _MOST_BYTES = 20_000

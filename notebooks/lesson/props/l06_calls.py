@@ -76,6 +76,11 @@ def is_plainly_wrong(outcome: Outcome) -> bool:
     return any(result.error for result in results) or len(set(values)) < len(values)
 
 
+def got_nothing(outcome: Outcome) -> bool:
+    """Return whether every call returned None."""
+    return all(result.value == "None" for result in chain.from_iterable(results_of(outcome).values()))
+
+
 def describe_results(outcome: Outcome) -> str:
     """Return what the threads got, such as "A gets J1, B gets nothing"."""
     if outcome.end and outcome.end["kind"] == "undecided":

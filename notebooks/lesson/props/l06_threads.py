@@ -13,10 +13,12 @@ from exercises.grader.races.schedules import Bounds, Schedule
 from exercises.grader.races.schedules import Step as ThreadStep
 from exercises.grader.races.search import Exploration
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import Shown, card
-from lesson.props.l06_calls import ThreadCalls, describe_results, is_plainly_wrong
+from lesson.display import Shown, card, message_card
+from lesson.props.l06_calls import ThreadCalls, describe_results, got_nothing, is_plainly_wrong
 from lesson.props.l06_trace import show_trace
 from lesson.scene_parts import setup
+
+_NOTHING_TO_RACE_FOR = "But every call returned None, so this can't show that a job goes to only one thread."
 
 
 class Race:
@@ -28,12 +30,15 @@ class Race:
         self.found = ""
         with patched():
             outcomes, self.tried = _try_all_schedules(self._calls)
+            self._got_nothing = all(map(got_nothing, outcomes))
             if wrong := _first_wrong(outcomes):
                 self._failing = self._calls.runner.run(wrong.schedule, watch=True)  # again, to note its lines
                 self.found = describe_results(wrong)
 
     def shown(self) -> Shown:
         """Show the shortest failing interleaving with a column per thread, or else how many were tried."""
+        if self._failing is None and self._got_nothing:
+            return message_card([f"No thread hangs in {self.tried} schedules. {_NOTHING_TO_RACE_FOR}"])
         if self._failing is None:
             words = f"✓ No race in {self.tried} schedules. Each gave the result of threads that take turns."
             return Shown(card([tag("b", words)], right=True), words)
@@ -88,6 +93,8 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
         calls.runner.run(Schedule("AB"))  # a warm-up: some Pythons set up their tracing in the first run
         outcome = calls.runner.run(Schedule("AB", (ThreadStep("A", step),)), watch=True)
     is_safe = not is_plainly_wrong(outcome)
+    if is_safe and got_nothing(outcome):
+        return message_card([f"No thread hangs. {_NOTHING_TO_RACE_FOR}"])
     words = f"{describe_results(outcome)}. {'✓ Safe this time.' if is_safe else '✗ The race strikes.'}"
     return show_trace(words, calls, outcome, right=is_safe)
 
