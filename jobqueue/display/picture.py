@@ -1,5 +1,6 @@
 """A queue's four columns: pending, running, dead and done. A notebook gets HTML, and a terminal text."""
 
+import re
 from collections.abc import Mapping
 
 from jobqueue.display.cards import facts_of, state_of
@@ -70,10 +71,11 @@ def _column(status: JobStatus, snapshot: Snapshot) -> str:
 
 def _card(job: Job, snapshot: Snapshot) -> str:
     state = state_of(job, snapshot)
+    words = re.sub(r"(?<=\d) (?=(s|min|h|days)\b)", "&nbsp;", escaped(state.words))  # "0.4 s" on one line
     lines = [
         tag("div", f"<b>{job.id}</b> {escaped(excerpt(job.type, 40))}"),
         tag("div", escaped(facts_of(job, snapshot)), "font-size:12px", color="ink-2"),
-        tag("div", escaped(state.words), "font-weight:600", color=state.colour),
+        tag("div", words, "font-weight:600", color=state.colour),
     ]
     if state.note:
         lines.append(tag("div", escaped(state.note), "font-size:12px"))

@@ -10,7 +10,7 @@ from jobqueue.display.markup import READ_CHARACTERS, escaped, excerpt, panel, ta
 _MOST_ITEMS = 8
 """How many items of a mapping or a tuple are shown."""
 
-_CELL = "padding:2px 14px 2px 0;border:0;text-align:left;vertical-align:top;font-size:13px"
+_CELL = "padding:2px 14px 2px 0;border:0;text-align:left;vertical-align:top;font-size:13px;white-space:nowrap"
 
 
 class ShownAsTable:
@@ -34,7 +34,8 @@ def table(headings: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     lines += ["".join(tag("td", escaped(text), _CELL) for text in row) for row in rows]
     # Each row has its own colours, or Jupyter would give it stripes.
     body = "".join(tag("tr", line, color="ink", background_color="bg") for line in lines)
-    return tag("table", body, "margin:4px 0 0;width:auto;table-layout:auto")
+    whole = tag("table", body, "margin:4px 0 0;width:auto;table-layout:auto")
+    return tag("div", whole, "overflow-x:auto;contain:inline-size")
 
 
 def _value_text(value: object) -> str:
