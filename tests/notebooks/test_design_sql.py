@@ -2,12 +2,14 @@
 
 import os
 import re
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 
 import pytest
 
 from tests.databases import need_postgres
 from tests.notebooks.test_design_round import STAGES, seconds_until_dead
+from tests.worker.boards import until
 
 pytestmark = [pytest.mark.store, pytest.mark.slow]
 
@@ -168,6 +170,26 @@ def test_a_zombie_changes_no_row(db):
     assert history == [("A", "expired"), ("B", "succeeded")]
 
 
+def test_a_lease_that_expires_while_its_report_waits_for_the_row_is_refused(sessions, monkeypatch):
+    """A sequence is the clock: another session sees it move at once."""
+    holder, worker = sessions
+    holder.submit("k"), holder.claim()
+    holder.execute("""CREATE SEQUENCE seconds;
+        CREATE FUNCTION manual_clock() RETURNS timestamptz VOLATILE LANGUAGE sql
+        AS 'SELECT to_timestamp(last_value) FROM seconds';
+        UPDATE jobs SET lease_until = to_timestamp(30)""")
+    title = TITLES["complete"]
+    monkeypatch.setitem(LISTINGS, title, LISTINGS[title].replace("clock_timestamp()", "manual_clock()"))
+    (pid,) = worker.one("SELECT pg_backend_pid()")
+
+    holder.execute("BEGIN; SELECT FROM jobs FOR UPDATE")
+    with ThreadPoolExecutor(1) as thread:
+        report = thread.submit(worker.run, "complete")
+        until(lambda: holder.one(f"SELECT pg_blocking_pids({pid})")[0])
+        holder.execute("SELECT setval('seconds', 30); COMMIT")
+        assert report.result()[0].rowcount == 0
+
+
 def test_leases_that_expire_together_come_back_spread_out(db):
     for number in range(50):
         db.submit(str(number))
@@ -178,15 +200,15 @@ def test_leases_that_expire_together_come_back_spread_out(db):
     assert 0 <= min(waits) < 0.5 < max(waits) <= 1
 
 
-def test_a_redrive_keeps_the_job_and_is_recorded_with_its_own_generation(db):
+def test_a_redrive_keeps_the_job_and_its_generation_and_is_recorded(db):
     db.submit("k", payload='{"payment": 17}'), db.claim()
     assert db.run("redrive")[0].rowcount == 0
     db.execute("UPDATE jobs SET attempts = 8, lease_until = now() - interval '1 hour'")
     db.run("sweep")
     assert db.one("SELECT status, dead_reason FROM jobs") == ("DEAD", "out of attempts")
     assert [db.run("redrive")[0].rowcount for _ in range(2)] == [1, 0]
-    assert db.one("SELECT job_id, generation, actor, note FROM redrives") == (1, 2, "Ada", "fixed")
-    assert db.claim() == [(1, 3, "acme", "mail", {"payment": 17}, None)]
+    assert db.one("SELECT job_id, generation, actor, note FROM redrives") == (1, 1, "Ada", "fixed")
+    assert db.claim() == [(1, 2, "acme", "mail", {"payment": 17}, None)]
     assert db.one("SELECT attempts, dead_reason FROM jobs") == (1, None)
 
 

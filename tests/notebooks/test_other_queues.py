@@ -4,11 +4,13 @@ import re
 
 import lesson
 import pytest
+from lesson.cell_errors import LessonError
+from lesson.props.l12_other_queues import RealRun
 
 from tests.notebooks.conftest import NAMES, code_cells, prose, read
 from tests.recipes.blocks import printed
 from webui.compare.outcome import FAILED, LOST, ONCE, OUTCOMES, REPEATED, STUCK
-from webui.compare.recorded import table
+from webui.compare.recorded import recorded_runs, table
 from webui.compare.systems import SYSTEMS
 
 TEXT = prose("12_the_queue_you_use_at_work")
@@ -60,6 +62,39 @@ def test_the_table_colours_each_outcome_and_explains_each_safer():
 def test_settings_that_are_not_recorded_get_a_sentence():
     shown = lesson.real_run("celery", "slow", visibility_timeout=10)
     assert shown.text.startswith("No run with these settings is recorded.")
+    calls = shown.text.partition("These runs are recorded:\n")[2].splitlines()
+    assert 'lesson.real_run("celery", "slow", safer=True, visibility_timeout=60)' in calls
+    assert {eval(call).outcome for call in calls} == {ONCE, REPEATED}  # noqa: S307 - the lesson's own calls
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        lambda: lesson.real_run("kafka", "crash"),
+        lambda: lesson.real_run("celery", "fire"),
+        lambda: lesson.real_run("celery", "crash", lease=3),
+        lambda: lesson.real_run("celery", "crash", guess="gone"),
+        lambda: lesson.real_task("kafka"),
+        lambda: lesson.real_runs("fire"),
+    ],
+)
+def test_an_unknown_name_gets_the_known_ones_and_no_traceback(call):
+    with pytest.raises(LessonError, match="Choose from"):
+        call()
+
+
+def test_the_worker_that_is_killed_or_frozen_is_a_as_in_the_questions():
+    for run in recorded_runs():
+        shown = RealRun(run)
+        assert run.summary() in shown.text
+        if run.story in {"crash", "zombie"}:
+            assert set(re.findall(r"\b([AB]) (?:is killed|crashes|freezes|is frozen)", shown.html)) == {"A"}
+
+
+def test_one_table_has_the_five_choices_and_says_what_was_not_run():
+    choices = re.findall(r"^\| \*\*(.+?)\*\*", TEXT, re.MULTILINE)
+    assert choices == ["A database table", "Redis", "RabbitMQ", "SQS", "Kafka"]
+    assert "We didn't run Kafka" in TEXT
 
 
 @pytest.mark.parametrize("system", ["celery", "rq", "dramatiq", "huey", "sqs", "jobkit"])

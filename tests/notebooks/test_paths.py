@@ -56,7 +56,7 @@ def test_the_minutes_are_computed(number, rewrite):
     idea, file = IDEAS[number], NOTEBOOKS / f"{IDEAS[number].lesson}.ipynb"
     minutes, optional = lesson_minutes(file)
     if number == "13":  # its stages run against the clock, and their worked answers are read too
-        minutes += 45 + worked_minutes()
+        optional += 45 + worked_minutes()
     line = header(minutes, idea.needs, optional)
     if rewrite:
         text = re.sub(r"\*\d+ minutes[^\\]*", line, file.read_text("utf-8"), count=1)

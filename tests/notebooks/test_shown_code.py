@@ -4,19 +4,14 @@ import ast
 import inspect
 import sys
 
-import pytest
-
 from jobqueue import ManualClock, RetryPolicy
-from tests.databases import PLACES, Place
+from tests.databases import Place
 from tests.notebooks.conftest import NAMES, code_cells
 
-STORE_OF = {"09_skip_locked": "postgres"}
-"""All other lessons are about the queue in memory."""
 
-
-def shown(store):
-    """Yield each function of the library that a lesson about this store passes to `lesson.code`."""
-    for name in (name for name in NAMES if STORE_OF.get(name, "memory") == store):
+def shown():
+    """Yield each function of the library that a lesson passes to `lesson.code`."""
+    for name in NAMES:
         imports, *cells = code_cells(name).values()
         for cell in (cell for cell in cells if "lesson.code(" in cell):
             space = {}
@@ -46,12 +41,11 @@ def called_in_a_story(place):
     return called
 
 
-@pytest.mark.parametrize(("store", "among"), [("memory", {"rank"}), ("postgres", {"claim"})])
-def test_what_a_lesson_shows_is_what_runs(store, among, tmp_path):
-    """A story on the lesson's own store calls each of these functions."""
-    parts = list(shown(store))
+def test_what_a_lesson_shows_is_what_runs():
+    """A story calls each of these functions."""
+    parts = list(shown())
     for part in parts:
         getattr(part, "cache_clear", lambda: None)()
-    called = called_in_a_story(Place("memory:") if store == "memory" else PLACES[store](tmp_path))
+    called = called_in_a_story(Place("memory:"))
     assert [part.__qualname__ for part in parts if inspect.unwrap(part).__code__ not in called] == []
-    assert {part.__name__ for part in parts} >= among
+    assert {part.__name__ for part in parts} >= {"rank"}

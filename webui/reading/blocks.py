@@ -105,7 +105,7 @@ class JupyterTask(Block):
 
 @dataclass(frozen=True)
 class PlayableTask(Block):
-    """An optional task with guesses, which can be played on the page. It's folded too."""
+    """A further topic, or an optional task with guesses, which can be played on the page. It's folded too."""
 
     kind = "optional"
     title: str

@@ -27,13 +27,19 @@ def blocks_of_lesson(cells: list[Cell], outputs: Outputs, resolve: LinkResolver)
         section = [cell for _title, cell in pairs]
         if not task_title:
             yield from _blocks_of_cells(section, outputs, resolve)
-        elif any("lesson.predict(" in _source(cell) for cell in section):
+        elif _is_playable(section):
             first, *rest = section
             inner = _blocks_of_cells([_without_heading(first), *rest], outputs, resolve)
             yield blocks.PlayableTask(task_title, list(inner))
         else:
             inner = _blocks_of_cells(map(_without_heading, section), outputs={}, resolve=resolve)
             yield blocks.JupyterTask(task_title, list(inner))
+
+
+def _is_playable(section: list[Cell]) -> bool:
+    """Return whether an optional part works without Jupyter: it's a further topic, or it has a guess."""
+    is_topic = section[0]["id"].startswith("optional-")
+    return is_topic or any("lesson.predict(" in _source(cell) for cell in section)
 
 
 def _blocks_of_cells(cells: Iterable[Cell], outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:

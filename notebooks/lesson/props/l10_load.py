@@ -1,16 +1,29 @@
-"""A run of the load lab, drawn for a lesson: useful and wasted work, the backlog, and the lab's verdict.
+"""Lesson 10's charts: a backlog, and a run of the load lab with its useful and wasted work.
 
 The load lab simulates a busy queue whose jobs all call one service, the bank. A run has a sample of its counts
 for each second. A `Shown` is a cell's output, as HTML and as text.
 """
 
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache
 from typing import Any
 
 from jobqueue.simulation.load import PRESETS, LoadRun, curves, simulate, verdict_of
-from lesson.charts import chart_card, legend
+from lesson.charts import bars, chart_card, legend
 from lesson.display import Shown
+
+
+def backlog_chart(waiting: Sequence[int], full: int = 0) -> Shown:
+    """Chart the backlog after each second, and say how it ends. `full` fixes the scale, to compare runs."""
+    if not any(waiting):
+        says = "No job is left waiting."
+    elif waiting[-1]:
+        says = f"After {len(waiting)} s, the backlog is {waiting[-1]:,}."
+    else:
+        says = f"The backlog is gone after {waiting.index(0) + 1} s."
+    seconds = range(1, len(waiting) + 1)
+    return bars({"waiting": waiting}, seconds, title="Jobs that wait", axis="second", full=full, says=says)
 
 
 @cache

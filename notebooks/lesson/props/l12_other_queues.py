@@ -5,10 +5,13 @@ recording of that, and returns a `Run`. This module only displays runs. `import 
 browser, where there is no `webui`. So each function checks for that, and only then imports what it needs.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from jobqueue.simulation.drawing.svg import PALETTE, tag
+from lesson.cell_errors import LessonError
 from lesson.display import Shown, card, coloured
 from lesson.kernel import not_in_browser, status_line
 from lesson.slider import Drag
@@ -32,10 +35,15 @@ _LOOKS = {
 _LISTING = "font:12px/1.45 ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre-wrap;margin:4px 0"
 
 
+class WrongChoiceError(LessonError, ValueError):
+    """An unknown system, experiment or setting. A notebook shows it without a traceback."""
+
+
 class RealRun(Shown):
     """One experiment on a real queue, shown as a timeline. `outcome` is its short result, such as "lost"."""
 
     def __init__(self, run: "Run", guess: str | None = None) -> None:
+        run = _with_a_first(run)
         self.outcome = run.outcome
         is_right = None if guess is None else guess == run.outcome
         summary = run.summary()
@@ -43,13 +51,19 @@ class RealRun(Shown):
             summary += " That's what you guessed." if is_right else f" You guessed “{guess}”."
 
         journal = "\n".join(run.sentence(line) for line in run.lines)
+        setup = f"{run.title}.\n{run.source}"
+        origin = (
+            "A recorded run: its set-up, and how to run it live"
+            if run.why_recorded
+            else "A live run: its set-up"
+        )
         parts = [
-            tag("b", run.title),
+            tag("b", _short_title(run)),
             drawn(run.timeline(), events=(), by="", follow=()).html(),
             tag("div", summary),
             tag("details", raw=tag("summary", "What happened") + tag("pre", journal, style=_LISTING)),
             tag("details", raw=tag("summary", "The task that ran") + real_task(run.system).html),
-            tag("small", run.source, style="white-space:pre-line"),
+            tag("details", raw=tag("summary", origin) + tag("small", setup, style="white-space:pre-line")),
         ]
         super().__init__(card(parts, right=is_right), f"{run.title}\n{summary}\n{run.source}")
 
@@ -60,7 +74,7 @@ class NoRun(Shown):
     outcome = "no run"
 
     def __init__(self, why: str) -> None:
-        super().__init__(card([tag("div", why)], right=False), why)
+        super().__init__(card([tag("div", why, style="white-space:pre-line")], right=False), why)
 
 
 def real_run(
@@ -78,13 +92,18 @@ def real_run(
     not_in_browser("processes")
     from webui.compare import outcome, recorded, systems  # noqa: PLC0415
 
-    if guess is not None:
-        systems.find("outcome", guess, outcome.OUTCOMES)  # it raises for an unknown one, before the long run
+    with _checking_choices():  # before the long run
+        systems.find("system", system.lower(), systems.SYSTEMS).settings(settings, safer=safer)
+        systems.find("experiment", story, systems.STORIES)
+        if guess is not None:
+            systems.find("outcome", guess, outcome.OUTCOMES)
     try:
         with status_line() as say:
             run = recorded.live_or_recorded(system.lower(), story, settings, safer=safer, progress=say)
     except recorded.NotRecordedError as error:
-        return NoRun(str(error))
+        return NoRun(
+            "\n".join([str(error), "These runs are recorded:", *_recorded_calls(system.lower(), story)])
+        )
     return RealRun(run, guess)
 
 
@@ -93,7 +112,8 @@ def real_task(system: str) -> Shown:
     not_in_browser("processes")
     from webui.compare.source import task_source  # noqa: PLC0415
 
-    source = task_source(system.lower())
+    with _checking_choices():
+        source = task_source(system.lower())
     return Shown(card([tag("pre", raw=coloured(source), style=_LISTING)]), source)
 
 
@@ -101,7 +121,10 @@ def real_runs(story: str, *, safer: bool = False) -> Drag:
     """Let the reader choose a queue system, and show its recorded run of this experiment."""
     not_in_browser("processes")
     from webui.compare.recorded import recorded  # noqa: PLC0415
-    from webui.compare.systems import SYSTEMS  # noqa: PLC0415
+    from webui.compare.systems import STORIES, SYSTEMS, find  # noqa: PLC0415
+
+    with _checking_choices():
+        find("experiment", story, STORIES)
 
     def draw(system: str) -> RealRun:
         settings = SYSTEMS[system].settings({}, safer=safer)
@@ -127,6 +150,59 @@ def all_real_runs() -> Shown:
         tag("small", note.replace("`", "")),
     ]
     return Shown(card(parts), "\n".join([table.text, *safer, note]))
+
+
+@contextmanager
+def _checking_choices() -> Iterator[None]:
+    try:
+        yield
+    except ValueError as error:
+        raise WrongChoiceError(str(error)) from error
+
+
+def _as_arguments(run: "Run") -> tuple[bool, str]:
+    """Return whether a run has the safer settings, and its other changes, such as ", lease=9"."""
+    from webui.compare.systems import SYSTEMS  # noqa: PLC0415
+
+    system = SYSTEMS[run.system]
+    safer = system.safer.items() <= run.settings.items()
+    usual = system.settings({}, safer=safer)
+    return safer, "".join(f", {name}={value}" for name, value in run.settings.items() if value != usual[name])
+
+
+def _short_title(run: "Run") -> str:
+    from webui.compare.systems import SYSTEMS  # noqa: PLC0415
+
+    safer, changes = _as_arguments(run)
+    return f"{SYSTEMS[run.system].title}, {run.story}, safer settings{changes}" if safer else run.title
+
+
+def _recorded_calls(system: str, story: str) -> Iterator[str]:
+    """Yield the call for each recorded run of an experiment."""
+    from webui.compare.recorded import recorded_runs  # noqa: PLC0415
+
+    for run in recorded_runs():
+        if (run.system, run.story) == (system, story):
+            safer, changes = _as_arguments(run)
+            yield f'lesson.real_run("{system}", "{story}", safer={safer}{changes})'
+
+
+def _with_a_first(run: "Run") -> "Run":
+    """Call the worker that starts the job A, as the questions do. Which process gets it first is chance."""
+    from webui.compare.job import Status  # noqa: PLC0415
+
+    starts = run.of_kind("start")
+    if not starts or starts[0].who == "A":
+        return run
+
+    swapped = {"A": "B", "B": "A"}
+    lines = []
+    for line in run.lines:
+        detail = line.detail
+        if line.kind == "status" and (status := Status(*detail)).result:
+            detail = status._replace(result=swapped.get(status.result, status.result))
+        lines.append(line._replace(who=swapped.get(line.who, line.who), detail=detail))
+    return replace(run, lines=tuple(lines))
 
 
 def _outcome_table(stories: list[str], runs_by_system: Mapping[str, list["Run"]]) -> Shown:

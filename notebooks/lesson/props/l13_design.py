@@ -221,6 +221,8 @@ def _ask_for_numbers(missing: list[str], estimates: Mapping[str, Estimate], answ
 def _worked_answer(stage: StageText) -> Shown:
     html = [tag("b", "A worked answer", style="font-size:1.15em")]
     text = ["A worked answer"]
+    html += map(_paragraph, stage.growth)
+    text += stage.growth
     if stage.has_diagram:
         diagram = architecture()
         html.append(diagram.html)
@@ -230,8 +232,9 @@ def _worked_answer(stage: StageText) -> Shown:
         html.append(_paragraph(words))
         text.append(words)
         if point.listing:
-            html.append(tag("pre", point.listing, style=f"{_LISTING};contain:inline-size"))
-            text.append(point.listing)
+            listing = tag("pre", point.listing, style=f"{_LISTING};contain:inline-size")
+            html.append(_folded("If you're asked for details", _paragraph(point.detail) + listing))
+            text.append(f"{point.detail}\n{point.listing}".strip())
     return Shown("".join(html), "\n".join(text).replace("**", ""))
 
 

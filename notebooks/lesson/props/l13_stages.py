@@ -46,7 +46,8 @@ class Point:
     title: str
     text: str
     lesson: str  # the one that teaches it
-    listing: str = ""  # code to show below it
+    listing: str = ""  # code to show below it, folded
+    detail: str = ""  # what explains that code
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,6 +59,7 @@ class StageText:
     estimates: dict[str, Estimate]  # by name
     points: list[Point]
     has_diagram: bool  # whether its worked answer starts with the architecture diagram
+    growth: Sequence[str] = ()  # the steps from the smallest design to that diagram
 
     @classmethod
     def from_toml(cls, table: Mapping[str, Any]) -> Self:
@@ -68,6 +70,7 @@ class StageText:
             estimates={name: Estimate(name, **fields) for name, fields in table["numbers"].items()},
             points=[Point(**fields) for fields in table["points"]],
             has_diagram=bool(table.get("diagram")),
+            growth=table.get("growth", ()),
         )
 
 

@@ -1,0 +1,70 @@
+"""A crash test's report in lesson 08c's words.
+
+The crash test runs the web request and the relay as jobs of its own, on workers of its own. The lesson has
+another queue with other jobs, so this report leaves those names out.
+"""
+
+from dataclasses import fields, replace
+from typing import Self
+
+from jobqueue.testing import Report
+from jobqueue.testing.story import COMPLETES, ZOMBIE, Story, faults_of
+
+_COLUMNS = {"A": "request", "B": "relay", "C": "relay 2"}
+_WORDS = {
+    COMPLETES: "is done",
+    "reports, and is refused": "is done",
+    "crashes before it reports": "crashes",
+    "freezes; its lease expires": "freezes",
+}
+
+
+class ProducerReport(Report):
+    """A report with the columns "request" and "relay", and without advice, which would give the cure away."""
+
+    @classmethod
+    def of(cls, report: Report) -> Self:
+        """Return a copy of a report in these words."""
+        if report.story:
+            report = replace(report, story=_retold(report.story))
+        return cls(**{field.name: getattr(report, field.name) for field in fields(report)})
+
+    def _headline(self) -> str:
+        return super()._headline().replace("a worker", "it")
+
+    def _coverage(self) -> str:
+        return "A story is one run. Whichever step crashed, froze or failed, each order got one job."
+
+    def _paragraphs_after_failure(self, story: Story) -> list[str]:  # noqa: ARG002 - as in `Report`
+        return []
+
+    def __repr__(self) -> str:
+        text = super().__repr__()
+        for worker, title in _COLUMNS.items():
+            text = text.replace(f"worker {worker}", title.ljust(len("worker A")), 1)
+        return text
+
+    def _repr_html_(self) -> str:
+        html = super()._repr_html_()
+        for worker, title in _COLUMNS.items():
+            html = html.replace(f">worker {worker}<", f">{title}<")
+        return html
+
+
+def _retold(story: Story) -> Story:
+    """Return a run with each line in the column of its program."""
+    has_two_relays = ZOMBIE in faults_of(story.plan)  # a frozen one goes on beside its replacement
+    lines = []
+    for line in story.lines:
+        words = _WORDS.get(line.words, line.words)
+        if words.startswith("takes J"):
+            words = "starts" if line.attempt == 1 else "starts again"
+
+        if line.job == story.lines[0].job:
+            worker = "A"
+        elif has_two_relays and line.attempt > 1:
+            worker = "C"
+        else:
+            worker = "B"
+        lines.append(replace(line, worker=worker, words=words))
+    return replace(story, lines=lines)

@@ -1,0 +1,110 @@
+"""Lesson 13's growing design: its parts, and how busy each is under a load.
+
+This is arithmetic on the interviewer's assumptions. Nothing is run or measured.
+"""
+
+import math
+from dataclasses import dataclass
+
+from jobqueue.simulation.drawing.svg import tag
+from lesson.cell_errors import LessonError
+from lesson.display import Shown, card
+from lesson.props.l13_architecture import Arrow, Label, Part, diagram
+
+DATABASE_JOBS_PER_SECOND = 1250
+DATABASE_CONNECTIONS = 100
+_BUSY_AT_MOST = 0.8
+
+_SUBMIT = Arrow((190, 59), (315, 59), Label(("submit",), x=252, y=50, anchor="middle"))
+_POLL = Arrow((610, 59), (485, 59), Label(("poll, report",), x=547, y=50, anchor="middle"))
+
+
+@dataclass(frozen=True, slots=True)
+class _Machines:
+    """The workers or the databases. `capacity` and `load` are in jobs a second, for all of them together."""
+
+    kind: str
+    count: int
+    capacity: float
+    load: float
+
+    @property
+    def name(self) -> str:
+        return self.kind if self.count == 1 else f"{self.kind}s"
+
+    @property
+    def busy(self) -> float:
+        return round(self.load / self.capacity, 9)  # so that a float's error doesn't cross a limit
+
+    def box(self, x: int, y: int, other: "_Machines") -> Part:
+        if self.busy > 1:
+            state = "can't keep up"
+        elif other.busy > 1:  # the whole load doesn't get here, so a percentage would be wrong
+            state = "enough"
+        else:
+            state = f"{self.busy:.0%} busy"
+        lines = (f"can do {round(self.capacity, 2):,.10g} jobs/s", state)
+        return Part(f"{self.count:,} {self.name}", lines, x, y, is_overloaded=self.busy > 1)
+
+
+class Design(Shown):
+    """A design's picture, with the jobs that it does each second, and the parts that can't keep up."""
+
+    def __init__(self, shown: Shown, done_per_second: int, overloaded: list[str]) -> None:
+        super().__init__(shown.html, shown.text)
+        self.done_per_second = done_per_second
+        self.overloaded = overloaded
+
+
+def design(
+    *,
+    jobs_per_second: float,
+    workers: int,
+    databases: int,
+    seconds_per_job: float = 0.2,
+    api: bool = False,
+    replicas: bool = False,
+) -> Design:
+    """Draw a design, and say whether it keeps up with a load that is spread evenly over its databases."""
+    for number in (jobs_per_second, workers, databases, seconds_per_job):
+        if not isinstance(number, int | float) or not 0 < number < math.inf:
+            raise LessonError(f"A design needs numbers above 0, and you gave {number!r}.")
+
+    staff = _Machines("worker", workers, workers / seconds_per_job, jobs_per_second)
+    store = _Machines("database", databases, databases * DATABASE_JOBS_PER_SECOND, jobs_per_second)
+    done = min(jobs_per_second, staff.capacity, store.capacity)
+    overloaded = [f"the {machines.name}" for machines in (staff, store) if machines.busy > 1]
+
+    problems = []
+    if overloaded:
+        problems.append(f"The backlog grows by {round(jobs_per_second - done, 2):,.10g} every second.")
+    elif max(staff.busy, store.busy) > _BUSY_AT_MOST:
+        problems.append(f"A part is more than {_BUSY_AT_MOST:.0%} busy, so too little is spare.")
+    if not api and workers > databases * DATABASE_CONNECTIONS:
+        problems.append(f"Each worker needs a connection, and a database takes only {DATABASE_CONNECTIONS}.")
+    verdict = " ".join(problems) or "This design keeps up, with capacity to spare."
+
+    parts, arrows = _layout(staff, store, api=api, replicas=replicas)
+    summary = "\n".join(f"{part.name}: {', '.join(part.lines)}." for part in parts)
+    html = card([diagram(parts, arrows, summary), tag("div", verdict)], right=not problems)
+    return Design(Shown(html, f"{summary}\n{verdict}"), round(done), overloaded)
+
+
+def _layout(staff: _Machines, store: _Machines, *, api: bool, replicas: bool) -> tuple[list[Part], list[Arrow]]:
+    """Put the shops on the left, the workers on the right, and the other parts in a column between them."""
+    parts = [
+        Part("Shops", (f"{staff.load:,} jobs/s",), x=20, y=20, is_ours=False),
+        staff.box(x=610, y=20, other=store),
+    ]
+    arrows = [_SUBMIT, _POLL]
+    y = 20
+    if api:
+        parts.append(Part("API", ("shares connections",), x=315, y=y))
+        y += 110
+        arrows.append(Arrow((400, y - 32), (400, y)))
+    parts.append(store.box(x=315, y=y, other=staff))
+    if replicas:
+        y += 110
+        arrows.append(Arrow((400, y - 32), (400, y)))
+        parts.append(Part("Replicas", ("one per database", "copies every row"), x=315, y=y))
+    return parts, arrows
