@@ -4,11 +4,17 @@ Instants are integer milliseconds. Nothing else in the library reads the time, s
 a lesson controls every instant.
 """
 
+import logging
 import threading
 import time
 from typing import Protocol
 
 from jobqueue.arguments import check_integer
+
+_logger = logging.getLogger("jobqueue.queue")
+
+_YEAR_1973 = 10**11
+"""An instant in 1973, in milliseconds. A smaller run_at is probably in seconds, or a delay."""
 
 _NANOS_PER_MILLI = 1_000_000
 
@@ -91,6 +97,38 @@ class MonotonicClock:
 def let_others_run() -> None:
     """Let other threads run, if any want to."""
     time.sleep(0)
+
+
+def after_going_back(clock: TimeSource, latest: int, reading: int) -> int:
+    """Return a queue's time after a `reading` that is earlier than its `latest` one.
+
+    The time stands still, unless a wall clock was far ahead and has been corrected.
+    """
+    if not isinstance(clock, SystemClock) or reading >= latest - LONGEST_STANDSTILL_MILLIS:
+        return latest
+    _logger.warning(
+        "The clock went back by %d s, and the queue follows it. Leases and retries that began while it "
+        "was ahead end that much later.",
+        (latest - reading) // 1000,
+    )
+    return reading
+
+
+class RunAtCheck:
+    """Warns a queue on a wall clock, once, of a `run_at_millis` in the wrong unit."""
+
+    def __init__(self, clock: TimeSource) -> None:
+        self._can_warn = isinstance(clock, SystemClock)
+
+    def warn_if_seconds(self, run_at_millis: int) -> None:
+        """Warn if an instant looks like seconds or a delay, since its job would run at once."""
+        if self._can_warn and 0 < run_at_millis < _YEAR_1973:
+            self._can_warn = False
+            _logger.warning(
+                "run_at_millis=%d looks like seconds or a delay, so the job runs at once. It's an instant, in "
+                "milliseconds since 1970: for a delay, pass SystemClock().now() + delay_millis.",
+                run_at_millis,
+            )
 
 
 def utc_text(millis: int) -> str:

@@ -40,11 +40,11 @@ class KeyCalls(CoreQueue):
             type, payload, priority, run_at_millis, tenant, deadline_millis, cost, request_key
         )
         if run_at_millis is not None:
-            self._check_unit(run_at_millis)
+            self._run_at_check.warn_if_seconds(run_at_millis)
         if connection is not None:
             return self._submit_joined(connection, request)
         with self._store.transaction(access_of_submits(request)):
-            self._expire_due()
+            self._read_clock_and_expire()
             return self._accept_once(request, self._now)
 
     def _accept_once(self, request: JobRequest, now: int) -> Submission:

@@ -157,7 +157,8 @@ def detail_of(kind: EventKind, job: Job) -> dict[str, Any]:  # noqa: PLR0911 - o
         case EventKind.DEAD_LETTERED:
             return {"reason": job.dead_reason}
         case EventKind.REDRIVEN:
-            return {"era": job.redrive_count, "run_at": job.run_at, "deadline": job.deadline}
+            audit = dict.fromkeys(("actor", "note", "payload", "batch"))  # `redrive` fills these in
+            return {"era": job.redrive_count, "run_at": job.run_at, "deadline": job.deadline, **audit}
         case _:
             return {}
 

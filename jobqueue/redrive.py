@@ -1,7 +1,7 @@
 """The rules of a redrive: which dead letters can be redriven, and when each job of a batch starts again.
 
 A *dead letter* is a job in the state DEAD, and a *redrive* makes it PENDING again, with new attempts.
-`dead_letter_calls.py` applies these rules. Instants are in milliseconds.
+`core.py` and `dead_letter_calls.py` apply these rules. Instants are in milliseconds.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -15,7 +15,8 @@ from jobqueue.arguments import (
 from jobqueue.errors import IllegalStateError, StoreError
 from jobqueue.ids import job_number
 from jobqueue.lifecycle import PERMANENT
-from jobqueue.model import DEAD, Job, RedriveRow
+from jobqueue.model import DEAD, Job, Redrive, RedriveRow
+from jobqueue.transitions import Changes
 
 NAMED = 10
 """The most job ids that an error message lists."""
@@ -125,3 +126,21 @@ def check_redrive(
             operation=operation,
             status=job.status,
         )
+
+
+def check_retry_dead(job: Job, now: int) -> None:
+    """Do `check_redrive` for a job that keeps its payload and its deadline."""
+    check_redrive(job, now, is_corrected=False, deadline=None, operation="retry_dead")
+
+
+def record_of(job: Job, changes: Changes, now: int) -> Redrive:
+    """Return the audit record of a redrive with these changes, without an actor or a note."""
+    return Redrive(
+        job_id=job.id,
+        redrive_generation=changes["redrive_count"],
+        at=now,
+        run_at=changes["run_at"],
+        actor=None,
+        note=None,
+        deadline=changes["deadline"],
+    )

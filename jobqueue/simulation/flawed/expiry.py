@@ -49,7 +49,6 @@ class SweepsOnlyInPoll(FlawedQueue):
     def _expire_due(self) -> int:
         if self._polls:
             return super()._expire_due()
-        self._now = max(self._now, self._time.now())
         return 0
 
 
