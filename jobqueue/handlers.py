@@ -13,11 +13,13 @@ from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from functools import partial
 from types import MethodType
-from typing import Any, NoReturn, TypeVar, cast
+from typing import TYPE_CHECKING, Any, NoReturn, TypeVar, cast
 
 from jobqueue.arguments import check_integer, check_name
-from jobqueue.heartbeat import Heartbeat, HeldLease
 from jobqueue.model import Lease
+
+if TYPE_CHECKING:  # the worker imports this module
+    from jobqueue.worker.heartbeat import Heartbeat, HeldLease
 
 _CHECK_EVERY_MILLIS = 50  # a lost lease sets no event, so `Context.wait` has to check for it
 _MARK = "job_types"  # the attribute that `@handler` sets
@@ -50,7 +52,7 @@ class RetryAfter(Exception):  # noqa: N818 - it's a request, named after the HTT
 class Context:
     """What a handler gets: the job, and whether the worker still holds it."""
 
-    def __init__(self, held: HeldLease, heart: Heartbeat) -> None:
+    def __init__(self, held: "HeldLease", heart: "Heartbeat") -> None:
         self._held = held
         self._heart = heart  # renews the worker's leases, and so knows when one is lost
         self._is_stopped = threading.Event()

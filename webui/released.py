@@ -7,7 +7,7 @@ Such a URL redirects to the same simulation. A URL with only an id gets a 410.
 from flask import Blueprint, Flask, Response, abort, redirect, request, url_for
 from werkzeug.wrappers import Response as BaseResponse
 
-from jobqueue.released import MOVED
+from jobqueue.released import MOVED, MOVED_WHOLE
 from jobqueue.simulation import SCENARIOS, World
 from jobqueue.simulation.drawing.thumbnail import strip_of
 from jobqueue.simulation.saved_runs.link import decode, encode
@@ -73,11 +73,12 @@ def _moved_code() -> BaseResponse | None:
     if request.endpoint != "pages.code" or name in source_files():
         return None
     old_module = "jobqueue." + name.removesuffix(".py").replace("/", ".")
-    new_module = MOVED.get(old_module, "")
-    new_name = new_module.removeprefix("jobqueue.").replace(".", "/") + ".py"
-    if new_name not in source_files():
-        return None
-    return redirect(url_for("pages.code", name=new_name), 301)
+    as_package = f"{old_module}.__init__"
+    for new_module in (as_package, MOVED_WHOLE.get(old_module, ""), MOVED.get(old_module, "")):
+        new_name = new_module.removeprefix("jobqueue.").replace(".", "/") + ".py"
+        if new_name in source_files():
+            return redirect(url_for("pages.code", name=new_name), 301)
+    return None
 
 
 def _paused(type: str, verb: str) -> BaseResponse:

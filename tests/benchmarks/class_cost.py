@@ -11,10 +11,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
 
-from exercises.grader.classroom.download import files_below
-from exercises.grader.classroom.matching import match
-from exercises.grader.classroom.roster import read_roster
-from exercises.grader.classroom.submissions import sort_out
+from exercises.grader.classroom.downloads.download import files_below
+from exercises.grader.classroom.owners.submissions import sort_out
+from exercises.grader.classroom.rosters.matching import match
+from exercises.grader.classroom.rosters.roster import read_roster
 from tests.exercises.classes import EXERCISES, FILES, RIGHT, downloaded
 
 FEW, MANY = 250, 1_000

@@ -6,8 +6,8 @@ import zipfile
 
 from click.testing import CliRunner
 
-from exercises.grader.classroom.download import files_below
-from exercises.grader.classroom.submissions import sort_out
+from exercises.grader.classroom.downloads.download import files_below
+from exercises.grader.classroom.owners.submissions import sort_out
 from exercises.grader.judging import catalogue
 from webui.cli import main
 

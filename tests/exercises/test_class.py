@@ -12,13 +12,13 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.grader.classroom import worker_pool
-from exercises.grader.classroom.class_run import NOT_REACHED, Run
-from exercises.grader.classroom.download import files_below
-from exercises.grader.classroom.results import Results, file_names
-from exercises.grader.classroom.similarity import Answer, Group, similar
-from exercises.grader.classroom.submissions import sort_out
-from exercises.grader.classroom.worker_pool import WorkerPool
+from exercises.grader.classroom.downloads.download import files_below
+from exercises.grader.classroom.gradebooks.results import Results, file_names
+from exercises.grader.classroom.grading import worker_pool
+from exercises.grader.classroom.grading.class_run import NOT_REACHED, Run
+from exercises.grader.classroom.grading.similarity import Answer, Group, similar
+from exercises.grader.classroom.grading.worker_pool import WorkerPool
+from exercises.grader.classroom.owners.submissions import sort_out
 from exercises.grader.judging import catalogue
 from tests.exercises.classes import EX01, RIGHT, table_in
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
@@ -188,7 +188,7 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     code = (
         # Who runs the tests in the background has Ctrl-C ignored, and so would what they start.
         "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
-        "from exercises.grader.classroom import worker_pool\n"
+        "from exercises.grader.classroom.grading import worker_pool\n"
         f"worker_pool.COMMAND = {FAKE_COMMAND!r}\n"
         "from webui.cli.classroom import grade\n"
         f"grade([{str(folder)!r}, '--jobs', '2'])\n"

@@ -18,17 +18,17 @@ from click.testing import CliRunner
 from click.testing import Result as Said
 from nbclient import NotebookClient
 
-from exercises.grader.classroom.answer_cells import answer_in, newest_answer
-from exercises.grader.classroom.cells import BadNotebookError
+from exercises.grader.classroom.answer_code.answer_cells import answer_in, newest_answer
+from exercises.grader.classroom.answer_code.cells import BadNotebookError
 from exercises.grader.classroom.formats.autograders import gradescope
 from exercises.grader.classroom.formats.github import as_output, github
 from exercises.grader.classroom.formats.junit import junit
 from exercises.grader.classroom.formats.page import class_page, page
 from exercises.grader.classroom.formats.table import table
-from exercises.grader.classroom.from_result import graded
+from exercises.grader.classroom.grading.from_result import graded
+from exercises.grader.classroom.grading.record import CheckMark, Course, Grade, Record
+from exercises.grader.classroom.grading.similarity import Group
 from exercises.grader.classroom.notebook import notebook, points
-from exercises.grader.classroom.record import CheckMark, Course, Grade, Record
-from exercises.grader.classroom.similarity import Group
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.provenance import shape_of
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict

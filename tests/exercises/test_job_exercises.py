@@ -4,7 +4,7 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-from exercises.grader.classroom.similarity import Answer, similar
+from exercises.grader.classroom.grading.similarity import Answer, similar
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import Verdict

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from exercises.grader.classroom import from_result
+from exercises.grader.classroom.grading import from_result
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.queues_under_test import subjects

@@ -6,13 +6,13 @@ from pathlib import PurePosixPath
 
 import pytest
 
-from exercises.grader.classroom.answer_cells import Notebook, answer_in, newest_answer
-from exercises.grader.classroom.cell_choice import choose_answer
-from exercises.grader.classroom.cells import BadNotebookError, cells_in
-from exercises.grader.classroom.magics import as_python
+from exercises.grader.classroom.answer_code.answer_cells import Notebook, answer_in, newest_answer
+from exercises.grader.classroom.answer_code.cell_choice import choose_answer
+from exercises.grader.classroom.answer_code.cells import BadNotebookError, cells_in
+from exercises.grader.classroom.answer_code.magics import as_python
+from exercises.grader.classroom.answer_code.other_cells import continued, stray_work
+from exercises.grader.classroom.grading.single import grade
 from exercises.grader.classroom.notebook import notebook
-from exercises.grader.classroom.other_cells import continued, stray_work
-from exercises.grader.classroom.single import grade
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.provenance import shape_of

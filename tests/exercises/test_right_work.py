@@ -6,8 +6,8 @@ from textwrap import dedent
 
 import pytest
 
+from exercises.grader.classroom.grading.single import grade
 from exercises.grader.classroom.notebook import notebook, points
-from exercises.grader.classroom.single import grade
 from exercises.grader.judging import catalogue, runner
 from tests.exercises.classes import EX01, RIGHT, WRONG, downloaded, jobkit, table_in
 

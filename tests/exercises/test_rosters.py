@@ -13,13 +13,13 @@ import pytest
 from openpyxl import load_workbook
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom import worker_pool
-from exercises.grader.classroom.answer_files import Recogniser
-from exercises.grader.classroom.export_shapes import export_of
-from exercises.grader.classroom.matching import match
-from exercises.grader.classroom.roster import read_roster
-from exercises.grader.classroom.table_cells import number_in
-from exercises.grader.classroom.teams import share_with_members
+from exercises.grader.classroom.grading import worker_pool
+from exercises.grader.classroom.learner_work.answer_files import Recogniser
+from exercises.grader.classroom.rosters.export_shapes import export_of
+from exercises.grader.classroom.rosters.matching import match
+from exercises.grader.classroom.rosters.roster import read_roster
+from exercises.grader.classroom.rosters.table_cells import number_in
+from exercises.grader.classroom.rosters.teams import share_with_members
 from exercises.grader.judging.catalogue import find
 from tests.exercises.classes import FILES, RIGHT, STARTER, WRONG, downloaded, jobkit, sorted_out, table_in
 

@@ -120,7 +120,7 @@ LIMITS = {
 FORMATS = {
     "`progress.json`": "exercises.grader.progress.progress_file:VERSION",
     "a simulation's link": "jobqueue.simulation.saved_runs.link:VERSION",
-    "grade records": "exercises.grader.classroom.record:VERSION",
+    "grade records": "exercises.grader.classroom.grading.record:VERSION",
 }
 
 

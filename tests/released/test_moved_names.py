@@ -16,6 +16,7 @@ from tests.notebooks.conftest import NOTEBOOKS
 
 def test_each_old_name_leads_somewhere():
     """A later move must not leave an entry of the tables behind."""
+    import_module("webui")  # which adds its table
     for module, places in released.MOVED.items():
         old = import_module(module)
         assert not hasattr(old, "never_offered")
@@ -25,7 +26,16 @@ def test_each_old_name_leads_somewhere():
         assert getattr(import_module(module), attribute) == released._resolved(place)
 
 
+def test_a_file_that_has_moved_is_the_same_module_under_both_paths():
+    for old, new in released.MOVED_WHOLE.items():
+        assert import_module(old) is import_module(new)
+        assert import_module(old).__spec__.name == new
+    assert import_module("jobqueue.heartbeat")._logger.name == "jobqueue.heartbeat"
+
+
 FIRST_IMPORTS = (
+    "import jobqueue; jobqueue.heartbeat.Held",
+    "from exercises.grader.classroom import record; record.VERSION",
     "from exercises.staging.driver import Driver",
     "from exercises.staging import story_tables; story_tables.checks",
     "import exercises.grader; exercises.grader.explaining.progress.Progress, exercises.grader.Case",

@@ -27,7 +27,7 @@ FILL = {
     "run_id": "gone",
 }
 OF_PAGE = {
-    "pages.code": "queue.py",
+    "pages.code": "core.py",
     "texts.lesson": "03_zombies_and_fencing",
     "texts.exercise": "ex03",
     "manual.page": "docs/limits",

@@ -15,16 +15,16 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.columns import Request
-from exercises.grader.classroom.download import files_below
-from exercises.grader.classroom.enrolment import enrol, flag_absent, flag_unmatched
-from exercises.grader.classroom.file_names import short_name
-from exercises.grader.classroom.gradebook import Gradebook
-from exercises.grader.classroom.learners import SortedDownload
-from exercises.grader.classroom.matching import Matches, enrolled_in, match
-from exercises.grader.classroom.roster import Roster, read_roster
-from exercises.grader.classroom.submissions import sort_out
-from exercises.grader.classroom.teams import share_with_members
+from exercises.grader.classroom.downloads.download import files_below
+from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.gradebooks.columns import Request
+from exercises.grader.classroom.gradebooks.gradebook import Gradebook
+from exercises.grader.classroom.owners.learners import SortedDownload
+from exercises.grader.classroom.owners.submissions import sort_out
+from exercises.grader.classroom.rosters.enrolment import enrol, flag_absent, flag_unmatched
+from exercises.grader.classroom.rosters.matching import Matches, enrolled_in, match
+from exercises.grader.classroom.rosters.roster import Roster, read_roster
+from exercises.grader.classroom.rosters.teams import share_with_members
 from exercises.grader.judging.catalogue import Exercise, find
 from webui.cli import class_report
 from webui.cli.terminal import say, show

@@ -10,15 +10,15 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 from pathlib import Path
 
-from exercises.grader.classroom.class_run import Run
-from exercises.grader.classroom.file_names import short_name
-from exercises.grader.classroom.gradebook import Filled
-from exercises.grader.classroom.learners import Learner, SortedDownload, in_order
-from exercises.grader.classroom.matching import Matches
-from exercises.grader.classroom.record import Grade, Record
-from exercises.grader.classroom.roster import Roster
-from exercises.grader.classroom.similarity import KIT
-from exercises.grader.classroom.worker_pool import WorkerPool
+from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.gradebooks.gradebook import Filled
+from exercises.grader.classroom.grading.class_run import Run
+from exercises.grader.classroom.grading.record import Grade, Record
+from exercises.grader.classroom.grading.similarity import KIT
+from exercises.grader.classroom.grading.worker_pool import WorkerPool
+from exercises.grader.classroom.owners.learners import Learner, SortedDownload, in_order
+from exercises.grader.classroom.rosters.matching import Matches
+from exercises.grader.classroom.rosters.roster import Roster
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
 from jobqueue.wording import plural

@@ -15,13 +15,13 @@ from typing import Any
 
 import click
 
-from exercises.grader.classroom import gradebook as gradebooks
-from exercises.grader.classroom.class_run import Run
-from exercises.grader.classroom.gradebook import Gradebook
-from exercises.grader.classroom.learners import SortedDownload, in_order
-from exercises.grader.classroom.matching import Matches
-from exercises.grader.classroom.results import FORMATS, Results, file_names
-from exercises.grader.classroom.worker_pool import WorkerPool
+from exercises.grader.classroom.gradebooks import gradebook as gradebooks
+from exercises.grader.classroom.gradebooks.gradebook import Gradebook
+from exercises.grader.classroom.gradebooks.results import FORMATS, Results, file_names
+from exercises.grader.classroom.grading.class_run import Run
+from exercises.grader.classroom.grading.worker_pool import WorkerPool
+from exercises.grader.classroom.owners.learners import SortedDownload, in_order
+from exercises.grader.classroom.rosters.matching import Matches
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.runner import LARGEST_SEED
 from exercises.grader.process.interpreter import usable_processors

@@ -12,7 +12,14 @@ from webui.reading.prose import coloured
 
 # The folders below `jobqueue/` whose files are shown; "" is a folder's own top level.
 _SIMULATION = ("", "animation/", "drawing/", "flawed/", "guarantees/", "load/", "saved_runs/")
-_FOLDERS = ("", "scheduling/", *(f"simulation/{folder}" for folder in _SIMULATION))
+_FOLDERS = (
+    "",
+    "queue/",
+    "scheduling/",
+    "worker/",
+    "client/",
+    *(f"simulation/{folder}" for folder in _SIMULATION),
+)
 
 
 class Line(NamedTuple):

@@ -15,13 +15,13 @@ from importlib.metadata import distribution
 from pathlib import Path
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.class_run import Run
-from exercises.grader.classroom.download import files_below
+from exercises.grader.classroom.downloads.download import files_below
 from exercises.grader.classroom.formats.autograders import gradescope
-from exercises.grader.classroom.learners import Learner
-from exercises.grader.classroom.results import Results, file_names
-from exercises.grader.classroom.submissions import sort_out
-from exercises.grader.classroom.worker_pool import WorkerPool
+from exercises.grader.classroom.gradebooks.results import Results, file_names
+from exercises.grader.classroom.grading.class_run import Run
+from exercises.grader.classroom.grading.worker_pool import WorkerPool
+from exercises.grader.classroom.owners.learners import Learner
+from exercises.grader.classroom.owners.submissions import sort_out
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue
 from exercises.grader.process.interpreter import PACKAGE_ROOT
 from exercises.grader.process.workspace import working_folder

@@ -17,8 +17,8 @@ from typing import Any
 
 from exercises.cell_starter import for_a_cell
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.answer_cells import newest_answer
-from exercises.grader.classroom.required_code import what_to_define
+from exercises.grader.classroom.answer_code.answer_cells import newest_answer
+from exercises.grader.classroom.answer_code.required_code import what_to_define
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find, patient
 from exercises.grader.reports import report

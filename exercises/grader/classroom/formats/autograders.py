@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from itertools import chain
 from typing import Any
 
-from exercises.grader.classroom.file_names import short_name
-from exercises.grader.classroom.record import CheckMark, Grade, Record
+from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.grading.record import CheckMark, Grade, Record
 from exercises.grader.judging.records import Verdict
 
 MOST_FILES = 20  # ungraded files that the summary lists

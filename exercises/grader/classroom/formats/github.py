@@ -10,7 +10,7 @@ import json
 from itertools import chain
 from typing import Any
 
-from exercises.grader.classroom.record import CheckMark, Grade, Record
+from exercises.grader.classroom.grading.record import CheckMark, Grade, Record
 from exercises.grader.judging.records import Verdict
 
 VERSION = 1  # of the reporter's format

@@ -20,7 +20,7 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
-from exercises.grader.classroom.record import CheckMark, Course, Grade, Record
+from exercises.grader.classroom.grading.record import CheckMark, Course, Grade, Record
 from exercises.grader.judging.records import Verdict
 
 if TYPE_CHECKING:

@@ -7,9 +7,9 @@ import csv
 import io
 from collections.abc import Iterator, Mapping, Sequence
 
-from exercises.grader.classroom.file_names import short_name
+from exercises.grader.classroom.downloads.file_names import short_name
 from exercises.grader.classroom.formats.junit import NOT_IN_XML
-from exercises.grader.classroom.record import Course, Grade, Record, scaled
+from exercises.grader.classroom.grading.record import Course, Grade, Record, scaled
 
 FORMULA_STARTS = ("=", "+", "-", "@", "\t", "\r")  # a spreadsheet would run a text that starts so
 REMARKS = ("problems", "undecided", "not counted", "late", "id", "notes", "similar to")

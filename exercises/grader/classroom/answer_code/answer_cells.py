@@ -1,0 +1,207 @@
+"""Finds the cells that hold an answer in a notebook that was handed in.
+
+A notebook can have several, such as a draft and a final version. single.py grades each of `Notebook.answers`,
+with what other_cells.py adds from the rest of the notebook. cell_choice.py then decides which one counts.
+
+An answer cell starts with `%%exercise`, or has nbgrader's mark. But any cell that defines the exercise's class
+holds an answer. docs/reference/grading.md has the rules.
+
+An *answer* is a learner's code for one exercise, and the *starter* is the file that they begin with. An
+exercise has an `id`, such as "ex03_tokens", and a `short` one, "ex03". Most ask for classes or functions, the
+*required names*. One of the kind "tests" asks for tests instead, which can have any names.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from itertools import chain
+
+from exercises.grader.classroom.answer_code.cells import (
+    EXERCISE_LINE,
+    BadNotebookError,
+    Cell,
+    cells_in,
+    definition_in_text,
+    python_cells,
+)
+from exercises.grader.classroom.answer_code.magics import as_python, without_magics
+from exercises.grader.classroom.answer_code.required_code import (
+    A_TEST,
+    is_untouched,
+    required_names,
+    required_names_in,
+    what_to_define,
+)
+from exercises.grader.classroom.answer_code.trimming import without_try_outs
+from exercises.grader.classroom.downloads.download import is_notebook
+from exercises.grader.classroom.downloads.file_names import KITS_ID
+from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.syntax import UNREADABLE
+
+FUTURE = re.compile(r"(?m)^from __future__ import .*$")
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """One answer in a notebook.
+
+    Args:
+        cell: The cell that holds it.
+        source: Its Python.
+        is_marked: Whether that is an answer cell: it starts with `%%exercise`, or nbgrader marks it.
+    """
+
+    cell: Cell
+    source: str
+    is_marked: bool
+
+
+class Notebook:
+    """A notebook that was handed in for one exercise. Nothing in it changes after it's read.
+
+    Attributes:
+        exercise: That exercise.
+        required: The names that the exercise asks for.
+        all_cells: Every cell, also those with text.
+        code_cells: The cells that hold Python. The pieces of a split class are joined into one.
+        names: The required names that each code cell defines.
+        starters: The cells that hold the untouched starter.
+        answers: Its answers: those in answer cells first, and then from the bottom up. An untouched starter is
+            among them only if there is no other.
+
+    Raises:
+        BadNotebookError: The file isn't a notebook, or none of its cells holds an answer.
+    """
+
+    def __init__(self, exercise: Exercise, content: bytes) -> None:
+        self.exercise = exercise
+        self.required = set(required_names(exercise))
+        self.all_cells = cells_in(content)
+        self.code_cells = _with_answer_cell_joined(exercise, python_cells(self.all_cells))
+        self.names = {cell: required_names_in(exercise, cell.text) for cell in self.code_cells}
+
+        defining = [_as_answer(exercise, cell) for cell in self.code_cells if self.names[cell]]
+        self.starters = [answer for answer in defining if is_untouched(exercise, answer.source)]
+        written = [answer for answer in defining if answer not in self.starters]
+
+        # The first way that finds any answer counts. The last resort is the lowest untouched starter.
+        answers = (
+            self._complete_answers(written)
+            or self._answers_from_parts(written)
+            or self._answers_without_the_class()
+            or self.starters[-1:]
+        )
+        if not answers:
+            raise BadNotebookError(self._why_no_answer())
+        self.answers = sorted(answers, key=lambda answer: (not answer.is_marked, -answer.cell.number))
+
+    def usable_code(self, cell: Cell, answer: Answer) -> str:
+        """Return a cell's Python without the code that only tries the answer out; "" if it can't be parsed."""
+        try:
+            return without_try_outs(as_python(cell.text), self.required, answer.source)
+        except (BadNotebookError, *UNREADABLE):
+            return ""
+
+    def _complete_answers(self, written: Sequence[Answer]) -> list[Answer]:
+        """Return the answers that are complete in one cell. In a test-writing exercise: the answer cells."""
+        if self.exercise.kind == "tests":
+            return [answer for answer in written if answer.is_marked]
+        return [answer for answer in written if self.names[answer.cell] == self.required]
+
+    def _answers_from_parts(self, parts: Sequence[Answer]) -> list[Answer]:
+        """Join cells that hold one class or test each. Where two define the same name, each gives an answer.
+
+        Cells with `class Queue` and `class Receiver` give one answer. With a second `class Queue` they give
+        two, each with the `Receiver` and with another `Queue` that wins.
+        """
+        repeated_names = _defined_twice(self.names[part.cell] for part in parts)
+        alternatives = [part for part in parts if self.names[part.cell] & repeated_names]
+
+        answers = []
+        for part in alternatives or parts[-1:]:
+            others = [other for other in (*self.starters, *parts) if other != part]
+            sources = [self.usable_code(other.cell, part) for other in others]
+            # The part itself comes last, so that its definitions win.
+            answers.append(replace(part, source=join_sources([*sources, part.source])))
+        return answers
+
+    def _answers_without_the_class(self) -> list[Answer]:
+        """Return the `%%exercise` cells without the class: they may import it, or misspell its name."""
+        answers = []
+        for cell in self.code_cells:
+            magic = EXERCISE_LINE.search(cell.text)
+            if magic and magic["arguments"].strip().startswith(self.exercise.short) and not self.names[cell]:
+                answers.append(_as_answer(self.exercise, cell))
+        return [answer for answer in answers if answer.source.strip()]
+
+    def _why_no_answer(self) -> str:
+        names = self.required
+        if self.exercise.kind == "tests":
+            names = set(A_TEST.findall("\n".join(cell.text for cell in self.all_cells)))
+        if misplaced := definition_in_text(self.all_cells, names):
+            return f"{misplaced}. Make it a code cell, and grade again."
+        return f"No cell of the notebook defines {what_to_define(self.exercise)}."
+
+
+def _as_answer(exercise: Exercise, cell: Cell) -> Answer:
+    magic = EXERCISE_LINE.search(cell.text)
+    # Two exercises can ask for a class of the same name, so the magic mustn't name another exercise.
+    # `KITS_ID` finds ids like "ex03".
+    has_our_magic = magic is not None and set(KITS_ID.findall(magic["arguments"])) <= {exercise.short}
+    return Answer(cell, as_python(cell.text), is_marked=has_our_magic or _has_nbgraders_mark(exercise, cell))
+
+
+def _has_nbgraders_mark(exercise: Exercise, cell: Cell) -> bool:
+    return cell.grade_id == f"{exercise.id}_answer"  # as notebook.py writes it
+
+
+def _with_answer_cell_joined(exercise: Exercise, cells: list[Cell]) -> list[Cell]:
+    """Join the pieces of nbgrader's answer cell. Splitting a cell in Jupyter gives each piece its mark."""
+    pieces = [cell for cell in cells if _has_nbgraders_mark(exercise, cell)]
+    was_duplicated = _defined_twice(required_names_in(exercise, piece.text) for piece in pieces)
+    if not pieces or was_duplicated:
+        return cells
+
+    first, *rest = pieces
+    whole = replace(first, text="\n".join(piece.text for piece in pieces))
+    return [whole if cell == first else cell for cell in cells if cell not in rest]
+
+
+def answer_in(exercise: Exercise, content: bytes) -> str:
+    """Return a notebook's likeliest answer without grading any: its last answer cell, or its last answer.
+
+    Raises:
+        BadNotebookError: The file isn't a notebook, or none of its cells holds an answer.
+    """
+    return Notebook(exercise, content).answers[0].source
+
+
+def answer_text(exercise: Exercise, file_name: str, content: bytes) -> str:
+    """Return the Python of a script, or of a notebook's likeliest answer; "" if the file can't be read."""
+    try:
+        return answer_in(exercise, content) if is_notebook(file_name) else without_magics(source_of(content))
+    except (BadNotebookError, ValueError):
+        return ""
+
+
+def newest_answer(exercise: Exercise, texts: Sequence[str]) -> str | None:
+    """Return the Python of the last of these cells that defines all that the task asks for, or None."""
+    for cell in reversed(python_cells([Cell(number, text) for number, text in enumerate(texts, 1)])):
+        names = required_names_in(exercise, cell.text)
+        if names and (exercise.kind == "tests" or names == set(required_names(exercise))):
+            return as_python(cell.text)
+    return None
+
+
+def _defined_twice(names_by_cell: Iterable[set[str]]) -> set[str]:
+    """Return the names that more than one cell defines."""
+    counts = Counter(chain.from_iterable(names_by_cell))
+    return {name for name, count in counts.items() if count > 1}
+
+
+def join_sources(texts: Sequence[str]) -> str:
+    """Join Python texts. Imports from `__future__` move to the top, where Python demands them."""
+    whole = "\n".join(texts)
+    return "\n".join([*FUTURE.findall(whole), FUTURE.sub("", whole)])

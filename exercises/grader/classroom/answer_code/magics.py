@@ -1,0 +1,73 @@
+"""Turns a notebook cell's text into plain Python, by removing IPython's magics and shell commands.
+
+Lines keep their numbers, so that a report points to the right line of the cell.
+"""
+
+import importlib
+import re
+
+from exercises.grader.classroom.answer_code.cells import BadNotebookError
+from exercises.grader.judging.syntax import UNREADABLE, parse
+
+TRANSFORMED_MAGIC = re.compile(r"(?m)get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$")
+"""The call that IPython turns a magic or a shell command into."""
+MAGIC_LINE = re.compile(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w")  # like `%pip install x` or `files = !ls`
+CELL_MAGICS = re.compile(r"\A(?:\s*%%.*)*(?:\s*\n)?")  # at the top of a cell, with the blank lines around them
+# The `%time` in `result = %time run()`. Only the magic is removed, since Python follows it.
+TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILINE)
+
+
+def as_python(cell: str) -> str:
+    r"""Return a cell's text without its magics and shell commands. Every line keeps its number.
+
+    >>> as_python("%%exercise ex03\nx = 1\n")
+    '\nx = 1\n'
+
+    Raises:
+        BadNotebookError: The cell has line magics, and IPython isn't installed.
+    """
+    code = CELL_MAGICS.sub("", cell)
+    blank_lines = "\n" * (cell.count("\n") - code.count("\n"))
+    if not _is_python(code):
+        code = _without_line_magics(code)
+    return blank_lines + code
+
+
+def without_magics(script: str) -> str:
+    r"""Return the text of a .py file without the magics that were pasted into it with a notebook's cells.
+
+    >>> without_magics("import heapq\n%%exercise ex03\nx = 1\n")
+    'import heapq\n\nx = 1\n'
+
+    Raises:
+        BadNotebookError: It has line magics, and IPython isn't installed.
+    """
+    if _is_python(script):
+        return script
+    script = re.sub(r"(?m)^[ \t]*%%\w.*$", "", script)  # here a cell magic can be on any line
+    return as_python(script) if MAGIC_LINE.search(script) else script
+
+
+def _without_line_magics(code: str) -> str:
+    """Replace each line magic and shell command by `None`. Code that IPython can't read stays as it is."""
+    try:
+        transformer = importlib.import_module("IPython.core.inputtransformer2").TransformerManager()
+        transformed = transformer.transform_cell(TIMED.sub(r"\1", code))
+    except ImportError:
+        if MAGIC_LINE.search(code):
+            raise BadNotebookError("Its magics can only be read with IPython: pip install ipython") from None
+        return code
+    except (SyntaxError, ValueError):
+        return code
+
+    python = TRANSFORMED_MAGIC.sub("None", transformed)
+    # Python allows no statement above an import from __future__, so a `None` there is dropped.
+    return re.sub(r"(?m)^None$(?=[\s\S]*^from __future__)", "", python)
+
+
+def _is_python(text: str) -> bool:
+    try:
+        parse(text)
+    except UNREADABLE:
+        return False
+    return True

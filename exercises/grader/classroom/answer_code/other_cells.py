@@ -1,0 +1,73 @@
+"""Finds what the rest of a notebook adds to an answer, which single.py grades outside the notebook.
+
+Another cell can hold an import that the answer needs, a second class, or a patch: code that changes the
+answer's class afterwards, as `Queue.poll = poll` does.
+"""
+
+import re
+from itertools import takewhile
+
+from exercises.grader.classroom.answer_code.answer_cells import FUTURE, Answer, Notebook
+from exercises.grader.classroom.answer_code.cells import Cell
+from exercises.grader.classroom.answer_code.required_code import required_functions
+from exercises.grader.classroom.answer_code.trimming import SILENT_PRINT, patches, trimmed
+
+
+def other_code(notebook: Notebook, answer: Answer) -> str:
+    """Return the Python of all other cells. Untouched starters come first, so the learner's code wins."""
+    starters = [starter.cell for starter in notebook.starters]
+    cells = starters + [cell for cell in notebook.code_cells if cell not in starters]
+    return "\n".join(notebook.usable_code(cell, answer) for cell in cells if cell != answer.cell)
+
+
+def continued(notebook: Notebook, answer: Answer) -> str | None:
+    """Return an answer's source extended by the cells that add to it or patch it; None if none does."""
+    cells = _parts_above(notebook, answer) + _cells_below(notebook, answer)
+    more_code = "\n".join(notebook.usable_code(cell, answer) for cell in cells)
+    more_code = FUTURE.sub("", more_code)  # Python allows these imports only at the top
+    # An import that the answer has too adds nothing, and would have it graded twice.
+    own_imports = set(re.findall(r"(?m)^(?:import|from) .*", answer.source))
+    more_lines = [line for line in more_code.split("\n") if line not in own_imports]
+    whole = trimmed(notebook.exercise, "\n".join([answer.source, *more_lines]))
+
+    # `trimmed` blanks the lines that aren't needed, so the answer's own lines keep their numbers.
+    own_line_count = len(answer.source.split("\n"))
+    added_lines = whole.split("\n")[own_line_count:]
+    has_added_code = any(line.strip() and line != SILENT_PRINT.strip() for line in added_lines)
+    return whole if has_added_code else None
+
+
+def is_patched(notebook: Notebook, answer: Answer) -> bool:
+    """Return whether a cell below an answer changes its class."""
+    return any(_is_patch(notebook, cell, answer) for cell in _cells_below(notebook, answer))
+
+
+def stray_work(notebook: Notebook) -> Cell | None:
+    """Return a cell that may hold a misplaced answer, such as a raw cell or a renamed class, or None."""
+    exercise = notebook.exercise
+    methods = {function.name for function in required_functions(exercise, exercise.text("starter.py"))}
+    any_name = "|".join(sorted((methods | notebook.required) - {"__init__"}))
+    starter_numbers = {starter.cell.number for starter in notebook.starters}
+    for cell in notebook.all_cells:
+        if cell.number not in starter_numbers and re.search(rf"\b(?:def|class) (?:{any_name})", cell.text):
+            return cell
+    return None
+
+
+def _parts_above(notebook: Notebook, answer: Answer) -> list[Cell]:
+    """Return the cells above an answer that define a required name, or patch its class, but are no answers."""
+    excluded = {other.cell for other in (*notebook.answers, *notebook.starters)}
+    above = [cell for cell in notebook.code_cells if cell.number < answer.cell.number and cell not in excluded]
+    return [cell for cell in above if notebook.names[cell] or _is_patch(notebook, cell, answer)]
+
+
+def _cells_below(notebook: Notebook, answer: Answer) -> list[Cell]:
+    """Return the cells between an answer and the next one, without untouched starters."""
+    starters = {starter.cell for starter in notebook.starters}
+    answer_cells = {other.cell for other in notebook.answers}
+    below = [cell for cell in notebook.code_cells if cell.number > answer.cell.number and cell not in starters]
+    return list(takewhile(lambda cell: cell not in answer_cells, below))
+
+
+def _is_patch(notebook: Notebook, cell: Cell, answer: Answer) -> bool:
+    return patches(notebook.usable_code(cell, answer), notebook.required)

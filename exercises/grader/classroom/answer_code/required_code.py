@@ -1,0 +1,78 @@
+"""Finds the code that an exercise asks for: which names its starter requires, and which a text defines.
+
+The starter is the file that a learner begins with. A stub in it is a `raise NotImplementedError`. In an
+exercise of the kind "tests" no names are required; any test that takes the fixture `make_queue` counts.
+"""
+
+import ast
+import re
+
+from exercises.grader.classroom.answer_code.magics import as_python
+from exercises.grader.classroom.answer_code.trimming import definitions_in, extends_its_namesake
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE
+
+A_TEST = re.compile(r"(?m)^def (test_\w*)\( *make_queue\b")  # a learner's own tests can have any name
+STUB = "raise NotImplementedError"
+
+
+def required_names(exercise: Exercise) -> list[str]:
+    """Return the names of the starter's classes and functions that contain a stub; all if none does."""
+    definitions = definitions_in(exercise.text("starter.py"))
+    to_write = [definition for definition in definitions if "NotImplementedError" in ast.unparse(definition)]
+    return [definition.name for definition in to_write or definitions]
+
+
+def what_to_define(exercise: Exercise) -> str:
+    """Name what an answer has to define, for a message."""
+    return (
+        "a test, like test_order(make_queue)"
+        if exercise.kind == "tests"
+        else ", ".join(required_names(exercise))
+    )
+
+
+def required_names_in(exercise: Exercise, cell: str) -> set[str]:
+    """Return which of the task's names a cell defines, even with a syntax error; not `class Queue(Queue)`."""
+    if exercise.kind == "tests":
+        return set(A_TEST.findall(cell))
+
+    mentioned = set(required_names(exercise)).intersection(re.findall(r"(?:def|class) +(\w+)", cell))
+    if not mentioned:  # then its magics don't matter, and IPython isn't needed to read them
+        return set()
+
+    python = as_python(cell)
+    try:
+        definitions = definitions_in(python)
+    except UNREADABLE:
+        return mentioned.intersection(re.findall(r"(?m)^(?:async )?(?:def|class) (\w+)", python))
+    return mentioned & {definition.name for definition in definitions if not extends_its_namesake(definition)}
+
+
+def is_untouched(exercise: Exercise, source: str) -> bool:
+    """Return whether the functions to write are as in the starter, apart from comments and docstrings."""
+    own_bodies = {_body(function) for function in required_functions(exercise, source)}
+    given_bodies = {_body(function) for function in required_functions(exercise, exercise.text("starter.py"))}
+    # Untouched means that a stub is left, and that no function has a body that the starter lacks.
+    return STUB in own_bodies and own_bodies <= given_bodies
+
+
+def required_functions(exercise: Exercise, source: str) -> list[ast.FunctionDef | ast.AsyncFunctionDef]:
+    """Return the functions and methods that the task asks for in a text; none if Python can't read it."""
+    try:
+        definitions = definitions_in(source)
+    except UNREADABLE:
+        return []
+
+    wanted = {*required_names(exercise), *A_TEST.findall(source)}
+    functions = []
+    for definition in definitions:
+        if definition.name in wanted:
+            functions += [node for node in ast.walk(definition) if isinstance(node, FUNCTIONS)]
+    return functions
+
+
+def _body(function: ast.FunctionDef | ast.AsyncFunctionDef) -> str:
+    """Return a function's code without its docstring and its stub's message, which differ between releases."""
+    steps = function.body if ast.get_docstring(function) is None else function.body[1:]
+    return re.sub(rf"{STUB}.*", STUB, "\n".join(map(ast.unparse, steps)))

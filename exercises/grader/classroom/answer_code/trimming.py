@@ -1,0 +1,146 @@
+"""Trims an answer down to what the exercise asks for: its classes, and what they need.
+
+Learners leave `input()`, `sys.exit()` and experiments below a right class. Those shouldn't cost points.
+single.py grades the `trimmed` text if the answer as handed in can't run. answer_cells.py passes a notebook's
+other cells through `without_try_outs` before it joins them with the answer.
+"""
+
+import ast
+import re
+import sys
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+
+from exercises.grader.classroom.answer_code.global_names import DEFINITIONS, names_bound, names_read
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
+
+IMPORTS = (ast.Import, ast.ImportFrom)
+SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")  # a module like answers.ex01_who_is_next
+KIT_PACKAGES = {"jobqueue", "exercises", "lesson"}
+# Appended to an answer, this hides the built-in `print` and changes no line's number.
+SILENT_PRINT = "def print(*_, **__): pass\n"
+
+
+def trimmed(exercise: Exercise, source: str) -> str:
+    """Blank the top-level statements that the answer doesn't need, and silence `print`.
+
+    Lines keep their numbers. It returns the text unchanged if there's nothing to take out, or it isn't Python.
+    """
+    try:
+        body = parse(source).body
+    except UNREADABLE:
+        return source
+
+    wanted = {definition.name for definition in definitions_in(exercise.text("starter.py"))}
+    if exercise.kind == "tests":
+        wanted |= {test.name for test in definitions_in(source) if test.name.startswith("test_")}
+    unneeded = _unneeded(body, wanted)
+
+    # One line can hold several statements, and stays if any of them is needed.
+    blank_lines = _line_numbers(unneeded) - _line_numbers(set(body) - unneeded)
+    has_prints = re.search(r"\bprint\(", source)
+    if not blank_lines and not has_prints:
+        return source
+    lines = ["" if number in blank_lines else line for number, line in enumerate(lines_of(source), 1)]
+    return "\n".join([*lines, SILENT_PRINT if has_prints else ""])
+
+
+def definitions_in(source: str) -> list[ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef]:
+    """Return the classes and functions at the top level of a Python text."""
+    return [statement for statement in parse(source).body if isinstance(statement, DEFINITIONS)]
+
+
+def extends_its_namesake(definition: ast.stmt) -> bool:
+    """Return whether a statement is like `class Queue(Queue)`, which adds to a class in a later cell."""
+    return isinstance(definition, ast.ClassDef) and definition.name in map(ast.unparse, definition.bases)
+
+
+def _unneeded(body: Sequence[ast.stmt], wanted: set[str]) -> set[ast.stmt]:
+    """Return the statements that none of the wanted names depends on, directly or not."""
+    # A star import can provide any name, and one from __future__ changes how the rest is read.
+    needed = wanted | {"*", "__future__"}
+    # All statements start as unneeded, with the names that they bind. Each round moves some to the needed.
+    unneeded = {statement: set(names_bound(statement)) for statement in body if not _is_docstring(statement)}
+    while newly_needed := [statement for statement, names in unneeded.items() if names & needed]:
+        for statement in newly_needed:
+            needed |= names_read(statement)
+            del unneeded[statement]
+    return set(unneeded)
+
+
+def _is_docstring(statement: ast.stmt) -> bool:
+    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
+
+
+def without_try_outs(cell: str, wanted: set[str], answer: str) -> str:
+    r"""Return a notebook cell's code without the statements that only try the answer out.
+
+    Imports that would replace the answer's own names are always removed. If the cell calls the answer without
+    patching it, only its imports and definitions are kept.
+
+    Args:
+        cell: The cell's Python.
+        wanted: The classes or functions that the task asks for.
+        answer: The answer's Python.
+
+    Raises:
+        SyntaxError: The cell isn't Python.
+
+    >>> without_try_outs("import heapq\nfrom ex01 import Room\nheapq = Room()", {"Room"}, "class Room: ...")
+    'import heapq'
+    """
+    body = parse(cell).body
+    own_names = set(wanted)
+    with suppress(*UNREADABLE):
+        own_names.update(names_bound(parse(answer)))
+    dropped = {statement for statement in body if _replaces_answer(statement, own_names)}
+
+    actions = [statement for statement in body if not isinstance(statement, (*DEFINITIONS, *IMPORTS))]
+    uses_the_answer = any(names_read(action) & wanted for action in actions)
+    if uses_the_answer and not patches(cell, wanted):
+        dropped.update(actions)
+
+    # Statement by statement, because one line can hold several: `import sys; room = Room()`.
+    return "\n".join(ast.unparse(statement) for statement in body if statement not in dropped)
+
+
+def _replaces_answer(statement: ast.stmt, own_names: set[str]) -> bool:
+    """Return whether a statement imports the saved answer, or another module's version of one of its names."""
+    if not isinstance(statement, IMPORTS):
+        return False
+    module = statement.names[0].name
+    if isinstance(statement, ast.ImportFrom) and statement.module:
+        module = statement.module
+    package = module.partition(".")[0]
+    names = set(names_bound(statement))
+
+    if SAVED_ANSWER.match(module) or ("*" in names and package in KIT_PACKAGES):
+        return True
+    return package not in sys.stdlib_module_names and bool(names & own_names)
+
+
+def patches(cell: str, wanted: set[str]) -> bool:
+    """Return whether a cell's Python changes one of these classes, as `Queue.poll = poll` does."""
+    for node in ast.walk(parse(cell)):
+        match node:
+            case (
+                ast.Attribute(value=ast.Name(id=name), ctx=ast.Store())  # Queue.poll = ...
+                | ast.Call(ast.Name(id="setattr"), [ast.Name(id=name), *_])  # setattr(Queue, ...)
+                | ast.FunctionDef(decorator_list=[ast.Call(args=[ast.Name(id=name), *_]), *_])  # @add_to(Queue)
+            ) if name in wanted:
+                return True
+            case ast.ClassDef(name=name) if name in wanted and extends_its_namesake(node):
+                return True
+    return False
+
+
+def _line_numbers(statements: Iterable[ast.stmt]) -> set[int]:
+    """Return the numbers of the lines that statements take up, with their decorators."""
+    numbers: set[int] = set()
+    for statement in statements:
+        first = statement.lineno
+        if isinstance(statement, DEFINITIONS) and statement.decorator_list:
+            first = statement.decorator_list[0].lineno
+        numbers.update(range(first, (statement.end_lineno or first) + 1))
+    return numbers

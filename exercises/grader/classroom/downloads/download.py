@@ -1,0 +1,232 @@
+"""Reads a class's download once: a folder or a zip file, and the zip files in it. Nothing is unpacked to disk.
+
+`files_below` returns a `Listing` with each file's content, which submissions.py sorts. A download holds what
+learners made, so there are limits on its size, and links aren't followed. A file that breaks a limit is listed
+as refused, with the reason; only a download that is too large as a whole raises an error.
+
+Paths get forward slashes and composed accents (NFC), whichever system packed them.
+"""
+
+import io
+import lzma
+import os
+import zipfile
+import zlib
+from dataclasses import dataclass, field
+from pathlib import Path, PurePosixPath
+from typing import IO
+
+from exercises.grader import ExerciseError
+from exercises.grader.classroom.downloads.skipped_files import folders_to_enter, is_skipped
+from exercises.grader.classroom.downloads.zip_members import members_to_read, normalised
+from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, read_regular
+
+MEGABYTE = 1_000_000
+MOST_FILES = 50_000
+MOST_UNPACKED_BYTES = 1_000_000_000  # of the files that are read; a picture or a video never is
+DEEPEST_ZIP = 3  # the teacher's, around the course system's, around a learner's
+LARGEST_NOTEBOOK_BYTES = 10_000_000  # with pictures in it
+LARGEST_ZIP_BYTES = 200_000_000
+GRADESCOPE_METADATA = "submission_metadata.yml"
+
+DAMAGED = (zipfile.BadZipFile, zlib.error, lzma.LZMAError, RuntimeError, OSError, EOFError, ValueError)
+
+
+@dataclass(slots=True)
+class Listing:
+    """The files in a course system's download of submissions. A zip file inside it counts as a folder.
+
+    Args:
+        name: The download's own name, without `.zip`.
+        files: Each file with its content; empty where that can't matter, as for a PDF.
+        refused: Each file that could hold an answer but wasn't read, with the reason.
+        saved_at: When a file was saved, in seconds since the epoch. A clone's files have no entry: their times
+            are those of the checkout.
+    """
+
+    name: str = ""
+    files: dict[PurePosixPath, bytes] = field(default_factory=dict)
+    refused: dict[PurePosixPath, str] = field(default_factory=dict)
+    saved_at: dict[PurePosixPath, float] = field(default_factory=dict)
+
+
+def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
+    """Read all files in a folder or a zip file. It skips hidden files, and folders like `__pycache__`.
+
+    Raises:
+        ExerciseError: It doesn't exist, is damaged, or is beyond a limit.
+    """
+    reader = _Reader(Listing(normalised(folder.resolve().name).removesuffix(".zip")), most)
+    try:
+        if folder.is_dir():
+            reader.add_folder(folder)
+        elif folder.is_file():
+            reader.add_zip(folder, PurePosixPath(), depth=1)
+        else:
+            raise ExerciseError(f"There is no folder {folder}.")
+    except _RefusedError as refused:
+        raise ExerciseError(f"{folder}: {refused}. Is it the download of the submissions?") from None
+    return reader.listing
+
+
+def is_notebook(name: str) -> bool:
+    """Whether a file's name is a notebook's, also if a browser has added an ending."""
+    return name.lower().endswith((".ipynb", ".ipynb.txt", ".ipynb.json"))
+
+
+def size_limit(name: str) -> int:
+    """Return the size limit for a file of this name, in bytes; 0 for a kind of file that is never read."""
+    if is_notebook(name):
+        return LARGEST_NOTEBOOK_BYTES
+    if name.lower().endswith(".zip") or name == GRADESCOPE_METADATA:
+        return LARGEST_ZIP_BYTES
+    return LARGEST_ANSWER_BYTES if name.lower().endswith((".py", ".txt")) else 0
+
+
+def _should_read(path: PurePosixPath, size: int) -> bool:
+    limit = size_limit(path.name)
+    return limit > 0 and size <= limit
+
+
+class _RefusedError(Exception):
+    """A folder or a zip file isn't read; the message says why."""
+
+
+class _Reader:
+    """Reads folders and zip files into a `Listing`, and enforces the limits on their number and size."""
+
+    def __init__(self, listing: Listing, most_files: int) -> None:
+        self.listing = listing
+        self._most_files = most_files
+        self._bytes_read = 0
+
+    @property
+    def _file_count(self) -> int:
+        return len(self.listing.files) + len(self.listing.refused)
+
+    def add_folder(self, root: Path) -> None:
+        """Add the files in a folder on disk, and in the folders below it."""
+
+        def relative(path: Path) -> PurePosixPath:
+            return PurePosixPath(normalised(path.relative_to(root).as_posix()))
+
+        def note_unreadable(problem: OSError) -> None:
+            path = relative(Path(problem.filename or root))
+            self.listing.refused[path] = f"it can't be read: {problem.strerror}"
+
+        in_clones: set[Path] = set()  # the folders of Git clones, whose files' times are those of the checkout
+        for folder_path, folders, names in os.walk(root, onerror=note_unreadable):
+            here = Path(folder_path)
+            if ".git" in (*folders, *names) or here.parent in in_clones:
+                in_clones.add(here)
+            if here != root and "grades.json" in names and "learners" in folders:  # an earlier run's results
+                folders.clear()
+                continue
+
+            folders[:] = folders_to_enter(folders, names)  # os.walk enters only those that stay in its list
+            files = [here / name for name in sorted(names) if not is_skipped(name)]
+            self._check_limits(files=len(files))
+            for path in (*files, *(here / folder for folder in folders)):
+                if path.is_symlink():
+                    self.listing.refused[relative(path)] = "it's a link, and links aren't followed"
+                elif not path.is_dir():
+                    self._add_file(path, self._unique_path(relative(path)), is_dated=here not in in_clones)
+
+    def _add_file(self, file: Path, path: PurePosixPath, *, is_dated: bool) -> None:
+        try:
+            status = file.stat()
+            if _should_read(path, status.st_size):
+                self._check_limits(size=status.st_size)
+                self._store_or_unzip(path, read_regular(file, size_limit(path.name)), depth=0)
+            else:
+                self._add_unread(path, status.st_size)
+            if is_dated:
+                self.listing.saved_at[path] = status.st_mtime
+        except OSError as problem:
+            self.listing.refused[path] = f"it can't be read: {problem.strerror}"
+
+    def add_zip(self, file: Path | IO[bytes], below: PurePosixPath, depth: int) -> None:
+        """Add a zip file's members under the path `below`. `depth` counts the zip files around them."""
+        try:
+            archive = zipfile.ZipFile(file)
+        except DAMAGED:
+            raise _RefusedError("it isn't a zip file, or it's damaged") from None
+
+        with archive:
+            members = members_to_read(archive)
+            # The directory has the sizes, and zipfile reads no more than it says: a bomb is refused unopened.
+            sizes = [
+                member.info.file_size for member in members if member.info.file_size <= size_limit(member.name)
+            ]
+            self._check_limits(files=len(members), size=sum(sizes))
+
+            for member in members:
+                path = self._unique_path(below.joinpath(*member.parts))
+                if member.saved_at is not None:
+                    self.listing.saved_at[path] = member.saved_at
+                self._add_member(archive, member.info, path, depth)
+
+    def _add_member(
+        self, archive: zipfile.ZipFile, member: zipfile.ZipInfo, path: PurePosixPath, depth: int
+    ) -> None:
+        if not _should_read(path, member.file_size):
+            self._add_unread(path, member.file_size)
+            return
+        try:
+            with archive.open(member) as file:
+                self._store_or_unzip(path, file.read(member.file_size), depth)
+        except DAMAGED:
+            self.listing.refused[path] = "it can't be unpacked: it's damaged, or has a password"
+
+    def _add_unread(self, path: PurePosixPath, size: int) -> None:
+        """List a file that isn't read: as refused if it could hold an answer, or else without content."""
+        limit = size_limit(path.name)
+        name = path.name.lower()
+        is_plain_text = name.endswith(".txt") and not name.endswith((".py.txt", ".ipynb.txt"))
+        if limit and not is_plain_text:
+            self.listing.refused[path] = (
+                f"it has {_size_text(size)}, and the limit for such a file is {_size_text(limit)}"
+            )
+        else:
+            self.listing.files[path] = b""
+
+    def _store_or_unzip(self, path: PurePosixPath, content: bytes, depth: int) -> None:
+        """Add a file that was read. A zip file is opened, and its members are added instead."""
+        self._bytes_read += len(content)
+        if path.suffix.lower() != ".zip":
+            self.listing.files[path] = content
+        elif depth >= DEEPEST_ZIP:
+            self.listing.refused[path] = f"zip files are opened {DEEPEST_ZIP} deep, and it's deeper"
+        else:
+            count_before = self._file_count
+            try:
+                self.add_zip(io.BytesIO(content), path, depth + 1)
+            except _RefusedError as refused:  # one learner's zip file doesn't stop the class
+                self.listing.refused[path] = str(refused)
+                return
+            if self._file_count == count_before:
+                self.listing.refused[path] = "it's empty"
+
+    def _check_limits(self, *, files: int = 0, size: int = 0) -> None:
+        """Raise `_RefusedError` if this many more files or bytes would exceed the download's limits."""
+        if self._file_count + files > self._most_files:
+            raise _RefusedError(f"it takes the download past the limit of {self._most_files:,} files")
+        if self._bytes_read + size > MOST_UNPACKED_BYTES:
+            raise _RefusedError(
+                f"unpacked, it takes the download past the limit of {_size_text(MOST_UNPACKED_BYTES)}"
+            )
+
+    def _unique_path(self, path: PurePosixPath) -> PurePosixPath:
+        """Return a path, with a number added if it's taken: a zip file can hold one name twice."""
+        free = path
+        number = len(self.listing.files)  # not 1, so that many files of one name don't try the same numbers
+        while free in self.listing.files:
+            number += 1
+            free = path.with_name(f"{path.stem} copy{number}{path.suffix}")
+        return free
+
+
+def _size_text(size: int) -> str:
+    if size >= 2 * MEGABYTE:
+        return f"{size / MEGABYTE:,.0f} MB"
+    return f"{size / 1_000:,.0f} KB"

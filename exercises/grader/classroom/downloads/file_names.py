@@ -1,0 +1,179 @@
+"""Reads the name of one file or folder: the exercise, the person and the version that it names.
+
+People name files freely. A name is split at its exercise, and what is left on either side, without words like
+"final" or "copy", is taken for the person:
+
+    Ada Quill_ex01_final.py    exercise ex01, person "Ada Quill", marked as final
+    ex01_v2 (1).py             exercise ex01, no person, version 2
+"""
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from exercises.grader.classroom.downloads.spelling import spaced
+
+GAP = r"[ _.+-]"  # what people put between the words of a file's name
+ENDINGS = re.compile(r"(?i)(\.(py|ipynb|txt|json|zip|pdf|docx?|html?|md|png|jpe?g|rar|7z|tar|gz|tgz))+$")
+EXERCISE = re.compile(
+    rf"""
+    (?: (?<![^\W\d_]) | (?<=[a-z])(?=Ex) )  # not behind a letter, as in "alex01"; but "AdaEx01" counts
+    (?i:exercise|ex) {GAP}?
+    (\d{{1,2}}) (?!\d)                      # the number, in "ex01" or "Exercise 1"
+    """,
+    re.VERBOSE,
+)
+# Only the kit's own form, "ex01". That is surer than `EXERCISE`: any course can have an "Exercise 1".
+KITS_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")
+# These are cut off a name. None is a surname, so cutting them can't make one person of two.
+_EXTRA_WORDS = rf"""
+    final | draft | fixed | corrected | revised | updated | backup
+    | solutions? | answers? | submissions | test
+    | (?:v|version|attempt){GAP}?\d\d?                          # v2
+    | (?:hw|homework|assignment|week|lab|pset|sheet){GAP}?\d?\d?  # hw, week 3
+"""
+EXTRA_WORD = re.compile(
+    rf"^(?:{_EXTRA_WORDS})(?:{GAP}+|$) | {GAP}+(?:{_EXTRA_WORDS})$", re.IGNORECASE | re.VERBOSE
+)
+# What a system adds to the name of a copy: "ex01 (1)", "ex01 copy 2", "ex01 - Kopie", "Copy of ex01".
+COPY_MARK = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")
+CALLED_LATE = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")  # as Canvas marks it: ada_LATE_ex01
+VERSION_NUMBER = re.compile(rf"(?:\(|{GAP}(?:v|version|attempt)?)(\d{{1,2}})(?=\)|{GAP})")  # (2), _v2, -2
+# A name made of these words alone names nobody. Beside a name they stay: Kim Late isn't Kim.
+GENERIC_NAME = re.compile(
+    r"(?i)(?:(?:my|new|old|late|first|second|last|latest|try|main|src|code|work|files?|project|python|jobkit|docs?"
+    r"|data|tests?|untitled|starter|submission|resubmissions?|uploads?|downloads?|archive|exercises?|notebooks?)"
+    rf"{GAP}*)+|untitled\d+"
+)
+
+
+class Version(NamedTuple):
+    """The version in a name, such as "final" or "v2". A later one is greater. Without a number, it's 0."""
+
+    is_final: bool
+    number: int
+
+
+@dataclass(frozen=True, slots=True)
+class Name:
+    """What the name of a file or folder says.
+
+    Args:
+        exercises: The ids of the exercises that it names.
+        is_numbered: Whether it has a number like ex99, even if there's no such exercise.
+        person: What is left once the exercise and words like `final` are gone; empty if nothing is.
+        is_person_first: Whether the person stands before the exercise. Behind it, any word could be a remark.
+        is_late: Whether it's marked as late.
+        is_test: Whether it's named as pytest's files are.
+        is_old: Whether it's marked as a draft or a backup.
+        version: Greater for a later version: `final`, `v2`, `(1)`.
+    """
+
+    exercises: tuple[str, ...]
+    is_numbered: bool
+    person: str
+    is_person_first: bool
+    is_late: bool
+    is_test: bool
+    is_old: bool
+    version: Version
+
+
+class NameReader:
+    """Finds the exercise, the person and the version in the names of files and folders.
+
+    >>> names = NameReader(["ex01_who_is_next"])
+    >>> files = ("Ada-4711 EX1 (2).py", "ex01-who-is-next_ada_v2.py.txt", "ex_01 copy.py")
+    >>> [names.file(name).person for name in files]
+    ['Ada-4711', 'ada', '']
+    >>> names.folder("Kim Late").person, names.folder("Homework 1").person, names.file("alex01.py").exercises
+    ('Kim Late', '', ())
+    """
+
+    def __init__(self, exercises: Iterable[str], classes: Iterable[str] = ()) -> None:
+        """Take the exercises' ids and class names. With those, waiting_room.py isn't taken for a person."""
+        self._ids_by_number = {int(short_name(id).removeprefix("ex")): id for id in exercises}
+        self._folders: dict[str, Name] = {}  # a cache: each file in a folder asks for its name again
+
+        # A topic is a list of words: who, is, next from ex01_who_is_next, and Waiting, Room from WaitingRoom.
+        topics = [exercise_id.split("_")[1:] for exercise_id in self._ids_by_number.values()]
+        topics += [re.findall(r"[A-Z]?[a-z0-9]+", name) or [name] for name in classes]
+        patterns = [f"{GAP}?".join(map(re.escape, words)) for words in topics if words]
+        any_topic = "|".join(patterns) or "(?!)"  # an empty pattern would match everywhere
+        self._topic = re.compile(rf"(?i)(?:^|{GAP}+)(?:{any_topic})(?={GAP}|\(|$)")
+
+    def file(self, name: str) -> Name:
+        """Return the exercise, person and version in a file's name."""
+        return self._read(name, is_file=True)
+
+    def folder(self, name: str) -> Name:
+        """Like `file`, for a folder. A `(1)` stays in the person's name, because it can mark a namesake."""
+        if name not in self._folders:
+            self._folders[name] = self._read(name, is_file=False)
+        return self._folders[name]
+
+    def _read(self, name: str, *, is_file: bool) -> Name:
+        text = ENDINGS.sub("", spaced(name))
+        numbers = [int(digits) for digits in EXERCISE.findall(text)]
+        exercises = [self._ids_by_number[number] for number in numbers if number in self._ids_by_number]
+
+        # In a name that is all in capitals, LATE can be a surname.
+        has_late_mark = not text.isupper() and bool(CALLED_LATE.search(text))
+        if has_late_mark:
+            text = CALLED_LATE.sub("", text)
+
+        # The person stands before the first exercise, or else behind the last.
+        before, *rest = EXERCISE.split(text)  # "ada_ex01_v2" gives "ada_", "01" and "_v2"
+        after = rest[-1] if rest else ""
+        person_before = self._person(before, is_file=is_file)
+        person_after = self._person(after, is_file=is_file)
+        if re.fullmatch(r"\d{1,2}(\D+\d{1,2})*", person_after):  # ex01-2.py is a second file, not learner 2
+            person_after = ""
+
+        # Words like "old" or "v2" count only outside a leading name. The spaces give each word a gap around it.
+        remarks = (f" {after} " if person_before else f" {before} {after} ").lower()
+        # In "ex01_late" the word is a remark. In "Kim Late" and "ex01_kim_late" it can be a surname.
+        late_is_a_remark = not person_after and (bool(numbers) or not person_before)
+        return Name(
+            exercises=tuple(dict.fromkeys(exercises)),
+            is_numbered=bool(numbers),
+            person=person_before or person_after,
+            is_person_first=bool(person_before and numbers),
+            is_late=has_late_mark or (late_is_a_remark and _has_word(remarks, "late")),
+            is_test=bool(re.search(rf"(?i)(?:^|{GAP})tests?(?:{GAP}|$)", text)),
+            is_old=_has_word(remarks, "old|draft|backup"),
+            version=_version_in(remarks),
+        )
+
+    def _person(self, part: str, *, is_file: bool) -> str:
+        """Return what is left of a part of a name without its topic and extra words; "" if that's nobody."""
+        person = self._topic.sub("", part)
+        previous = None
+        while person != previous:  # cutting one word off can bring the next to the end: ada_final_v2
+            previous = person
+            person = EXTRA_WORD.sub("", person.strip(" _.+-"))
+            if is_file:
+                person = COPY_MARK.sub("", person)
+        return "" if GENERIC_NAME.fullmatch(person) else person
+
+
+def _has_word(remarks: str, words: str) -> bool:
+    """Return whether a text has one of the `words`, which are a pattern like "old|draft"."""
+    return bool(re.search(rf"{GAP}(?:{words})\d*{GAP}", remarks))
+
+
+def _version_in(remarks: str) -> Version:
+    is_called_final = _has_word(remarks, "final|fixed|corrected|revised|updated|new|latest")
+    is_negated = _has_word(remarks, "not|non|no|never|un|almost|nearly|semi|pre|before|maybe")  # "not final"
+    numbers = [int(digits) for digits in VERSION_NUMBER.findall(remarks)]
+    return Version(is_final=is_called_final and not is_negated, number=max(numbers, default=0))
+
+
+def short_name(exercise_id: str) -> str:
+    """Return an exercise's name for a message.
+
+    >>> short_name("ex03_tokens")
+    'ex03'
+    """
+    return exercise_id[: len("ex03")]

@@ -1,0 +1,67 @@
+"""Lists the files in a zip file that download.py should read, with paths that are safe and decoded."""
+
+import os
+import unicodedata
+import zipfile
+from contextlib import suppress
+from datetime import datetime
+from typing import NamedTuple
+
+from exercises.grader.classroom.downloads.skipped_files import Parts, is_inside, is_skipped, kit_folders_in
+
+UTF8_FLAG = 0x800  # set in a zip member's flags if its name is in UTF-8
+
+
+class Member(NamedTuple):
+    """A file in a zip file. `saved_at` is in seconds since the epoch; None if its time means nothing."""
+
+    info: zipfile.ZipInfo
+    parts: Parts
+    saved_at: float | None
+
+    @property
+    def name(self) -> str:
+        """The file's name, without its folders."""
+        return self.parts[-1]
+
+
+def members_to_read(archive: zipfile.ZipFile) -> list[Member]:
+    """Return the files of a zip file, without those that skipped_files.py leaves out."""
+    paths = {info: _parts(info) for info in archive.infolist()}
+    kit_folders = kit_folders_in(paths.values())
+    git_clones = {parts[: parts.index(".git")] for parts in paths.values() if ".git" in parts}
+
+    members = []
+    for info, parts in paths.items():
+        is_folder = not parts or info.filename.endswith(("/", "\\"))
+        if is_folder or any(map(is_skipped, parts)) or is_inside(parts, kit_folders):
+            continue
+        # In a clone, a file's time is that of the checkout.
+        saved_at = None if is_inside(parts[:-1], git_clones) else _saved_at(info)
+        members.append(Member(info, parts, saved_at))
+    return members
+
+
+def _saved_at(info: zipfile.ZipInfo) -> float | None:
+    try:
+        return datetime(*info.date_time).timestamp()  # noqa: DTZ001  a zip file has the local time
+    except (ValueError, OverflowError, OSError):
+        return None
+
+
+def _parts(member: zipfile.ZipInfo) -> Parts:
+    """Split a zip member's path. Dropping ".." keeps the path inside the download."""
+    name = member.filename
+    if not member.flag_bits & UTF8_FLAG:  # macOS writes UTF-8 without saying so; zipfile then takes it as cp437
+        with suppress(UnicodeError):
+            name = name.encode("cp437").decode("utf-8")
+    return tuple(part for part in normalised(name).split("/") if part not in {"", ".", ".."})
+
+
+def normalised(name: str) -> str:
+    """Return a path with forward slashes and composed accents."""
+    try:
+        name.encode()
+    except UnicodeEncodeError:  # unpacked on Linux from a Windows zip file
+        name = os.fsencode(name).decode("cp437")
+    return unicodedata.normalize("NFC", name.replace("\\", "/"))

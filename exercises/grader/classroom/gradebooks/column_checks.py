@@ -1,0 +1,98 @@
+"""Checks that a gradebook's column can take points, once columns.py has found it.
+
+A column whose maximum is wrong or unclear raises an `ExerciseError`, which stops `jobkit grade`. An `Objection`
+is milder: the class is graded, but no gradebook is written.
+"""
+
+import re
+from dataclasses import replace
+from typing import NamedTuple
+
+from exercises.grader import ExerciseError
+from exercises.grader.classroom.gradebooks.column_evidence import Evidence
+from exercises.grader.classroom.rosters.exports import Column
+from exercises.grader.classroom.rosters.roster import Roster
+from exercises.grader.classroom.rosters.table_cells import AMBIGUOUS, NUMBER
+
+MOST_WITH_BONUS = 1.2  # a grade beyond this multiple of the possible points is on another scale
+IMPLAUSIBLE_MAXIMUM = 10_000  # no assignment has as many points, so 10.000 is ten with three decimals
+
+
+def with_maximum(column: Column, given: float | None, gradebook: Roster) -> Column:
+    """Return a column with the maximum to scale to. `given` is --max-points.
+
+    Raises:
+        ExerciseError: The column doesn't show points, or its maximum is unclear.
+    """
+    where = f'"{column.title}" in {gradebook.path}'
+    if not column.is_points:
+        raise ExerciseError(f"{where} is a total, or doesn't show points. Name another column with --column.")
+    if column.maximum_text and not NUMBER.fullmatch(column.maximum_text):
+        raise ExerciseError(f"The maximum of {where} is {column.maximum_text!r}, not a number.")
+    has_decimal_dot = "." in column.maximum_text and gradebook.table.has_decimal_dots
+    if AMBIGUOUS.fullmatch(column.maximum_text) and not has_decimal_dot:
+        return _with_separator_settled(column, given, where)
+
+    if column.maximum:
+        if given and given != column.maximum:
+            raise ExerciseError(f"The maximum of {where} is {column.maximum:g}, but --max-points is {given:g}.")
+        return column
+    if given:
+        return replace(column, maximum_text=f"{given:.10g}")
+    if column.maximum_text:
+        raise ExerciseError(f"The maximum of {where} is 0. Say what full marks are with --max-points.")
+    return column  # without any maximum, the points aren't scaled
+
+
+def _with_separator_settled(column: Column, given: float | None, where: str) -> Column:
+    """Read a maximum like 1,000 in the way that `--max-points` confirms, or else refuse to guess."""
+    digits = re.sub(r"[.,]", "", column.maximum_text)
+    if given == column.maximum or (given is None and int(digits) >= IMPLAUSIBLE_MAXIMUM):
+        return column
+    if given == int(digits):
+        # gradebook.py writes points with a comma if the maximum has one. Where "." marks thousands, it must.
+        return replace(column, maximum_text=f"{digits},0" if "." in column.maximum_text else digits)
+    raise ExerciseError(
+        f"The maximum of {where} is {column.maximum_text!r}. Its separator is ambiguous: "
+        f"that can be {digits} or {column.maximum:g}. Say which with --max-points."
+    )
+
+
+class Objection(NamedTuple):
+    """Why points shouldn't go into a column, and what the teacher can do."""
+
+    reason: str
+    advice: str
+
+
+def objection_to(column: Column, evidence: Evidence, full_marks: int, *, was_named: bool) -> Objection | None:
+    """Return why points shouldn't go into a column without the teacher's decision, or None.
+
+    Args:
+        column: The column, as `with_maximum` returned it.
+        evidence: What its title and cells say.
+        full_marks: The possible points of the exercises that would go into it.
+        was_named: Whether the teacher chose it with --column.
+    """
+    if evidence.is_self_filled and not was_named:
+        return Objection(
+            "looks like one that the course system fills itself",
+            "Add the assignment there and export again, or name the column with --column.",
+        )
+    if evidence.has_kits_id and evidence.names_one and not evidence.column.exercises:
+        return Objection(
+            "is named after an exercise that isn't graded in this run", "Check --column and --only."
+        )
+    if evidence.words and len(evidence.words) >= len(evidence.numbers):
+        return Objection(
+            f'holds grades like "{evidence.words[0]}" instead of points',
+            "Let the assignment show points and export again, or enter the grades from grades.xlsx.",
+        )
+
+    highest = max(evidence.numbers, default=0)
+    if not column.maximum_text and highest > MOST_WITH_BONUS * full_marks:
+        return Objection(
+            f"states no maximum and holds {highest:g}, but full marks here are {full_marks}",
+            "Give its maximum with --max-points.",
+        )
+    return None

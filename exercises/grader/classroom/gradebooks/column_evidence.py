@@ -1,0 +1,101 @@
+"""Collects what the title and the cells of a gradebook's column say about it. columns.py decides from that."""
+
+import re
+from dataclasses import dataclass, replace
+
+from exercises.grader.classroom.downloads.file_names import EXERCISE, KITS_ID, NameReader
+from exercises.grader.classroom.rosters import exports
+from exercises.grader.classroom.rosters.exports import Column, is_grade
+from exercises.grader.classroom.rosters.roster import Roster
+from exercises.grader.classroom.rosters.table_cells import cell, number_in
+
+OTHER_WORK = re.compile(
+    r"(?i)\b(?:quiz|test|exam|midterm|final|forum|klausur|cuestionario|resub|redo|late\b|draft)"
+)
+"""Words in a title that suggest other work than the assignment, whatever else the title says."""
+SELF_FILLED = re.compile(
+    r"""
+    roll[ ]call | attendance | anwesenheit | asistencia | pr[ée]sences?\b | aanwezigheid
+    | ^(?:(?:weighted|course|category|running|grand)[ ])?total$ | ^overall[ ]grade$
+    | ^kurs[ ]gesamt$ | ^cursustotaal$ | ^totale?[ ](?:d\w+[ ])?c[ou]\w+$  # "Total du cours", "Totale corso"
+    | ^(?:lesson|workshop|scorm[ ]package|h5p|interactive[ ]content|external[ ]tool):[ ]
+    """,
+    re.IGNORECASE | re.VERBOSE,
+)
+"""Titles of columns that a course system fills itself: attendance, totals, Moodle's self-grading activities."""
+# A second number behind an exercise's, as in "ex01-03" or "Exercise 3.1"; but no date, and no "- 10 points".
+MORE_NUMBERS = re.compile(r"(?i)\d ?(?:[-\u2013+&,./]|and|to) ?\d\d?(?![\d/.-]| ?p)")
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    """What a column's title and cells say about it.
+
+    Args:
+        column: The column. Its `exercises` are the assigned ones that its title names.
+        has_kits_id: Whether the title has an id like `ex03`. Any course can have an "Exercise 3" of its own.
+        is_only_a_name: Whether the title has nothing else but the exercise's topic or a word like "Homework".
+        names_one: Whether the title names exactly one exercise, assigned or not.
+        is_other_work: Whether the title calls it a quiz, an exam or the like.
+        is_self_filled: Whether the title is that of a column which the course system fills.
+        numbers: The grades in it that are numbers.
+        words: The other grades in it, such as `complete`, `B+` or `85%`.
+    """
+
+    column: Column
+    has_kits_id: bool
+    is_only_a_name: bool
+    names_one: bool
+    is_other_work: bool
+    is_self_filled: bool
+    numbers: tuple[float, ...]
+    words: tuple[str, ...]
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether no learner has a grade in it."""
+        return not self.numbers and not self.words
+
+
+def gather_evidence(column: Column, roster: Roster, names: NameReader) -> Evidence:
+    """Examine one column of a gradebook. `names` knows the assigned exercises."""
+    system = roster.export.system
+    numbers = []
+    words = []
+    for entry in roster.entries:
+        text = cell(roster.table.rows[entry.row], column.index)
+        if not is_grade(text, system):
+            continue
+        number = number_in(text)
+        if number is None:
+            words.append(text)
+        else:
+            numbers.append(number)
+
+    # A title is read like a folder's name. All but its exercise and words like "Homework" ends up in `person`.
+    other_words = names.folder(plain_title(column, system)).person
+    return Evidence(
+        column=replace(column, exercises=names.folder(column.title).exercises),
+        has_kits_id=bool(KITS_ID.search(column.title)),
+        is_only_a_name=not other_words,
+        names_one=_names_one_exercise(column.title),
+        is_other_work=bool(OTHER_WORK.search(column.title)),
+        is_self_filled=bool(SELF_FILLED.search(column.title)),
+        numbers=tuple(numbers),
+        words=tuple(words),
+    )
+
+
+def plain_title(column: Column, system: str) -> str:
+    """Return a title without punctuation, and without the `Assignment:` that Moodle puts before it."""
+    name = column.title.split(": ", 1)[-1] if system == exports.MOODLE_GRADEBOOK else column.title
+    return re.sub(r"[:,()[\]]", " ", name)
+
+
+def _names_one_exercise(title: str) -> bool:
+    """Return whether a title names exactly one exercise: "ex01" does, "ex01-03" and "Exercise 3.1" don't."""
+    mentions = list(EXERCISE.finditer(title))
+    numbers = {int(mention[1]) for mention in mentions}
+    # The pattern starts at a mention's last digit.
+    has_more_numbers = any(MORE_NUMBERS.match(title, mention.end() - 1) for mention in mentions)
+    return len(numbers) == 1 and not has_more_numbers

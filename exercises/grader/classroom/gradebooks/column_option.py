@@ -1,0 +1,68 @@
+"""Finds the column that `jobkit grade --column` names, and words the advice on what to pass."""
+
+import re
+from collections import Counter
+from collections.abc import Sequence
+
+from exercises.grader import ExerciseError
+from exercises.grader.classroom.downloads.spelling import spaced
+from exercises.grader.classroom.gradebooks.column_evidence import plain_title
+from exercises.grader.classroom.rosters.exports import Column
+from exercises.grader.classroom.rosters.roster import Roster
+
+
+def columns_named(wanted: str, roster: Roster) -> list[Column]:
+    """Return the columns that a text names: by the whole heading, else the title, else some words."""
+    assignments = roster.export.assignments
+    with_points = [column for column in assignments if column.is_points]
+    words = _padded_words(wanted)
+    headings = [_padded_words(spaced(heading)) for heading in roster.table.rows[0]]
+
+    by_heading = [
+        column for column in (*assignments, *unknown_columns(roster)) if words == headings[column.index]
+    ]
+    by_title = [
+        column
+        for column in with_points
+        if same_words(wanted, column.title) or same_words(wanted, plain_title(column, roster.export.system))
+    ]
+    by_some_words = [column for column in with_points if words in headings[column.index]]
+    return by_heading or by_title or by_some_words
+
+
+def unknown_columns(roster: Roster) -> list[Column]:
+    """Return the columns that neither identify the learner nor were recognised as assignments."""
+    known = {*roster.people, *(column.index for column in roster.export.assignments)}
+    headings = roster.table.rows[0]
+    return [Column(index, spaced(heading)) for index, heading in enumerate(headings) if index not in known]
+
+
+def same_words(title: str, other_title: str) -> bool:
+    """Return whether two titles differ only in case, punctuation and spacing.
+
+    >>> same_words("HW1:", "hw 1"), same_words("HW 1", "HW 1.1")
+    (True, False)
+    """
+    return _padded_words(title) == _padded_words(other_title)
+
+
+def _padded_words(title: str) -> str:
+    """Return a title's words with a space around each, so that "HW 1" isn't found in "HW 10" or "HW 1.1"."""
+    words = re.findall(r"\d+(?:\.\d+)*|[^\W\d_]+", title.casefold())  # numbers like 1.1, and runs of letters
+    return " ".join(["", *words, ""])
+
+
+def column_advice(columns: Sequence[Column], roster: Roster) -> str:
+    """List the values for --column: each title, or the whole heading where two share a title."""
+    headings = roster.table.rows[0]
+    title_counts = Counter(column.title for column in columns)
+    names = [
+        spaced(headings[column.index]) if title_counts[column.title] > 1 else column.title for column in columns
+    ]
+    return "Pass --column with one of: " + ", ".join(f'"{name}"' for name in names) + "."
+
+
+def which_column_error(columns: Sequence[Column], roster: Roster) -> ExerciseError:
+    """Return the error that asks the teacher to choose among these columns."""
+    advice = column_advice(columns, roster) if columns else "It has none besides the learners' own; add one."
+    return ExerciseError(f"Which column of {roster.path} gets the points? {advice}")

@@ -1,0 +1,223 @@
+"""Chooses the gradebook's columns that get the points. gradebook.py calls `choose_columns` before any grading.
+
+Points in the wrong column would overwrite other grades, so a column is chosen only if the teacher named it
+(column_option.py) or if it's certain. column_evidence.py examines each column, and column_checks.py checks the
+chosen ones. docs/reference/grading.md has the rules.
+
+A `Roster` is the gradebook's file, and `roster.export` has its course system and its assignments' columns.
+`exports.WORKSHEET` is Moodle's grading worksheet. An `Evidence` says this about one column:
+
+    column.exercises  the assigned exercises that its title names
+    has_kits_id       the title has an id like "ex03", which is surer than "Exercise 3"
+    names_one         the title names exactly one exercise, assigned or not; "ex01-03" doesn't
+    is_only_a_name    the title has nothing else, apart from the topic or a word like "Homework"
+    is_other_work     the title calls it a quiz, an exam or the like
+    is_empty          no learner has a grade in it
+"""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import chain
+
+from exercises.grader import ExerciseError
+from exercises.grader.classroom.downloads.file_names import NameReader, short_name
+from exercises.grader.classroom.gradebooks.column_checks import objection_to, with_maximum
+from exercises.grader.classroom.gradebooks.column_evidence import Evidence, gather_evidence
+from exercises.grader.classroom.gradebooks.column_option import (
+    column_advice,
+    columns_named,
+    same_words,
+    unknown_columns,
+    which_column_error,
+)
+from exercises.grader.classroom.rosters import exports
+from exercises.grader.classroom.rosters.exports import Column
+from exercises.grader.classroom.rosters.roster import Roster
+from exercises.grader.classroom.rosters.table_cells import cell
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """The assigned exercises, and the teacher's options for the gradebook.
+
+    Args:
+        points: What each assigned exercise gives, by its id.
+        is_explicit: Whether `--only` named those exercises.
+        column: The title of the column, or some words of it (`--column`).
+        maximum: What full marks are scaled to, where the file has no maximum (`--max-points`).
+        title: The assignment's title, if the download has it.
+    """
+
+    points: Mapping[str, int]
+    is_explicit: bool = False
+    column: str | None = None
+    maximum: float | None = None
+    title: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Chosen:
+    """The columns that get the points, or why there are none.
+
+    Args:
+        columns: The columns that get points, each with its exercises and its maximum.
+        to_add: The title of a column to add, where the gradebook has no assignment yet.
+        doubt: Why the teacher has to decide. Then there are no columns, and no gradebook is written.
+        notes: What the teacher should know, although it changes nothing.
+    """
+
+    columns: tuple[Column, ...] = ()
+    to_add: str = ""
+    doubt: str = ""
+    notes: tuple[str, ...] = ()
+
+
+def choose_columns(roster: Roster, request: Request) -> Chosen:
+    """Decide which columns of a gradebook get the points of which exercises.
+
+    Raises:
+        ExerciseError: It's unclear which column is meant, or the column can't take points.
+    """
+    names = NameReader(request.points)
+    candidates = [gather_evidence(column, roster, names) for column in _candidate_columns(roster)]
+
+    if request.column:
+        named = columns_named(request.column, roster)
+        if len(named) == 1:
+            return _checked([gather_evidence(named[0], roster, names)], candidates, roster, request)
+        # These two systems make an assignment of a new column.
+        if not named and not candidates and roster.export.system in {exports.CANVAS, exports.BRIGHTSPACE}:
+            return Chosen(to_add=request.column)
+        raise which_column_error(named or _columns_to_suggest(roster), roster)
+
+    if not candidates:
+        return Chosen(to_add=_title_to_add(roster, request))
+    if roster.export.system == exports.WORKSHEET:  # it's for one assignment, and has one column of grades
+        return _checked(candidates[:1], candidates, roster, request)
+    if certain := _certain_columns(candidates, request.title):
+        return _checked(certain, candidates, roster, request)
+    return Chosen(doubt=_question_about_likely_column(candidates, roster, request))
+
+
+def _candidate_columns(roster: Roster) -> Sequence[Column]:
+    """Return the assignments that show points. If none does, return the others, for an error that says so."""
+    with_points = [column for column in roster.export.assignments if column.is_points]
+    # Canvas's totals are there even where a course has no assignment yet.
+    if with_points or roster.export.system == exports.CANVAS:
+        return with_points
+    return roster.export.assignments
+
+
+def _columns_to_suggest(roster: Roster) -> Sequence[Column]:
+    assignments = roster.export.assignments
+    return [column for column in assignments if column.is_points] or assignments or unknown_columns(roster)
+
+
+def _title_to_add(roster: Roster, request: Request) -> str:
+    """Return the title for a new column, like "jobkit ex01 ex02". Raise if this table can't get one."""
+    if roster.export.system == exports.WORKSHEET:
+        raise ExerciseError(f"{roster.path} has no maximum grade. Set the assignment's grade type to Point.")
+    if not roster.export.system:
+        raise ExerciseError(
+            f"{roster.path} doesn't have the shape of a gradebook from Canvas, Moodle, Blackboard or "
+            "Brightspace. Name the column for the points with --column, or pass the file as --roster."
+        )
+    return f"jobkit {' '.join(map(short_name, request.points))}"
+
+
+def _certain_columns(candidates: Sequence[Evidence], title: str) -> list[Evidence]:
+    """Return the columns named after the assignment or its exercises, else a sole empty column, else []."""
+    titled = [evidence for evidence in candidates if same_words(evidence.column.title, title)]
+    if title and len(titled) == 1:
+        return titled
+    if named := _named_after_exercises(candidates):
+        return named
+    if title or len(candidates) > 1:
+        return []
+
+    [sole] = candidates
+    is_for_another_exercise = sole.has_kits_id and not sole.column.exercises
+    return [sole] if sole.is_empty and not sole.is_other_work and not is_for_another_exercise else []
+
+
+def _named_after_exercises(candidates: Sequence[Evidence]) -> list[Evidence]:
+    """Return the columns whose titles are only exercises' names; none if two name the same exercise."""
+    named = [
+        evidence
+        for evidence in candidates
+        if evidence.column.exercises and evidence.is_only_a_name and not evidence.is_other_work
+    ]
+    chosen = [evidence for evidence in named if evidence.has_kits_id]
+
+    # "Exercise 3" can be the course's own. It counts only if it's empty, and there is no "ex03".
+    with_kits_id = set(_exercises_of(evidence.column for evidence in chosen))
+    empty = [evidence for evidence in named if evidence.names_one and evidence.is_empty]
+    chosen += [evidence for evidence in empty if with_kits_id.isdisjoint(evidence.column.exercises)]
+
+    exercises = _exercises_of(evidence.column for evidence in chosen)
+    return chosen if len(exercises) == len(set(exercises)) else []
+
+
+def _question_about_likely_column(candidates: Sequence[Evidence], roster: Roster, request: Request) -> str:
+    """Ask the teacher to confirm the one empty column that its title or maximum suggests; else raise."""
+    columns = [evidence.column for evidence in candidates]
+    empty = [evidence.column for evidence in candidates if evidence.is_empty]
+    by_title = [column for column in empty if column.exercises]
+    by_maximum = [column for column in empty if column.maximum == sum(request.points.values())]
+
+    likely = by_title or by_maximum
+    if len(likely) != 1:
+        raise which_column_error(columns, roster)
+    hint = "title" if by_title else "maximum"
+    return (
+        f'Only its {hint} suggests the column "{likely[0].title}" of {roster.path.name}, '
+        f"so no gradebook is written. {column_advice(columns, roster)}"
+    )
+
+
+def _checked(
+    found: Sequence[Evidence], candidates: Sequence[Evidence], roster: Roster, request: Request
+) -> Chosen:
+    """Give each column that was found its exercises and its maximum. An objection to one holds all back."""
+    columns = []
+    for evidence in found:
+        column = replace(evidence.column, exercises=_exercises_for(evidence, request))
+        columns.append(with_maximum(column, request.maximum, roster))
+
+    for evidence, column in zip(found, columns, strict=True):
+        full_marks = sum(request.points[exercise] for exercise in column.exercises)
+        if objection := objection_to(column, evidence, full_marks, was_named=bool(request.column)):
+            where = f'The column "{column.title}" of {roster.path.name}'
+            return Chosen(doubt=f"{where} {objection.reason}, so no gradebook is written. {objection.advice}")
+    return Chosen(tuple(columns), notes=tuple(_notes_on_other_columns(columns, candidates, roster)))
+
+
+def _exercises_for(evidence: Evidence, request: Request) -> tuple[str, ...]:
+    """Return the exercises whose points go into a column: those in its title, or all that were assigned.
+
+    For example, with `--only` naming ex01 and ex02, `--column "Week 3"` and `--column "Exercise 1"` get the
+    points of both, but `--column ex01` gets only those of ex01.
+    """
+    is_whole_assignment = request.column or same_words(evidence.column.title, request.title)
+    # A course's own "Exercise 1" can be a sheet with several of the kit's exercises on it.
+    may_be_a_sheet = request.is_explicit and not evidence.has_kits_id
+    if is_whole_assignment and (may_be_a_sheet or not evidence.names_one):
+        return tuple(request.points)
+    return evidence.column.exercises or tuple(request.points)
+
+
+def _notes_on_other_columns(
+    chosen: Sequence[Column], candidates: Sequence[Evidence], roster: Roster
+) -> Iterator[str]:
+    """Yield a note for each unchosen column whose title names an exercise that a chosen column gets."""
+    chosen_indexes = {column.index for column in chosen}
+    chosen_exercises = set(_exercises_of(chosen))
+    for evidence in candidates:
+        shared = chosen_exercises.intersection(evidence.column.exercises)
+        if shared and evidence.column.index not in chosen_indexes:
+            heading = cell(roster.table.rows[0], evidence.column.index)
+            yield f'The column "{heading}" also names {short_name(min(shared))}. It gets no points.'
+
+
+def _exercises_of(columns: Iterable[Column]) -> list[str]:
+    return list(chain.from_iterable(column.exercises for column in columns))

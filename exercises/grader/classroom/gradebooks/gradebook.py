@@ -1,0 +1,182 @@
+"""Fills a class's points into the gradebook file that the course system exported, ready to upload.
+
+`jobkit grade` creates a `Gradebook` before grading, so that a problem with the columns shows early; columns.py
+chooses them. After grading it calls `Gradebook.filled`, with each learner's row as matching.py found it.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.gradebooks.columns import Request, choose_columns
+from exercises.grader.classroom.grading.record import Record, scaled
+from exercises.grader.classroom.rosters import exports
+from exercises.grader.classroom.rosters.exports import EXCUSED, NO_GRADE, Column, is_grade, points_possible
+from exercises.grader.classroom.rosters.roster import Roster
+from exercises.grader.classroom.rosters.roster_entry import Entry
+from exercises.grader.classroom.rosters.table_cells import cell, number_in
+
+FILE = "gradebook.csv"
+NEEDED_HEADINGS = {"section", "integrationid", "rootaccount", "endoflineindicator"}
+"""Besides the learners' own columns, an importer expects these. They are without case and gaps."""
+
+
+@dataclass(slots=True)
+class Filled:
+    """A gradebook with the points in it.
+
+    Args:
+        content: The file to upload.
+        rows: How many learners got points.
+        replaced: Each earlier grade that is replaced by a different one: whose, from what and to what.
+        left: Why a learner who handed something in got no points, by the learner's label.
+    """
+
+    content: bytes = b""
+    rows: int = 0
+    replaced: list[str] = field(default_factory=list)
+    left: dict[str, str] = field(default_factory=dict)
+
+
+class Gradebook:
+    """A course system's exported gradebook, with the columns chosen for the points.
+
+    Attributes:
+        roster: The file, read as a class list.
+        system: The course system that exported it; empty if that is unknown.
+        columns: The columns that get points.
+        doubt: Why the teacher has to decide on the column. Then `columns` is empty, and nothing is filled in.
+        notes: What the teacher should know about the other columns.
+
+    Raises:
+        ExerciseError: It's unclear which column is meant, or the column can't take points.
+    """
+
+    def __init__(self, roster: Roster, request: Request) -> None:
+        self.roster = roster
+        self.system = roster.export.system
+        self._points = request.points
+        self._rows = [list(row) for row in roster.table.rows]  # a copy, which can get a new column
+
+        chosen = choose_columns(roster, request)
+        self.doubt = chosen.doubt
+        self.notes = chosen.notes
+        self.columns = chosen.columns
+        if chosen.to_add:
+            self.columns = (self._add_column(chosen.to_add, request.maximum),)
+
+    def _add_column(self, title: str, maximum: float | None) -> Column:
+        """Add a gradebook column and return it. Canvas and Brightspace can import it as an assignment."""
+        headings = [letters(heading) for heading in self._rows[0]]
+        # Brightspace's last column has to stay the last.
+        index = headings.index("endoflineindicator") if "endoflineindicator" in headings else len(headings)
+        maximum_text = f"{maximum or sum(self._points.values()):.10g}"
+
+        row_of_maximums = points_possible(self._rows)
+        for row in filter(None, self._rows):  # a blank line stays blank; a short row is padded first
+            row.extend([""] * (len(headings) - len(row)))
+            row.insert(index, maximum_text if row is row_of_maximums else "")
+        self._rows[0][index] = f"{title} Points Grade" if self.system == exports.BRIGHTSPACE else title
+        return Column(index, title, maximum_text, exercises=tuple(self._points))
+
+    def total(self, column: Column) -> int:
+        """Return the possible points of the exercises that go into a column."""
+        return sum(self._points[exercise] for exercise in column.exercises)
+
+    def plan(self) -> Iterator[str]:
+        """Yield a phrase for each column: which exercises go into it, and how their points are scaled."""
+        for column in self.columns:
+            phrase = f'{" + ".join(map(short_name, column.exercises))} into "{column.title}"'
+            total = self.total(column)
+            if not column.maximum_text:
+                phrase += ", not scaled: the file gives no maximum (--max-points does)"
+            elif column.maximum not in {0, total}:
+                phrase += f", scaled from {total} to {column.maximum:g} points"
+            yield phrase
+
+        for exercise in self._points:
+            if not any(exercise in column.exercises for column in self.columns):
+                yield f"{short_name(exercise)} has no column"
+
+    def awaits_grading(self, entry: Entry) -> bool:
+        """Return whether Blackboard marks this learner's work as ungraded, by a word instead of points."""
+        if self.system != exports.BLACKBOARD:
+            return False
+        texts = [cell(self._rows[entry.row], column.index) for column in self.columns]
+        if any(map(EXCUSED.match, texts)):
+            return False
+        return any(text not in NO_GRADE and not is_grade(text, self.system) for text in texts)
+
+    def filled(self, records: Sequence[Record], entries: Mapping[str, Entry]) -> Filled:
+        """Return the gradebook with the points filled in. `entries` has each learner's row, by label."""
+        width = len(self._rows[0])
+        rows = [row + [""] * (width - len(row)) for row in self._rows]
+
+        filled = Filled()
+        for record in records:
+            if not record.grades and not record.flags:  # they handed in nothing
+                continue
+            entry = entries.get(record.label)
+            if record.needs_a_look:
+                filled.left[record.label] = "it needs a look"
+            elif entry is None:
+                filled.left[record.label] = "no row fits"
+            elif entry.is_locked:
+                filled.left[record.label] = "the row is locked: its grade can't be changed in Moodle"
+            else:
+                self._fill_row(rows[entry.row], record, filled)
+
+        filled.content = self._as_upload(rows)
+        return filled
+
+    def _fill_row(self, row: list[str], record: Record, filled: Filled) -> None:
+        """Write a learner's points into their row, and count in `filled` what happened."""
+        has_points = False
+        for column in self.columns:
+            earned = [grade.points for grade in record.grades if grade.exercise in column.exercises]
+            if not earned:
+                continue
+            old = cell(row, column.index)
+            if EXCUSED.match(old):
+                filled.left[record.label] = "excused"
+                continue
+
+            new = self._cell_text(sum(earned), column)
+            if is_grade(old, self.system) and number_in(old) != number_in(new):
+                filled.replaced.append(f'{record.label}: from {old} to {new} in "{column.title}"')
+            row[column.index] = new
+            has_points = True
+
+        if has_points:
+            filled.rows += 1
+
+    def _as_upload(self, rows: Sequence[list[str]]) -> bytes:
+        indexes = self._columns_to_upload()
+        narrowed = [[row[index] for index in indexes] for row in rows]
+        # An importer takes an empty row for a learner that it can't find.
+        table = replace(self.roster.table, rows=[row for row in narrowed if any(row)])
+        if self.system == exports.BLACKBOARD:  # it takes a .csv file only in this form
+            table = replace(table, separator=",", encoding="utf-8-sig", quotes_all=True)
+        return table.as_bytes()
+
+    def _columns_to_upload(self) -> list[int]:
+        """Return the indexes of the columns to upload. Other assignments are left out, to keep newer grades."""
+        headings = self._rows[0]
+        indexes = range(len(headings))
+        if not self.system or self.system == exports.WORKSHEET:  # no column is known to be another assignment
+            return list(indexes)
+
+        kept = {*self.roster.people, *(column.index for column in self.columns)}
+        kept.update(index for index in indexes if letters(headings[index]) in NEEDED_HEADINGS)
+        if self.system == exports.MOODLE_GRADEBOOK:
+            # Keep all before and after the assignments: by the last column, Moodle notices changed grades.
+            assignments = [column.index for column in self.roster.export.assignments]
+            kept.update(index for index in indexes if index < min(assignments) or index > max(assignments))
+        return [index for index in indexes if index in kept]
+
+    def _cell_text(self, points: int, column: Column) -> str:
+        """Scale points to a column's maximum, and write them with the same decimal mark."""
+        total = self.total(column)
+        text = scaled(points, total, column.maximum or total)
+        return text.replace(".", ",") if "," in column.maximum_text else text

@@ -1,0 +1,134 @@
+r"""Writes a class's results to a folder, each file atomically. It refuses a folder with other files in it.
+
+class.html  grades.json  grades.csv  grades.xlsx  junit.xml    the class
+gradebook.csv                                                  with --gradebook
+learners/ada.json  learners/ada.html                           one learner
+gradescope/ada/results.json  github/ada.json  github/ada.output
+"""
+
+import json
+import re
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from exercises.files import write_whole
+from exercises.grader import ExerciseError
+from exercises.grader.classroom.formats.autograders import gradescope
+from exercises.grader.classroom.formats.github import as_output, github
+from exercises.grader.classroom.formats.junit import junit
+from exercises.grader.classroom.formats.page import class_page, page
+from exercises.grader.classroom.formats.table import table, workbook
+from exercises.grader.classroom.grading.record import VERSION, Course, Record
+
+GRADES_JSON = "grades.json"  # it also marks a folder as one that an earlier run wrote
+RESERVED = re.compile(r"(?i)(con|prn|aux|nul|com\d|lpt\d)(\..*)?")  # Windows opens devices under these
+NOT_IN_NAMES = re.compile(r'[<>:"/\\|?*%\x00-\x1f]')
+LONGEST_NAME = 80  # characters
+LONGEST_BYTES = 200  # many file systems allow 255, and a number and an ending are still added
+
+
+FORMATS = ("json", "csv", "html", "junit", "gradescope", "github")
+
+
+@dataclass(slots=True)
+class Results:
+    """The results folder of one run.
+
+    `names` are the learners' file names, `formats` says which files to write. JSON is always written.
+    """
+
+    folder: Path
+    names: dict[str, str]
+    formats: Collection[str] = FORMATS
+    written: set[Path] = field(default_factory=set)
+
+    def prepare(self) -> None:
+        """Create the results folder, or check that an earlier run wrote the existing one.
+
+        Raises:
+            ExerciseError: It holds something that no earlier run wrote.
+            OSError: The system does not allow it.
+        """
+        self.folder.mkdir(parents=True, exist_ok=True)
+        if any(self.folder.iterdir()) and not (self.folder / GRADES_JSON).is_file():
+            raise ExerciseError(f"{self.folder} holds other files. Choose an empty or new folder with --out.")
+        if not (
+            self.folder / GRADES_JSON
+        ).exists():  # written first, so that a rerun accepts a half-filled folder
+            self._write(GRADES_JSON, _as_json(Course(records=())))
+
+    def write_learner(self, record: Record) -> None:
+        """Write one learner's result files, in each chosen format."""
+        name = self.names[record.label]
+        self._write(f"learners/{name}.json", json.dumps(record.as_json(), indent=2, ensure_ascii=False) + "\n")
+        if "html" in self.formats:
+            self._write(f"learners/{name}.html", page(record))
+        if "gradescope" in self.formats:
+            self._write(f"gradescope/{name}/results.json", gradescope(record))
+        if "github" in self.formats:
+            result = github(record)
+            self._write(f"github/{name}.json", result)
+            self._write(f"github/{name}.output", as_output(result))
+
+    def write_class(self, course: Course) -> None:
+        """Write the result files that cover the whole class, in each chosen format."""
+        self._write(GRADES_JSON, _as_json(course))
+        if "csv" in self.formats:
+            self._write("grades.csv", table(course.records, course.exercises, course.similar, course.maximum))
+            self._write("grades.xlsx", workbook(course))
+        if "html" in self.formats:
+            pages = {label: f"learners/{name}.html" for label, name in self.names.items()}
+            self._write("class.html", class_page(replace(course, pages=pages)))
+        if "junit" in self.formats:
+            self._write("junit.xml", junit(course.records))
+
+    def left_over(self) -> list[Path]:
+        """Return the files that an earlier run wrote and this one didn't. They may be out of date."""
+        existing = set(self.folder.glob("gradebook.csv"))
+        for subfolder in ("learners", "gradescope", "github"):
+            existing.update(path for path in (self.folder / subfolder).rglob("*") if path.is_file())
+        return sorted(existing - self.written)
+
+    def _write(self, relative_path: str, content: str | bytes) -> None:
+        path = self.folder / relative_path
+        write_whole(path, content)
+        self.written.add(path)
+
+
+def file_names(learners: Sequence[str]) -> dict[str, str]:
+    """Give each learner a file name that is valid on every system, and unique even if case is ignored.
+
+    >>> file_names(["ada", "Ada", "a/b", "con", "Zoë."])
+    {'ada': 'ada', 'Ada': 'Ada-2', 'a/b': 'a_b', 'con': '_con', 'Zoë.': 'Zoë_'}
+    """
+    names: dict[str, str] = {}
+    taken: set[str] = set()
+    for learner in learners:
+        name = stem = _valid_name(learner)
+        number = 1
+        while name.casefold() in taken:
+            number += 1
+            name = f"{stem}-{number}"
+        taken.add(name.casefold())
+        names[learner] = name
+    return names
+
+
+def _valid_name(learner: str) -> str:
+    name = NOT_IN_NAMES.sub("_", learner)[:LONGEST_NAME]
+    name = name.encode()[:LONGEST_BYTES].decode(errors="ignore")  # the cut can split a character
+    # A dot at the start hides a file, and Windows drops dots and spaces at the end.
+    name = re.sub(r"[. ]+$|^[. ]+", lambda found: "_" * len(found[0]), name) or "_"
+    return f"_{name}" if RESERVED.fullmatch(name) else name
+
+
+def _as_json(course: Course) -> str:
+    results = {
+        "version": VERSION,
+        "seed": course.seed,
+        "learners": [record.as_json() for record in course.records],
+        "similar": course.similar,
+        "doubts": course.doubts,
+    }
+    return json.dumps(results, indent=2, ensure_ascii=False) + "\n"

@@ -1,0 +1,169 @@
+"""Grades a class's submissions, and writes the results, also after Ctrl-C.
+
+`jobkit grade` and the autograder create a `Run`, and call `go`. That collects the grades from worker_pool.py,
+has similarity.py look for similar answers, and passes each learner's `Record` to results.py.
+"""
+
+from collections.abc import Callable, Mapping
+from contextlib import closing
+from itertools import chain
+
+from exercises.grader.classroom.answer_code.answer_cells import answer_text
+from exercises.grader.classroom.gradebooks.results import Results
+from exercises.grader.classroom.grading.record import Course, Grade, Record, ungraded
+from exercises.grader.classroom.grading.similarity import Answer, Group, similar
+from exercises.grader.classroom.grading.worker_pool import Outcome, WorkerPool
+from exercises.grader.classroom.owners.learners import SortedDownload, Submission, in_order
+from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.catalogue import Exercise
+
+NOT_REACHED = "The run was stopped before its turn."
+
+
+class Run:
+    """The grading of one class, with the grades so far. `records` can be read before it has finished.
+
+    Attributes:
+        found: The learners and their submissions.
+        exercises: All exercises, by id.
+        results: The folder to write to.
+        maximum: What full marks are scaled to, if the teacher asked for that.
+        grades: The grade of each submission that is finished.
+        similar: Whose work an answer resembles, by learner and exercise.
+        groups: The groups of similar answers, by exercise.
+        stopped: Whether Ctrl-C ended the run.
+    """
+
+    def __init__(
+        self,
+        found: SortedDownload,
+        exercises: Mapping[str, Exercise],
+        results: Results,
+        maximum: float | None = None,
+    ) -> None:
+        self.found = found
+        self.exercises = exercises
+        self.results = results
+        self.maximum = maximum
+        self.grades: dict[Submission, Grade] = {}
+        self.similar: dict[str, dict[str, str]] = {}
+        self.groups: dict[str, list[Group]] = {}
+        self.stopped = False
+
+        self._by_learner: dict[str, list[Submission]] = {
+            label: [] for label, learner in found.learners.items() if not learner.is_missing
+        }
+        for submission in found.submissions:
+            self._by_learner[submission.learner].append(submission)
+
+    def go(self, pool: WorkerPool, at_once: int, on_graded: Callable[[Outcome], None]) -> None:
+        """Grade everything; write each learner's files as soon as they are complete, the class's at the end.
+
+        After Ctrl-C the finished grades are still written, and the other submissions are marked as not graded.
+        """
+        for label, submissions in self._by_learner.items():
+            if not submissions:
+                self._write_learner(label)
+
+        try:
+            self._grade_all(pool, at_once, on_graded)
+            for exercise_id in self.found.assigned:
+                self._find_similar(self.exercises[exercise_id])
+        except KeyboardInterrupt:
+            self.stopped = True
+            for label, submissions in self._by_learner.items():
+                if 0 < self._graded_count(label) < len(submissions):
+                    self._write_learner(label)
+
+        course = Course(
+            records=tuple(self.records),
+            seed=pool.seed,
+            similar=self.similar,
+            exercises=tuple(self.found.assigned),
+            doubts=tuple(self.found.doubts),
+            maximum=self.maximum,
+            groups=self.groups,
+        )
+        self.results.write_class(course)
+
+    def _grade_all(self, pool: WorkerPool, at_once: int, on_graded: Callable[[Outcome], None]) -> None:
+        # Closing the generator ends the grader processes that still run.
+        with closing(pool.grade(self.found.submissions, at_once)) as outcomes:
+            for outcome in outcomes:
+                self.grades[outcome.submission] = outcome.grade
+                label = outcome.submission.learner
+                if self._graded_count(label) == len(self._by_learner[label]):
+                    self._write_learner(label)
+                on_graded(outcome)
+
+    def _graded_count(self, label: str) -> int:
+        return len([submission for submission in self._by_learner[label] if submission in self.grades])
+
+    def _write_learner(self, label: str) -> None:
+        self.results.write_learner(self._record(label))
+
+    def _find_similar(self, exercise: Exercise) -> None:
+        # A team's members share one file, and aren't compared with each other.
+        by_file: dict[str, list[Submission]] = {}
+        for submission in self.found.submissions:
+            if submission.exercise == exercise.id:
+                by_file.setdefault(str(submission.path), []).append(submission)
+
+        answers = []
+        for team in by_file.values():
+            learners = tuple(submission.learner for submission in team)
+            answers.append(Answer(learners, _source(exercise, team[0])))
+
+        similarities = similar(exercise, answers)
+        self.groups[exercise.id] = similarities.groups
+        for label, whose in similarities.whose.items():
+            self.similar.setdefault(label, {})[exercise.id] = whose
+
+    @property
+    def records(self) -> list[Record]:
+        """A record for each learner, sorted by name. It has no grades if the learner handed in nothing."""
+        return [self._record(label) for label in sorted(self.found.learners, key=in_order)]
+
+    @property
+    def ungraded(self) -> list[tuple[str, Grade]]:
+        """The learner's label and the `Grade` of each submission that couldn't be graded."""
+        problems = []
+        for record in self.records:
+            problems += [(record.label, grade) for grade in record.problems]
+        return problems
+
+    @property
+    def undecided(self) -> list[Grade]:
+        """Every grade with a check that neither passed nor failed."""
+        return list(chain.from_iterable(record.undecided for record in self.records))
+
+    def _record(self, label: str) -> Record:
+        learner = self.found.learners[label]
+        submissions = self._by_learner.get(label, [])
+        handed_in = {submission.exercise for submission in submissions}
+        return Record(
+            learner=learner.name,
+            grades=tuple(map(self._grade, submissions)),
+            older=tuple(learner.older),
+            late=tuple(learner.late),
+            id=learner.id,
+            not_graded=tuple((str(path), why) for path, why in learner.not_graded.items()),
+            flags=tuple(learner.flags),
+            assigned=sum(self.exercises[name].points for name in self.found.assigned),
+            missing=tuple(sorted(set(self.found.assigned) - handed_in)),
+            unique_name=label if label != learner.name else "",
+        )
+
+    def _grade(self, submission: Submission) -> Grade:
+        if submission in self.grades:
+            return self.grades[submission]
+        return ungraded(self.exercises[submission.exercise], submission.path.as_posix(), NOT_REACHED)
+
+
+def _source(exercise: Exercise, submission: Submission) -> str:
+    """Return all of a submission's Python: the answer and its helpers."""
+    try:
+        answer = answer_text(exercise, submission.path.name, submission.content)
+        return "\n".join([answer, *map(source_of, submission.helpers.values())])
+    except ValueError:
+        return ""

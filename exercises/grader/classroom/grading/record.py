@@ -1,0 +1,209 @@
+"""The records of grades: for a check, an exercise, a learner and a class. Every output is made from them.
+
+A `Record` is saved as JSON, and `Record.read` has to open what any release saved. So the fields of `Grade` and
+`CheckMark` keep their names, and a new one needs a default.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, field
+from typing import Any, Self
+
+from exercises.grader.classroom.grading.similarity import Group
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import Verdict
+
+VERSION = 1  # of the JSON format
+UNDECIDED = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}
+
+
+@dataclass(frozen=True, slots=True)
+class CheckMark:
+    """The result of one check: its verdict, the points `earned` of `points`, and why it failed (`finding`)."""
+
+    name: str
+    task: int
+    promise: str
+    verdict: str
+    earned: int
+    points: int
+    finding: tuple[str, ...]
+    line: int = 0  # of the answer, where it broke; 0 if none is to blame
+
+
+@dataclass(frozen=True, slots=True)
+class Grade:
+    """One learner's grade for one exercise.
+
+    Args:
+        exercise: The exercise's id.
+        title: The exercise's title.
+        file: The answer's path in the download.
+        points: The points earned.
+        possible: The exercise's full points.
+        passed: Whether every check passed.
+        problem: Why it couldn't be graded. Then it has no checks.
+        misconception: The title of the diagnosed mistake, if there is a clear one.
+        checks: The result of each check.
+        report: The lines that `jobkit check` would print, each as its text and its tone.
+        likeness: A hash that is equal for answers that differ only in names, comments and layout.
+        note: What was done to grade it, or why it doesn't load.
+        flag: What the teacher has to decide about its points.
+    """
+
+    exercise: str
+    title: str
+    file: str
+    points: int
+    possible: int
+    passed: bool
+    problem: str = ""
+    misconception: str = ""
+    checks: tuple[CheckMark, ...] = ()
+    report: tuple[tuple[str, str], ...] = ()
+    likeness: str = ""
+    note: str = ""
+    flag: str = ""
+
+    @property
+    def short(self) -> str:
+        """The exercise's short name, like ex03."""
+        return self.exercise.partition("_")[0]
+
+    @property
+    def undecided(self) -> str:
+        """A sentence about the checks that neither passed nor failed; empty if there are none."""
+        open_checks = [check for check in self.checks if check.verdict in UNDECIDED]
+        if not open_checks:
+            return ""
+        points = sum(check.points for check in open_checks)
+        names = ", ".join(check.name for check in open_checks)
+        return f"{points} of {self.possible} points undecided ({names}): {open_checks[0].finding[0]}"
+
+    @classmethod
+    def read(cls, saved: dict[str, Any]) -> Self:
+        """Build a grade from its JSON form."""
+        checks = tuple(CheckMark(**{**mark, "finding": tuple(mark["finding"])}) for mark in saved["checks"])
+        lines = tuple((text, tone) for text, tone in saved["report"])
+        return cls(**{**saved, "checks": checks, "report": lines})
+
+
+@dataclass(frozen=True, slots=True)
+class Record:
+    """One learner's results: a grade for each exercise handed in, and what the teacher should know."""
+
+    learner: str
+    grades: tuple[Grade, ...]
+    older: tuple[str, ...] = ()  # further answers to the same exercises, which do not count
+    late: tuple[str, ...] = ()  # the exercises that came late, each with what is known of it
+    id: str = ""  # the course system's, or the roster's
+    not_graded: tuple[tuple[str, str], ...] = ()  # every other file that was handed in, with the reason
+    flags: tuple[str, ...] = ()  # what the teacher has to decide about whose work it is, or which file counts
+    assigned: int = 0  # the points of all exercises that were assigned
+    missing: tuple[str, ...] = ()  # the ids of those that this learner didn't hand in
+    unique_name: str = ""  # only where two learners share a name
+
+    @property
+    def label(self) -> str:
+        """The learner's name, with their id if another learner has the same name."""
+        return self.unique_name or self.learner
+
+    @property
+    def all_flags(self) -> list[str]:
+        """The flags of the learner and of each grade. `problems` and `undecided` aren't among them."""
+        return [*self.flags, *(f"{grade.file}: {grade.flag}" for grade in self.grades if grade.flag)]
+
+    @property
+    def needs_a_look(self) -> bool:
+        """Whether the teacher has to check this learner before the points go into a gradebook."""
+        return bool(self.all_flags or self.problems or self.undecided)
+
+    @property
+    def points(self) -> int:
+        """The points earned."""
+        return sum(grade.points for grade in self.grades)
+
+    @property
+    def possible(self) -> int:
+        """The possible points of all assigned exercises, handed in or not."""
+        return self.assigned or sum(grade.possible for grade in self.grades)
+
+    @property
+    def undecided(self) -> list[Grade]:
+        """The grades with a check that neither passed nor failed."""
+        return [grade for grade in self.grades if grade.undecided]
+
+    @property
+    def problems(self) -> list[Grade]:
+        """The grades of the submissions that couldn't be graded."""
+        return [grade for grade in self.grades if grade.problem]
+
+    def as_json(self) -> dict[str, Any]:
+        """Return the record as a dictionary that can be saved as JSON."""
+        return {
+            "version": VERSION,
+            "learner": self.learner,
+            "points": self.points,
+            "possible": self.possible,
+            "grades": [asdict(grade) for grade in self.grades],
+            "older": list(self.older),
+            "late": list(self.late),
+            "id": self.id,
+            "label": self.label,
+            "not_graded": dict(self.not_graded),
+            "flags": list(self.flags),
+            "missing": list(self.missing),
+        }
+
+    @classmethod
+    def read(cls, saved: dict[str, Any]) -> Self:
+        """Build a record from the JSON form that `as_json` returns."""
+        grades = tuple(Grade.read(grade) for grade in saved["grades"])
+        name = saved["learner"]
+        label = saved.get("label", name)
+        return cls(
+            learner=name,
+            grades=grades,
+            older=tuple(saved.get("older", ())),
+            late=tuple(saved.get("late", ())),
+            id=saved.get("id", ""),
+            not_graded=tuple(saved.get("not_graded", {}).items()),
+            flags=tuple(saved.get("flags", ())),
+            # The JSON has only `possible`. With 0 here, that property adds up the grades again.
+            assigned=saved["possible"] if saved["possible"] != sum(grade.possible for grade in grades) else 0,
+            missing=tuple(saved.get("missing", ())),
+            unique_name=label if label != name else "",
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Course:
+    """The results of a whole class: a record for each learner, also for those who handed in nothing.
+
+    `seed` repeats the hidden inputs. `pages` has the file of each learner's page, by label. `similar` has, by
+    label and exercise, the classmates with a similar answer. It's kept here because learners see their records.
+    """
+
+    records: tuple[Record, ...]
+    seed: int = 0
+    pages: Mapping[str, str] = field(default_factory=dict)
+    similar: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    exercises: tuple[str, ...] = ()  # the ids of those that were assigned
+    doubts: tuple[str, ...] = ()  # what the teacher has to decide that belongs to no learner
+    maximum: float | None = None  # what full marks are scaled to
+    groups: Mapping[str, Sequence[Group]] = field(default_factory=dict)  # of similar answers, by exercise
+
+
+def scaled(points: int, possible: int, maximum: float) -> str:
+    """Scale points out of `possible` to points out of `maximum`, as text with up to two decimals.
+
+    >>> scaled(16, 27, 10), scaled(27, 27, 100)
+    ('5.93', '100')
+    """
+    return f"{points * maximum / possible:.2f}".rstrip("0").rstrip(".")
+
+
+def ungraded(exercise: Exercise, file: str, problem: str) -> Grade:
+    """Return the `Grade` of a submission that couldn't be graded: no points, and the reason."""
+    return Grade(
+        exercise.id, exercise.title, file, points=0, possible=exercise.points, passed=False, problem=problem
+    )

@@ -1,0 +1,132 @@
+"""Finds answers that resemble a classmate's or the kit's, even if renamed, reordered or padded.
+
+class_run.py calls `similar` for each exercise. Answers are compared as bags of statements (see
+statement_bags.py), and the starter's statements don't count.
+A match is no proof, and changes no points.
+"""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from itertools import islice
+
+from exercises.grader.classroom.grading.statement_bags import (
+    Bag,
+    bag_of,
+    similar_bags,
+    statements_in,
+    weight_of,
+)
+from exercises.grader.judging.catalogue import Exercise
+
+# Answers below either of these sizes aren't compared. One that is hardly begun would be part of any other.
+SMALLEST_SHARE = 0.6  # of the kit's shortest solution
+FEWEST_TOKENS = 60  # about five statements: strangers write so few in the same way
+KIT = "the kit's solution"
+MOST_NAMED = 3  # classmates in one message
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """An answer's source, and the learners who handed it in together."""
+
+    learners: tuple[str, ...]
+    source: str
+
+
+@dataclass(frozen=True, slots=True)
+class Group:
+    """Learners whose answers are similar, directly or through another answer of the group."""
+
+    learners: tuple[str, ...]
+    has_the_kits: bool  # whether one of the kit's solutions is among them
+
+
+@dataclass(frozen=True, slots=True)
+class Similarities:
+    """The similar answers to one exercise.
+
+    Args:
+        whose: For each learner with a similar answer, whose work it resembles, in words.
+        groups: The same learners, in groups.
+    """
+
+    whose: dict[str, str]
+    groups: list[Group]
+
+
+def similar(exercise: Exercise, answers: Iterable[Answer]) -> Similarities:
+    """Find the answers that resemble a classmate's or the kit's."""
+    starter = statements_in(exercise.text("starter.py"))
+    paths = (exercise.folder / "solution.py", *exercise.alternatives())
+    solutions = {bag_of(path.read_text(encoding="utf-8"), starter) for path in paths}
+    least_weight = max(SMALLEST_SHARE * min(map(weight_of, solutions)), FEWEST_TOKENS)
+
+    answers_by_bag: dict[Bag, list[Answer]] = {}
+    for answer in answers:
+        bag = bag_of(answer.source, starter)
+        if weight_of(bag) >= least_weight:
+            answers_by_bag.setdefault(bag, []).append(answer)
+
+    similar_to = similar_bags({*answers_by_bag, *solutions})
+    return Similarities(
+        _describe_matches(answers_by_bag, similar_to, solutions), _groups(answers_by_bag, similar_to, solutions)
+    )
+
+
+def _describe_matches(
+    answers_by_bag: Mapping[Bag, list[Answer]], similar_to: Mapping[Bag, set[Bag]], solutions: set[Bag]
+) -> dict[str, str]:
+    """Return whose work each learner's answer resembles, like "the kit's solution, Ada, Bo, Cy and 2 more"."""
+    whose: dict[str, str] = {}
+    for bag, answers in answers_by_bag.items():
+        everybody = _learners(similar_to[bag], answers_by_bag)
+        kit = [KIT] if similar_to[bag] & solutions else []
+        for answer in answers:
+            classmates = (name for name in everybody if name not in answer.learners)
+            names = ", ".join([*kit, *islice(classmates, MOST_NAMED)])
+            unnamed = len(everybody) - len(answer.learners) - MOST_NAMED
+            if unnamed > 0:
+                names += f" and {unnamed} more"
+            if names:
+                whose |= dict.fromkeys(answer.learners, names)
+    return whose
+
+
+def _groups(
+    answers_by_bag: Mapping[Bag, list[Answer]], similar_to: Mapping[Bag, set[Bag]], solutions: set[Bag]
+) -> list[Group]:
+    """Return the groups of learners whose answers are connected by similarity."""
+    groups = []
+    grouped: set[Bag] = set()
+    for bag in answers_by_bag:
+        if bag in grouped:
+            continue
+        members = _connected(bag, similar_to)
+        grouped |= members
+
+        # A team's members share one answer, and that alone is no copy.
+        answer_count = sum(len(answers_by_bag.get(member, ())) for member in members)
+        if answer_count > 1 or members & solutions:
+            groups.append(
+                Group(tuple(_learners(members, answers_by_bag)), has_the_kits=bool(members & solutions))
+            )
+    return sorted(groups, key=lambda group: group.learners)
+
+
+def _connected(first: Bag, similar_to: Mapping[Bag, set[Bag]]) -> set[Bag]:
+    """Return a bag, the bags that are similar to it, those that are similar to them, and so on."""
+    reached = {first}
+    to_visit = [first]
+    while to_visit:
+        new = similar_to[to_visit.pop()] - reached
+        reached |= new
+        to_visit += new
+    return reached
+
+
+def _learners(bags: Iterable[Bag], answers_by_bag: Mapping[Bag, list[Answer]]) -> list[str]:
+    learners: list[str] = []
+    for bag in bags:
+        for answer in answers_by_bag.get(bag, ()):
+            learners += answer.learners
+    return sorted(learners)

@@ -1,0 +1,275 @@
+"""Grades one submission in its own process, which reads a request as JSON and writes the grade as JSON.
+
+A grader that runs out of memory or hangs then affects no other submission. The answer runs in a further
+process, so its prints can't mix with the grade. The request holds the submission's content,
+so an isolated grader needs no access to the class's files.
+
+worker_pool.py starts this module. A grade can carry three texts for the teacher: a `note` says what was done to
+grade it, a `flag` asks for a decision, and a `problem` says why it couldn't be graded.
+"""
+
+import base64
+import hashlib
+import json
+import re
+import sys
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, field, replace
+from pathlib import Path, PurePosixPath
+from typing import NamedTuple, TypedDict
+
+from exercises.grader.classroom.answer_code.answer_cells import Answer, Notebook, join_sources
+from exercises.grader.classroom.answer_code.cell_choice import choose_answer
+from exercises.grader.classroom.answer_code.cells import BadNotebookError
+from exercises.grader.classroom.answer_code.magics import without_magics
+from exercises.grader.classroom.answer_code.other_cells import continued, is_patched, other_code, stray_work
+from exercises.grader.classroom.answer_code.required_code import required_names
+from exercises.grader.classroom.answer_code.trimming import trimmed
+from exercises.grader.classroom.downloads.download import is_notebook
+from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.grading.failure_causes import (
+    load_failure,
+    missing_import_or_file,
+    why_it_never_ran,
+)
+from exercises.grader.classroom.grading.from_result import graded
+from exercises.grader.classroom.grading.record import Grade, ungraded
+from exercises.grader.judging import provenance, runner
+from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.catalogue import Exercise, load, patient
+from exercises.grader.judging.records import Result, Verdict
+
+READY = "ready"
+UNTOUCHED = "It's the untouched starter."
+
+
+class GradingRequest(TypedDict):
+    """The JSON that this process reads from its standard input."""
+
+    file: str  # the submission's path in the download
+    content: str  # its bytes, in base64
+    helpers: dict[str, str]  # the learner's modules that it imports, in base64, by their paths
+    exercise: str  # the exercise's folder
+    patience: int  # the factor for the exercise's time limits
+    seed: int
+
+
+def grade(
+    exercise: Exercise,
+    file: PurePosixPath,
+    content: bytes,
+    seed: int,
+    helpers: Mapping[str, bytes] | None = None,
+) -> Grade:
+    """Grade one file or notebook.
+
+    Args:
+        exercise: The exercise that it answers.
+        file: Its path in the download; shown, never opened.
+        content: Its bytes.
+        seed: The seed for hidden inputs and for the answer's random numbers.
+        helpers: The learner's modules that it imports, by their paths.
+    """
+    try:
+        notebook = Notebook(exercise, content) if is_notebook(file.name) else None
+        script = "" if notebook else without_magics(source_of(content))
+        modules = {name: source_of(text) for name, text in (helpers or {}).items()}
+    except BadNotebookError as problem:
+        return ungraded(exercise, str(file), str(problem))
+    except ValueError as problem:
+        return ungraded(exercise, str(file), f"Python can't read it as text: {problem}")
+    grader = _Grader(exercise, file, seed, modules)
+    return grader.grade_notebook(notebook) if notebook else grader.grade_script(script)
+
+
+class _Origin(NamedTuple):
+    """The notebook that a text comes from, and its answer there."""
+
+    notebook: Notebook
+    answer: Answer
+
+
+class _Repair(NamedTuple):
+    """A changed text of an answer, and the note for the teacher if that text is the one that counts."""
+
+    source: str
+    note: str
+
+
+@dataclass(slots=True)
+class _Grader:
+    """Grades the texts of one submission, with the same seed and helper modules. It runs no text twice."""
+
+    exercise: Exercise
+    file: PurePosixPath
+    seed: int
+    modules: Mapping[str, str]
+    _results: dict[str, Result] = field(default_factory=dict)
+
+    def grade_script(self, source: str) -> Grade:
+        """Grade the text of a .py file."""
+        return self._grade_text(source, None)
+
+    def grade_notebook(self, notebook: Notebook) -> Grade:
+        """Grade each answer in a notebook, and return the grade of the one that counts."""
+        grades = {answer: self._grade_with_other_cells(notebook, answer) for answer in notebook.answers}
+        points = {answer: grade.points for answer, grade in grades.items()}
+        never_ran = [
+            answer for answer, grade in grades.items() if grade.problem or (grade.flag and not grade.points)
+        ]
+        choice = choose_answer(notebook, points, never_ran)
+
+        chosen = grades[choice.answer]
+        if chosen.note == UNTOUCHED and (cell := stray_work(notebook)):
+            kind = ", which is a Markdown cell and not code" if cell.kind == "markdown" else ""
+            return replace(chosen, flag=f"{UNTOUCHED} The answer may be in cell {cell.number}{kind}.")
+        return replace(chosen, note=f"{choice.note} {chosen.note}".strip(), flag=choice.flag or chosen.flag)
+
+    def _grade_with_other_cells(self, notebook: Notebook, answer: Answer) -> Grade:
+        """Grade an answer alone, and with the cells that continue it. Those count if they earn more points."""
+        origin = _Origin(notebook, answer)
+        alone = self._grade_text(answer.source, origin)
+        extended = continued(notebook, answer)
+        has_patch = is_patched(notebook, answer)
+        if extended is None or (alone.passed and not has_patch):
+            return alone
+
+        whole = self._grade_text(extended, origin)
+        if whole.points > alone.points:
+            return replace(whole, note=whole.note or "Graded with the other cells that continue the answer.")
+        if not has_patch:
+            return alone
+        # A patch is part of the answer. If it makes the answer worse, the teacher decides.
+        if whole.problem or whole.points < alone.points:
+            outcome = "doesn't run" if whole.problem else f"gets {whole.points}"
+            flag = f"Its answer cell gets {alone.points} points, but with the later cells it {outcome}."
+            return replace(alone, flag=flag)
+        return whole
+
+    def _grade_text(self, source: str, origin: _Origin | None) -> Grade:
+        """Grade an answer's source. If it can't run, retry without stray code, or with the cells it needs.
+
+        The retry counts only if it earns more points. `origin` is None for a .py file.
+        """
+        exercise = self.exercise
+        for text in (source, *self.modules.values()):
+            if objection := provenance.objection(exercise, text):
+                # `runner.run` would give 0 points for this. As a problem, it reaches the teacher.
+                return ungraded(exercise, str(self.file), objection[0])
+
+        source, note = _with_aliases(exercise, source)
+        result = self._run(source)
+        if repair := self._repair(source, result, origin):
+            second_result = self._run(repair.source)
+            if second_result.points > result.points:
+                result = second_result
+                note = repair.note
+
+        if origin and (error := _needs_other_cells(result, origin)):
+            problem = f"Its answer cell doesn't run by itself; try it in Jupyter. {error}"
+            return ungraded(exercise, result.path, problem)
+
+        return self._as_grade(result, source, note)
+
+    def _as_grade(self, result: Result, source: str, note: str) -> Grade:
+        """Turn the result for a text into a grade, with a flag if its points may be unfair."""
+        exercise = self.exercise
+        starter_shape = provenance.shape_of(exercise.text("starter.py"))
+        is_untouched = not result.points and provenance.shape_of(source) == starter_shape
+        flag = missing_import_or_file(result)
+        if not flag and not result.points and not is_untouched:
+            flag = why_it_never_ran(result)
+        return replace(
+            graded(result, exercise),
+            likeness=likeness(exercise, source),
+            note=UNTOUCHED if is_untouched else note or load_failure(result),
+            flag=flag,
+        )
+
+    def _repair(self, source: str, result: Result, origin: _Origin | None) -> _Repair | None:
+        """Return a second text to try if an answer couldn't run to its end; otherwise None."""
+        if origin and _needs_other_cells(result, origin):
+            note = "Graded with what it needs from the notebook's other cells, and nothing else."
+            whole = join_sources([other_code(origin.notebook, origin.answer), source])
+            return _Repair(trimmed(self.exercise, whole), note)
+
+        failure = load_failure(result)
+        is_cut_short = any(check.verdict in {Verdict.STOPPED, Verdict.INCONCLUSIVE} for check in result.checks)
+        if not failure and not is_cut_short:
+            return None
+        with_plain_spaces = source.replace("\u00a0", " ")  # a pasted no-break space is a syntax error
+        how = (
+            "without its prints and the code around the answer"
+            if with_plain_spaces == source
+            else "with plain spaces"
+        )
+        note = f"Graded {how}. As handed in: {failure or 'It was stopped.'}"
+        return _Repair(trimmed(self.exercise, with_plain_spaces), note)
+
+    def _run(self, source: str) -> Result:
+        if source not in self._results:
+            content = source.encode("utf-8", "replace")
+            self._results[source] = runner.run(
+                self.exercise, content, self.file, seed=self.seed, helpers=self.modules
+            )
+        return self._results[source]
+
+
+def _with_aliases(exercise: Exercise, source: str) -> tuple[str, str]:
+    """Add an alias for a class spelled like `Waitingroom` or `waiting_room`. Return the text and a note."""
+    own_names = re.findall(r"(?m)^(?:class|def) +(\w+)", source)
+    by_letters = {letters(name): name for name in own_names}
+
+    notes = []
+    for wanted in required_names(exercise):
+        is_there = wanted in own_names or re.search(rf"(?m)^{wanted} *=", source)
+        if not is_there and (misspelled := by_letters.get(letters(wanted))):
+            source += f"\n{wanted} = {misspelled}\n"
+            notes.append(f"Its {misspelled} is graded as {wanted}.")
+    return source, " ".join(notes)
+
+
+def _needs_other_cells(result: Result, origin: _Origin) -> str:
+    """Return the error if an answer fails to load or lacks a name that another cell defines; otherwise ""."""
+    for check in result.checks:
+        missing = re.search(r"NameError: name '(\w+)'", check.got)
+        if missing and _defines(other_code(origin.notebook, origin.answer), missing[1]):
+            return check.got
+    return load_failure(result) if result.checks[0].verdict is Verdict.FAIL else ""
+
+
+def _defines(code: str, name: str) -> bool:
+    """Return whether code imports, defines or assigns a name at its top level."""
+    imports = rf"(?:from .*)?import .*\b{name}\b"
+    defines = rf"(?:def|class) {name}\b"
+    assigns = rf"{name}\b.*="
+    return bool(re.search(rf"(?m)^(?:{imports}|{defines}|{assigns})", code))
+
+
+def likeness(exercise: Exercise, source: str) -> str:
+    """Return a hash that is equal for texts that differ only in names, comments and layout."""
+    shape = provenance.shape_of(source)
+    if shape is None or shape == provenance.shape_of(exercise.text("starter.py")):
+        return ""
+    return hashlib.sha256(str(shape).encode()).hexdigest()[:16]
+
+
+def main() -> None:
+    """Read one request and write its grade. On empty input, print `READY` to show that a grader can start."""
+    received = sys.stdin.buffer.read()
+    if not received:
+        sys.stdout.buffer.write(READY.encode())
+        return
+    request: GradingRequest = json.loads(received)
+    result = grade(
+        exercise=patient(load(Path(request["exercise"])), request["patience"]),
+        file=PurePosixPath(request["file"]),
+        content=base64.b64decode(request["content"]),
+        seed=request["seed"],
+        helpers={name: base64.b64decode(text) for name, text in request["helpers"].items()},
+    )
+    sys.stdout.buffer.write(json.dumps(asdict(result)).encode())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,244 @@
+"""Grades submissions in parallel, each in a process of its own that runs single.py.
+
+class_run.py iterates over `WorkerPool.grade`. The pool's threads only start those processes and wait for them.
+A process that fails, hangs or is suspended by its answer gives a `Grade` with a `problem`, so it never
+stops the class. Where bubblewrap works, isolation.py confines each process.
+"""
+
+import base64
+import json
+import os
+import queue
+import secrets
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Generator, Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from exercises.escaping import plain_text
+from exercises.grader.classroom.grading import isolation
+from exercises.grader.classroom.grading.record import Grade, ungraded
+from exercises.grader.classroom.grading.single import READY, GradingRequest
+from exercises.grader.classroom.owners.learners import Submission
+from exercises.grader.judging import runner
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.process.interpreter import PACKAGE_ROOT, stands_still
+from exercises.grader.process.stopwatch import NET
+from exercises.grader.process.workspace import remove_tree, working_folder
+from jobqueue.installation import module_command
+
+GRACE_SECONDS = 60.0  # beyond the exercise's own limit: starting Python counts for nobody
+PATIENCE = 2  # an answer gets this many times as long as in `jobkit check`
+PATIENCE_ALONE = 4  # the same, for one that is run once more, alone
+ENDING_SECONDS = 5.0  # between terminating a grader process and killing it
+POLL_SECONDS = 0.5  # how often a wait is interrupted, to notice Ctrl-C or a suspended grader process
+COMMAND = tuple(module_command("exercises.grader.classroom.grading.single"))
+
+
+class Outcome(NamedTuple):
+    """A submission, and the grade that it got."""
+
+    submission: Submission
+    grade: Grade
+
+
+OutcomeQueue = queue.SimpleQueue[Outcome | BaseException]
+"""Carries each outcome, or the error that prevented it, from the pool's threads to the one that waits."""
+
+
+class _NoGradeError(Exception):
+    """A grader process ended without a grade. The message says why."""
+
+
+class WorkerPool:
+    """Runs a grader process for each submission, several at a time."""
+
+    def __init__(
+        self,
+        exercises: Mapping[str, Exercise],
+        seed: int | None = None,
+        *,
+        most_seconds: float | None = None,
+        isolate: bool = True,
+    ) -> None:
+        """Check whether isolation works. `seed` sets all learners' hidden inputs; by default it's random."""
+        with working_folder() as scratch:
+            # Why answers can't be isolated; empty if they are.
+            self.obstacle = isolation.obstacle(COMMAND, scratch, READY) if isolate else "it was turned off"
+        self.seed = secrets.randbelow(runner.LARGEST_SEED) if seed is None else seed
+        self._exercises = exercises
+        self._most_seconds = most_seconds
+        self._running: set[subprocess.Popen[bytes]] = set()
+        self._lock = threading.Lock()  # guards `_running` and `_stopped`, so no process starts after `stop`
+        self._stopped = False
+
+    def grade(self, submissions: Sequence[Submission], at_once: int) -> Generator[Outcome, None, None]:
+        """Yield each submission with its grade when it's done. If the caller stops early, grading stops.
+
+        A submission with an undecided check is graded again at the end, alone and with more time.
+        """
+        outcomes: OutcomeQueue = queue.SimpleQueue()
+        with working_folder() as scratch, self._threads(at_once) as pool:
+            for submission in submissions:
+                pool.submit(self._grade_into, outcomes, submission, scratch, PATIENCE)
+
+            undecided: list[Submission] = []
+            for _ in submissions:
+                outcome = _next_outcome(outcomes)
+                if outcome.grade.undecided:
+                    undecided.append(outcome.submission)
+                else:
+                    yield outcome
+
+            for submission in undecided:
+                pool.submit(self._grade_into, outcomes, submission, scratch, PATIENCE_ALONE)
+                yield _next_outcome(outcomes)
+
+    def isolates(self, exercise: Exercise) -> bool:
+        """Return whether an exercise's answers run isolated. They can't if they need the teacher's database."""
+        return not self.obstacle and not (exercise.server and os.environ.get("JOBKIT_PG_DSN"))
+
+    @contextmanager
+    def _threads(self, at_once: int) -> Iterator[ThreadPoolExecutor]:
+        """Provide the threads. On leaving, end their processes first, or the shutdown would wait for those."""
+        pool = ThreadPoolExecutor(at_once)
+        try:
+            yield pool
+        finally:
+            self.stop()
+            pool.shutdown(wait=True, cancel_futures=True)
+
+    def stop(self) -> None:
+        """End the running grader processes, and start no more. Each one ends its answer's process first."""
+        with self._lock:
+            self._stopped = True
+            for process in self._running:
+                process.terminate()
+
+    def _grade_into(self, outcomes: OutcomeQueue, submission: Submission, scratch: Path, patience: int) -> None:
+        try:
+            outcomes.put(Outcome(submission, self._grade(submission, scratch, patience)))
+        except BaseException as fault:  # the thread that waits for the outcome has to know
+            outcomes.put(fault)
+
+    def _grade(self, submission: Submission, scratch: Path, patience: int) -> Grade:
+        """Grade a submission in a new process. If that process fails, the grade says why."""
+        exercise = self._exercises[submission.exercise]
+        request: GradingRequest = {
+            "file": str(submission.path),
+            "content": base64.b64encode(submission.content).decode(),
+            "helpers": {name: base64.b64encode(text).decode() for name, text in submission.helpers.items()},
+            "exercise": str(exercise.folder),
+            "patience": patience,
+            "seed": self.seed,
+        }
+        # The grader allows an answer `NET` times its limit on the wall clock. This limit is beyond that.
+        seconds = self._most_seconds or exercise.limits.total_seconds * patience * NET + GRACE_SECONDS
+
+        file = submission.path.as_posix()
+        own_scratch = Path(tempfile.mkdtemp(dir=scratch))
+        try:
+            return self._run_process(json.dumps(request).encode(), exercise, own_scratch, seconds)
+        except subprocess.TimeoutExpired as timeout:
+            return ungraded(exercise, file, f"The grader gave no result within {timeout.timeout:.0f} s.")
+        except _NoGradeError as failed:
+            return ungraded(exercise, file, f"The grader itself failed: {plain_text(str(failed))}")
+        finally:
+            remove_tree(str(own_scratch))
+
+    def _run_process(self, request: bytes, exercise: Exercise, scratch: Path, seconds: float) -> Grade:
+        """Run a grader process to its end, and return its grade. Raise `_NoGradeError` or `TimeoutExpired`."""
+        process = self._start_process(request, exercise, scratch)
+        try:
+            output, errors = _wait_for_output(process, seconds)
+        except subprocess.TimeoutExpired:
+            _end_process(process)
+            raise
+        finally:
+            with self._lock:
+                self._running.discard(process)
+        if process.returncode != 0:
+            last_line = errors.decode("utf-8", "replace").strip().rpartition("\n")[2]
+            raise _NoGradeError(f"exit code {process.returncode}: {last_line}")
+        try:
+            return Grade.read(json.loads(output))
+        except (ValueError, KeyError, TypeError):
+            raise _NoGradeError("its grade cannot be read") from None
+
+    def _start_process(self, request: bytes, exercise: Exercise, scratch: Path) -> subprocess.Popen[bytes]:
+        """Start a grader process with the request on its standard input, unless the pool was stopped."""
+        temporary = dict.fromkeys(("TMPDIR", "TEMP", "TMP"), str(scratch))
+        environment = {**os.environ, "PYTHONPATH": str(PACKAGE_ROOT), "PYTHONUTF8": "1", **temporary}
+        command: Sequence[str] = COMMAND
+        if self.isolates(exercise):
+            command = isolation.isolated(COMMAND, scratch, exercise.folder)
+            environment = {}  # the isolated command sets its own variables
+
+        # In a group of its own, the process doesn't get the terminal's Ctrl-C. `stop` ends it instead.
+        own_group: dict[str, Any] = {"start_new_session": True}
+        if sys.platform == "win32":
+            own_group = {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP}
+
+        # From a file: a notebook is larger than a pipe, and `communicate` doesn't write on after a timeout.
+        with tempfile.TemporaryFile() as stdin, self._lock:
+            if self._stopped:
+                raise _NoGradeError("it was stopped")
+            stdin.write(request)
+            stdin.seek(0)
+            process = subprocess.Popen(  # noqa: S603  our own interpreter
+                command,
+                stdin=stdin,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                cwd=scratch,
+                env=environment,
+                **own_group,
+            )
+            self._running.add(process)
+        return process
+
+
+def _next_outcome(outcomes: OutcomeQueue) -> Outcome:
+    """Wait for the next grade. It waits in short steps, because Windows handles Ctrl-C only between them."""
+    while True:
+        try:
+            outcome = outcomes.get(timeout=POLL_SECONDS)
+        except queue.Empty:
+            continue
+        if isinstance(outcome, BaseException):
+            raise outcome
+        return outcome
+
+
+def _wait_for_output(process: subprocess.Popen[bytes], seconds: float) -> tuple[bytes, bytes]:
+    """Return a grader's output and errors. Raise if it takes too long, or its answer has suspended it."""
+    deadline = time.monotonic() + seconds
+    while True:
+        seconds_left = deadline - time.monotonic()
+        try:
+            return process.communicate(timeout=min(POLL_SECONDS, seconds_left))
+        except subprocess.TimeoutExpired as timeout:
+            if stands_still(process):
+                process.send_signal(signal.SIGCONT)  # so that it can end its answer
+                _end_process(process)
+                raise _NoGradeError("the answer stopped its process") from None
+            if seconds_left <= POLL_SECONDS:
+                timeout.timeout = seconds  # the message names the whole limit, not the last short wait
+                raise
+
+
+def _end_process(process: subprocess.Popen[bytes]) -> None:
+    """Terminate a grader process, which lets it clean up. Kill it if it doesn't end in time."""
+    process.terminate()
+    try:
+        process.communicate(timeout=ENDING_SECONDS)
+    except subprocess.TimeoutExpired:
+        process.kill()
+        process.communicate()

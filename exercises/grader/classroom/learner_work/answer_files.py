@@ -1,0 +1,216 @@
+"""Classifies a file that was handed in: which exercises it answers, or why it isn't graded.
+
+submissions.py calls `Recogniser.finding` for each file of a download. The content decides first: `mine.py` with
+a `class WaitingRoom` answers ex01. A Python file without any exercise's class goes by its name, so that a
+broken `ex01.py` is still graded.
+
+The *starter* is the file that a learner begins with. A `NameReader` parses the name of a file or a folder:
+which `exercises` it mentions, whether it has any number like ex99 (`is_numbered`), and whether it's named like
+a test file (`is_test`).
+"""
+
+import re
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import chain
+from pathlib import PurePosixPath
+
+from exercises.grader.classroom.answer_code.answer_cells import answer_text
+from exercises.grader.classroom.answer_code.cells import (
+    DEFINITION,
+    BadNotebookError,
+    cells_in,
+    code_in,
+    definition_in_text,
+)
+from exercises.grader.classroom.answer_code.required_code import A_TEST, is_untouched, required_names
+from exercises.grader.classroom.downloads.download import is_notebook
+from exercises.grader.classroom.downloads.file_names import NameReader, short_name
+from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.catalogue import Exercise
+
+UPLOADED_AGAIN = r"(?:-\d+|[ ]?\(\d+\))"  # Canvas and browsers number a file that comes a second time
+# The files that jobkit itself writes: progress, task texts, backups, and the answers given in lessons.
+WRITTEN_BY_JOBKIT = re.compile(
+    rf"""(?:.*/)?(?:
+        progress(?:\.broken-\d+)?{UPLOADED_AGAIN}?\.json
+        | ex\d\d_\w+{UPLOADED_AGAIN}?\.md
+        | (?:[^/]*_)?ex\d\d_\w+\.backup-\d+{UPLOADED_AGAIN}?\.py
+        | answers/lessons/.*
+    )""",
+    re.VERBOSE,
+)
+PYTHON = re.compile(r"(?i)\.py(\.txt)?$")
+ARCHIVE = re.compile(r"(?i)\.(rar|7z|tar|tgz|gz)$")
+CONFTEST = re.compile(rf"(?i)(?:.*[ _-])?conftest{UPLOADED_AGAIN}?\.py(?:\.txt)?")  # ada_conftest (1).py
+A_TEST_FILE = "it's a test file"
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """The classification of one uploaded file: the exercises that it answers, or why it isn't graded.
+
+    Args:
+        exercises: The ids of the exercises that it answers.
+        why_not: Why it isn't graded, if it answers none.
+        could_be_work: Whether it may hold an answer although it isn't graded.
+        is_generated: Whether it only comes along with answers: jobkit's files, a receipt, any conftest.py.
+        has_the_class: Whether it defines the exercise's class, and isn't only named after the exercise.
+        holds_work_on: The exercises that a generated file, such as a backup, holds the learner's work on.
+    """
+
+    exercises: tuple[str, ...] = ()
+    why_not: str = ""
+    could_be_work: bool = False
+    is_generated: bool = False
+    has_the_class: bool = False
+    holds_work_on: tuple[str, ...] = ()
+
+    @property
+    def is_identified(self) -> bool:
+        """Whether it's clear what the file is: an answer, or something that comes along with answers."""
+        return bool(self.exercises) or self.is_generated
+
+
+Findings = dict[PurePosixPath, Finding]
+
+
+def text_of(path: PurePosixPath, content: bytes) -> str:
+    """Return the Python in a file or a notebook; empty if it can't be read."""
+    try:
+        if is_notebook(path.name):
+            return code_in(content)
+        return source_of(content)
+    except (BadNotebookError, ValueError):
+        return ""
+
+
+def has_work(exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
+    """Return whether a file holds more of an answer than the starter does."""
+    answer = answer_text(exercise, path.name, content)
+    return bool(answer.strip()) and not is_untouched(exercise, answer)
+
+
+class Recogniser:
+    """Finds which exercise a file answers: by the class that it defines, or else by its name.
+
+    Args:
+        exercises: All exercises that a file could answer.
+        assigned: The ids of those that the teacher has assigned. They win where a file fits several.
+    """
+
+    def __init__(self, exercises: Sequence[Exercise], assigned: Collection[str] = ()) -> None:
+        self.exercises = {exercise.id: exercise for exercise in exercises}
+        self._assigned = assigned
+
+        # An exercise asks either for tests, or for classes whose names are known.
+        self._test_exercises: list[str] = []
+        self._classes: dict[str, set[str]] = {}
+        for exercise in exercises:
+            if exercise.kind == "tests":
+                self._test_exercises.append(exercise.id)
+            else:
+                self._classes[exercise.id] = set(required_names(exercise))
+
+        self._class_names = sorted(set(chain.from_iterable(self._classes.values())))
+        self.names = NameReader(self.exercises, self._class_names)
+
+    def named(self, path: PurePosixPath) -> tuple[str, ...]:
+        """Return the exercises in a file's name, or else in the name of the nearest folder that has any."""
+        file_name = self.names.file(path.name)
+        if file_name.exercises:
+            return file_name.exercises
+
+        for folder in reversed(path.parts[:-1]):
+            folder_name = self.names.folder(folder)
+            if folder_name.exercises:
+                return folder_name.exercises
+        return ()
+
+    def finding(self, path: PurePosixPath, content: bytes) -> Finding:
+        """Return which exercises a file answers, or why it isn't graded. `path` is as the learner named it."""
+        if WRITTEN_BY_JOBKIT.fullmatch(path.as_posix()):
+            holds_work_on = [
+                exercise_id
+                for exercise_id in self.named(path)
+                if has_work(self.exercises[exercise_id], path, content)
+            ]
+            return Finding(why_not="jobkit wrote it", is_generated=True, holds_work_on=tuple(holds_work_on))
+        if ARCHIVE.search(path.name):
+            return Finding(why_not="only zip files are opened", could_be_work=True)
+
+        source = text_of(path, content)
+        if CONFTEST.fullmatch(path.name):
+            holds_work_on = self._match_by_class(source)
+            return Finding(
+                why_not="it configures pytest", is_generated=True, holds_work_on=tuple(holds_work_on)
+            )
+
+        exercise_ids = self._match_by_content(path, source)
+        if exercise_ids:
+            return Finding(tuple(exercise_ids), has_the_class=True)
+        return self._classify_by_name(path, content, source)
+
+    def _match_by_class(self, source: str) -> list[str]:
+        definitions = set(DEFINITION.findall(source))
+        return [exercise_id for exercise_id, classes in self._classes.items() if classes & definitions]
+
+    def _match_by_content(self, path: PurePosixPath, source: str) -> list[str]:
+        """Return the exercises whose classes or tests a file defines."""
+        ids_in_path = self.named(path)
+        matches = self._match_by_class(source)
+
+        if A_TEST.search(source):
+            if self.names.file(path.name).exercises:
+                # Tests in a file that is named after another exercise only test that answer.
+                matches += [exercise_id for exercise_id in self._test_exercises if exercise_id in ids_in_path]
+            else:
+                matches += self._test_exercises
+
+        # Where the content fits several exercises, the file's name decides first, and then what was assigned.
+        matches = _prefer(matches, ids_in_path)
+        matches = _prefer(matches, self._assigned)
+        if set(matches).issubset(ids_in_path):
+            return matches
+        return self._resolve_shared_classes(matches, source)
+
+    def _resolve_shared_classes(self, exercise_ids: list[str], source: str) -> list[str]:
+        """Of exercises that ask for the same class, keep those that the source mentions, or else the first."""
+        groups: dict[frozenset[str], list[str]] = {}
+        for exercise_id in exercise_ids:
+            # An exercise that asks for tests has no classes, so it forms a group of its own.
+            classes = self._classes.get(exercise_id, {exercise_id})
+            groups.setdefault(frozenset(classes), []).append(exercise_id)
+
+        kept = []
+        for group in groups.values():
+            mentioned = [exercise_id for exercise_id in group if short_name(exercise_id) in source]
+            kept.extend(mentioned or group[:1])
+        return kept
+
+    def _classify_by_name(self, path: PurePosixPath, content: bytes, source: str) -> Finding:
+        """Classify a file that defines nothing that an exercise asks for."""
+        if not is_notebook(path.name) and not PYTHON.search(path.name):
+            return Finding(why_not="no Python file and no notebook")
+
+        file_name = self.names.file(path.name)
+        ids_in_path = self.named(path)
+        asks_for_tests = any(exercise_id in self._test_exercises for exercise_id in ids_in_path)
+        if file_name.is_test and not asks_for_tests:
+            return Finding(why_not=A_TEST_FILE)
+        if ids_in_path:
+            return Finding(ids_in_path[:1])
+
+        why_not = "its name says no exercise, and it defines no exercise's class"
+        if is_notebook(path.name):
+            with suppress(BadNotebookError):
+                why_not = definition_in_text(cells_in(content), self._class_names) or why_not
+        is_unreadable_notebook = is_notebook(path.name) and not source
+        return Finding(why_not=why_not, could_be_work=file_name.is_numbered or is_unreadable_notebook)
+
+
+def _prefer(exercise_ids: list[str], preferred: Collection[str]) -> list[str]:
+    """Keep only the preferred exercises, unless that would leave none."""
+    kept = [exercise_id for exercise_id in exercise_ids if exercise_id in preferred]
+    return kept or exercise_ids

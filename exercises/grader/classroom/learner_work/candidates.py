@@ -1,0 +1,171 @@
+"""Chooses which of a learner's files for one exercise is graded. learner_files.py calls `choose_file`.
+
+The best file has the highest `Rank`. Of equal ranks the one saved last wins, and then the highest version in
+the name: `ex01_v2.py` over `ex01.py`. Where these signs disagree, another file is a rival of the best one, and
+the teacher is asked.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import NamedTuple
+
+from exercises.grader.classroom.answer_code.answer_cells import answer_text
+from exercises.grader.classroom.downloads.download import is_notebook
+from exercises.grader.classroom.downloads.file_names import NameReader, Version
+from exercises.grader.classroom.owners.uploads import Upload
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.provenance import shape_of
+
+SAME_TIME_SECONDS = 5  # files that were copied together differ by less
+
+
+class Rank(NamedTuple):
+    """How strong a file's claim to be graded is. Ranks compare as tuples: a field outweighs all later ones."""
+
+    has_work: bool
+    has_the_class: bool
+    submitted_at: float
+    is_not_a_test: bool
+    upload_number: int
+    is_not_marked_old: bool
+    names_an_exercise: bool
+
+    @property
+    def of_name(self) -> tuple[bool, bool]:
+        """The last two fields, which say how much the file's name looks like the real answer's."""
+        return self.is_not_marked_old, self.names_an_exercise
+
+
+@dataclass(eq=False)
+class Candidate:
+    """One of a learner's files for an exercise. `saved_at` is None if the file's time can't be trusted."""
+
+    upload: Upload
+    content: bytes
+    exercise: Exercise
+    has_the_class: bool
+    saved_at: float | None
+    names: NameReader
+
+    @cached_property
+    def shape(self) -> str | bytes:
+        """A fingerprint that is equal for two files that differ only in names, comments and layout."""
+        source = answer_text(self.exercise, self.upload.own_path.name, self.content)
+        # A file that can't be read or parsed is compared byte for byte.
+        if self.content and not source:
+            return self.content
+        return shape_of(source) or self.content
+
+    @property
+    def is_starter(self) -> bool:
+        """Whether the file is empty, or the untouched starter."""
+        starter = self.exercise.text("starter.py")
+        return self.shape in {shape_of(starter), shape_of("")}
+
+    @cached_property
+    def rank(self) -> Rank:
+        """Its claim to be the one that is graded."""
+        path = self.upload.own_path
+        name = self.names.file(path.name)
+        is_old = name.is_old or any(self.names.folder(folder).is_old for folder in path.parts[:-1])
+        return Rank(
+            has_work=not self.is_starter,
+            has_the_class=self.has_the_class,
+            submitted_at=self.upload.submitted_at or 0,
+            is_not_a_test=not name.is_test,
+            upload_number=self.upload.number,
+            is_not_marked_old=not is_old,
+            names_an_exercise=bool(name.exercises),
+        )
+
+    @cached_property
+    def written_version(self) -> Version:
+        """The highest version in the file's name, or in a folder below the learner's own."""
+        path = self.upload.own_path
+        folders = path.parts[len(self.upload.home) : -1]
+        versions = [self.names.folder(folder).version for folder in folders]
+        return max([self.names.file(path.name).version, *versions])
+
+    @property
+    def version(self) -> Version:
+        """The version for comparisons, in which a file without a number counts as the first."""
+        return Version(self.written_version.is_final, self.written_version.number or 1)
+
+
+class FileChoice(NamedTuple):
+    """The file to grade, and all others. `rivals` are those others that may be meant instead."""
+
+    best: Candidate
+    others: list[Candidate]
+    rivals: list[Candidate]
+
+
+def choose_file(candidates: Sequence[Candidate]) -> FileChoice:
+    """Choose among one learner's files for one exercise."""
+    if len(candidates) == 1:  # the usual case, which needs no parsing
+        return FileChoice(candidates[0], others=[], rivals=[])
+
+    top_rank = max(candidate.rank for candidate in candidates)
+    tied = [candidate for candidate in candidates if candidate.rank == top_rank]
+    # Of equal versions the shorter name wins: "ex01.py", not "ex01 copy.py".
+    best = max(_saved_last(tied), key=lambda file: (file.version, -len(file.upload.own_path.name)))
+
+    others = [candidate for candidate in candidates if candidate is not best]
+    rivals = [other for other in others if _may_be_meant(other, best, tied) and other.shape != best.shape]
+    return FileChoice(best, others, rivals)
+
+
+def _may_be_meant(other: Candidate, best: Candidate, tied: Sequence[Candidate]) -> bool:
+    """Return whether the learner may want another file graded. `tied` has the files of the highest rank."""
+    if other.upload.assignment != best.upload.assignment:  # the download mixes two assignments
+        return not other.is_starter
+    if other in tied:
+        return _is_rival_with_same_rank(other, best, tied)
+    return _is_rival_with_lower_rank(other, best)
+
+
+def _is_rival_with_lower_rank(other: Candidate, best: Candidate) -> bool:
+    """Return whether a file could be the intended answer, although it ranks below the best."""
+    if other.rank.has_work != best.rank.has_work or other.has_the_class != best.has_the_class:
+        return False
+    if other.upload.undated_attempt != best.upload.undated_attempt:
+        return True  # nothing says which attempt came last
+    if other.rank.submitted_at != best.rank.submitted_at or other.rank.is_not_a_test != best.rank.is_not_a_test:
+        return False
+
+    # The best file only has a higher upload number, which proves little: the files of one attempt are
+    # numbered too. So a better name counts against it.
+    if other.rank.of_name > best.rank.of_name:
+        return True
+    # A script and a notebook can well belong to one attempt.
+    return is_notebook(other.upload.path.name) != is_notebook(best.upload.path.name)
+
+
+def _is_rival_with_same_rank(other: Candidate, best: Candidate, tied: Sequence[Candidate]) -> bool:
+    """Return whether a file could be the intended answer, although it lost the tie-break."""
+    if other.upload.home != best.upload.home:
+        return True  # these may be two people
+    if other.upload.undated_attempt != best.upload.undated_attempt:
+        return True  # nothing says which attempt came last
+    if other.version > best.version:
+        return True  # its name says that it's newer, although the best file was saved later
+    if other not in _saved_last(tied):
+        return False
+    if other.version == best.version:
+        return True
+
+    # Beside ex01_v1.py, ex01.py isn't the first version, and can be the last.
+    unnumbered = Version(best.version.is_final, 0)
+    first = Version(best.version.is_final, 1)
+    return other.written_version == unnumbered and any(file.written_version == first for file in tied)
+
+
+def _saved_last(candidates: Sequence[Candidate]) -> list[Candidate]:
+    """Return the files that may be the newest, including those whose time is unknown."""
+    latest = max(candidate.saved_at or 0 for candidate in candidates)
+    return [
+        candidate
+        for candidate in candidates
+        if candidate.saved_at is None or latest - candidate.saved_at < SAME_TIME_SECONDS
+    ]

@@ -1,0 +1,121 @@
+"""Notices signs that a learner's work is in a file that isn't graded. Each sign becomes a flag.
+
+A flag is a sentence for the teacher. The gradebook gets no points for a flagged learner. learner_files.py
+calls these checks after it has chosen each learner's files.
+
+An `Upload` is one file. Its `path` is where it is in the download, its `own_path` is what the learner called
+it, and its `order` sorts it by when it was handed in. A `Finding` says what the file's content is:
+
+    exercises      the ids of the exercises that it answers; if there are none, `why_not` has the reason
+    is_generated   it only comes along with answers, as jobkit's own files and a receipt do
+    is_identified  it's an answer, or it's generated
+    could_be_work  it may hold an answer, although it isn't graded
+    holds_work_on  for a generated file, such as a backup, the exercises that it has the learner's work on
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import PurePosixPath
+
+from exercises.grader.classroom.downloads.file_names import KITS_ID, short_name
+from exercises.grader.classroom.learner_work.answer_files import Findings, Recogniser
+from exercises.grader.classroom.learner_work.candidates import Candidate
+from exercises.grader.classroom.owners.uploads import Upload
+
+
+@dataclass(frozen=True, slots=True)
+class HandIn:
+    """All that one learner handed in. Each public method returns the flags of one kind.
+
+    Args:
+        uploads: The learner's files.
+        candidates: Those that answer an assigned exercise, by its id.
+        used: The paths of those that are graded, as an answer or its helper.
+        findings: What each file is.
+        recogniser: Reads the files' names. `names.file` gives the exercises and the version in a file's name.
+            `named` gives the exercises in that name, or else in the nearest folder's that has any.
+        only: The ids of the assigned exercises; empty if the teacher didn't name them.
+    """
+
+    uploads: Sequence[Upload]
+    candidates: Mapping[str, list[Candidate]]
+    used: Collection[PurePosixPath]
+    findings: Findings
+    recogniser: Recogniser
+    only: Sequence[str]
+
+    def lost_work(self) -> list[str]:
+        """Flag each file that isn't graded although it may be the learner's answer."""
+        unanswered = set(self.only or self.recogniser.exercises) - set(self.candidates)
+        has_no_answer = not any(self.findings[upload.path].exercises for upload in self.uploads)
+
+        flags = []
+        for upload in self.uploads:
+            finding = self.findings[upload.path]
+            if upload.path in self.used or finding.is_identified:
+                continue
+            flag = f"Handed in, not graded: {upload.path}: {finding.why_not}."
+            if has_no_answer:
+                return [flag]  # one is enough: the learner's row lists the other files
+            if finding.could_be_work or unanswered.intersection(self.recogniser.named(upload.own_path)):
+                flags.append(flag)
+        return flags
+
+    def other_exercise(self) -> list[str]:
+        """Flag the first file that answers another exercise than its name says, or than the assigned one."""
+        answered = set(self.candidates)
+        unanswered = set(self.only) - answered
+        for upload in self.uploads:
+            answers = self.findings[upload.path].exercises
+            if not answers:
+                continue
+            actual = short_name(answers[0])
+
+            file_name = upload.own_path.name
+            named = set(self.recogniser.names.file(file_name).exercises)
+            # Only an id like "ex01" is trusted, because any course can have an "Exercise 1" of its own.
+            is_misnamed = KITS_ID.search(file_name) and named.isdisjoint(answers)
+            if is_misnamed and named - answered:
+                return [f"{upload.path} is named for {short_name(min(named))}, but it answers {actual}."]
+            if unanswered and set(self.only).isdisjoint(answers):
+                missing = short_name(min(unanswered))
+                return [f"{upload.path} answers {actual}, and there is no answer to {missing}."]
+        return []
+
+    def later_versions(self) -> list[str]:
+        """Flag each later upload that is named like a new version of an answer, but holds no answer to it.
+
+        For example, ex01.py is graded, and ex01_v2.py came later, but isn't recognised as an answer.
+        """
+        flags = []
+        for upload in self.uploads:
+            finding = self.findings[upload.path]
+            if finding.is_generated:
+                continue
+            for exercise_id in self.recogniser.names.file(upload.own_path.name).exercises:
+                if exercise_id in finding.exercises or exercise_id not in self.candidates:
+                    continue
+                if all(self._is_later(upload, answer.upload) for answer in self.candidates[exercise_id]):
+                    short = short_name(exercise_id)
+                    flags.append(
+                        f"{upload.path} looks like a later version of {short}, but is no answer to it."
+                    )
+        return flags
+
+    def _is_later(self, upload: Upload, other: Upload) -> bool:
+        """Return whether a file came after another, and also has a higher version in its name."""
+        version = self.recogniser.names.file(upload.own_path.name).version
+        other_version = self.recogniser.names.file(other.own_path.name).version
+        return upload.order > other.order and version > other_version
+
+    def spare_work(self) -> list[str]:
+        """Flag the first file, such as a backup, that has the learner's only work on an exercise."""
+        # Without --only, the exercises that the learner handed in count; all of them if there is none.
+        assigned = self.only or self.candidates or self.recogniser.exercises
+        for upload in self.uploads:
+            for exercise_id in self.findings[upload.path].holds_work_on:
+                answers = self.candidates.get(exercise_id, ())
+                if exercise_id in assigned and all(answer.is_starter for answer in answers):
+                    short = short_name(exercise_id)
+                    return [f"The only work on {short} is in {upload.path}, which isn't graded."]
+        return []

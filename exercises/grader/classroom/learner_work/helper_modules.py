@@ -1,0 +1,57 @@
+"""Finds the learner's own modules that an answer imports, so that they are graded with it."""
+
+import re
+from collections.abc import Mapping, Sequence
+from pathlib import PurePosixPath
+
+from exercises.grader.classroom.downloads.file_names import ENDINGS
+from exercises.grader.classroom.learner_work.answer_files import PYTHON, UPLOADED_AGAIN, text_of
+from exercises.grader.classroom.owners.uploads import Upload
+from exercises.grader.judging.answers import imported_modules
+
+
+def helpers_of(
+    answer: Upload, uploads: Sequence[Upload], files: Mapping[PurePosixPath, bytes]
+) -> dict[str, Upload]:
+    """Return the modules that an answer imports, directly or not, by paths like "utils.py" or "lib/heap.py".
+
+    Args:
+        answer: The file that is graded.
+        uploads: The files that it could import.
+        files: The content of each file that could be read.
+    """
+    # Oldest first, so that a later upload of a module replaces an earlier one.
+    oldest_first = sorted(uploads, key=lambda upload: upload.order)
+    modules: dict[str, Upload] = {}
+    for upload in oldest_first:
+        if upload.path == answer.path or upload.path not in files:
+            continue
+        module_path = _module_path(upload.own_path, answer.own_path.parent)
+        if module_path is not None:
+            modules[module_path] = upload
+    if not modules:
+        return {}
+
+    def read_module(module_path: str) -> str:
+        content = files[modules[module_path].path]
+        return text_of(PurePosixPath(module_path), content)
+
+    source = text_of(answer.own_path, files[answer.path])
+    imported = imported_modules(source, modules, read_module)
+    return {module_path: modules[module_path] for module_path in imported}
+
+
+def _module_path(path: PurePosixPath, folder: PurePosixPath) -> str | None:
+    """Return the path under which a script in `folder` would import a file; None if it couldn't.
+
+    What an upload adds to the name is dropped, so "utils (1).py.txt" becomes "utils.py".
+    """
+    if not PYTHON.search(path.name) or not path.is_relative_to(folder):
+        return None
+
+    relative_path = path.relative_to(folder).as_posix()
+    stem = ENDINGS.sub("", relative_path)
+    stem = re.sub(f"{UPLOADED_AGAIN}$", "", stem)
+    if not all(part.isidentifier() for part in stem.split("/")):
+        return None
+    return f"{stem}.py"

@@ -1,0 +1,161 @@
+"""Adds one learner to a `SortedDownload`: picks their file for each exercise, and explains their other files.
+
+submissions.py calls `add_learner` once for each learner. candidates.py chooses among several files for one
+exercise, and hand_in.py looks for work that this choice may have missed.
+"""
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import PurePosixPath
+
+from exercises.grader.classroom.downloads.download import Listing
+from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.learner_work.answer_files import Findings, Recogniser
+from exercises.grader.classroom.learner_work.candidates import Candidate, FileChoice, choose_file
+from exercises.grader.classroom.learner_work.hand_in import HandIn
+from exercises.grader.classroom.learner_work.helper_modules import helpers_of
+from exercises.grader.classroom.owners.learners import Learner, SortedDownload, Submission
+from exercises.grader.classroom.owners.uploads import Upload
+
+
+@dataclass(frozen=True, slots=True)
+class DownloadFacts:
+    """What is known about the whole download before its learners are added.
+
+    Args:
+        listing: Its files.
+        recogniser: Knows the exercises.
+        findings: What each file is.
+        saved_at: When a file was saved, for the files whose time can be trusted.
+        ownerless: The files that no learner was found for.
+        due: The deadline, in seconds since the epoch.
+        only: The ids of the assigned exercises; empty if the teacher didn't name them.
+    """
+
+    listing: Listing
+    recogniser: Recogniser
+    findings: Findings
+    saved_at: Mapping[PurePosixPath, float]
+    ownerless: Sequence[Upload]
+    due: float
+    only: Sequence[str]
+
+
+def add_learner(
+    found: SortedDownload, uploads: Sequence[Upload], facts: DownloadFacts, *, has_namesake: bool
+) -> set[PurePosixPath]:
+    """Add the learner of these uploads to `found`. Return the paths of their answers and helper modules."""
+    first = uploads[0]
+    learner = Learner(first.name, first.id, first.email, flags=[first.doubt] if first.doubt else [])
+    label = found.add(learner, has_namesake=has_namesake)
+
+    # Every file starts as not graded. Those that get used are taken off that list below.
+    learner.not_graded = {upload.path: facts.findings[upload.path].why_not for upload in uploads}
+    _note_unassigned(found, label, uploads, facts)
+
+    candidates = _candidates_by_exercise(uploads, facts)
+    used: set[PurePosixPath] = set()
+    for exercise_id in sorted(candidates):
+        choice = choose_file(candidates[exercise_id])
+        _explain_choice(learner, choice, uploads, facts.findings)
+        _note_lateness(found, learner, choice.best, facts.due)
+
+        answer = choice.best.upload
+        helpers = _helper_paths(answer, uploads, facts)
+        contents = {name: facts.listing.files[path] for name, path in helpers.items()}
+        found.submissions.append(Submission(label, exercise_id, answer.path, choice.best.content, contents))
+        used |= {answer.path, *helpers.values()}
+    learner.not_graded = {path: why for path, why in learner.not_graded.items() if path not in used}
+    learner.older = [path for path in learner.older if PurePosixPath(path) not in used]
+
+    hand_in = HandIn(uploads, candidates, used, facts.findings, facts.recogniser, facts.only)
+    learner.flags += hand_in.lost_work()
+    learner.flags += hand_in.other_exercise()
+    # These two are weaker signs, and say nothing new about a learner who is flagged anyway.
+    if not learner.flags:
+        learner.flags += hand_in.later_versions() or hand_in.spare_work()
+    if has_namesake and not learner.id:
+        learner.flags.append(f"{found.layout} has a learner of this name too; each has a row.")
+    return used
+
+
+def _note_unassigned(
+    found: SortedDownload, label: str, uploads: Sequence[Upload], facts: DownloadFacts
+) -> None:
+    """Record a learner's answers to exercises that --only leaves out."""
+    for upload in uploads:
+        for exercise_id in facts.findings[upload.path].exercises:
+            if facts.only and exercise_id not in facts.only:
+                found.learners[label].not_graded[upload.path] = (
+                    f"{short_name(exercise_id)} isn't graded in this run"
+                )
+                found.unassigned.setdefault(exercise_id, set()).add(label)
+
+
+def _candidates_by_exercise(uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, list[Candidate]]:
+    """Return a learner's files for each assigned exercise."""
+    candidates: dict[str, list[Candidate]] = {}
+    for upload in uploads:
+        finding = facts.findings[upload.path]
+        for exercise_id in finding.exercises:
+            if facts.only and exercise_id not in facts.only:
+                continue
+            candidate = Candidate(
+                upload=upload,
+                content=facts.listing.files[upload.path],
+                exercise=facts.recogniser.exercises[exercise_id],
+                has_the_class=finding.has_the_class,
+                saved_at=facts.saved_at.get(upload.path),
+                names=facts.recogniser.names,
+            )
+            candidates.setdefault(exercise_id, []).append(candidate)
+    return candidates
+
+
+def _explain_choice(
+    learner: Learner, choice: FileChoice, uploads: Sequence[Upload], findings: Findings
+) -> None:
+    """Record why the other files for an exercise don't count, and flag a choice that may be wrong."""
+    path = choice.best.upload.path
+    short = choice.best.exercise.short
+    for other in choice.others:
+        why = "it's the untouched starter" if other.is_starter else f"{path} counts for {short}"
+        learner.not_graded[other.upload.path] = why
+        learner.older.append(other.upload.path.as_posix())
+
+    if choice.rivals:
+        rival_paths = ", ".join(str(rival.upload.path) for rival in choice.rivals)
+        learner.flags.append(f"Different answers to {short}: {path} is graded, and {rival_paths} isn't.")
+    unidentified = [upload.path for upload in uploads if not findings[upload.path].is_identified]
+    if choice.best.is_starter and unidentified:
+        learner.flags.append(f"{path} is the untouched starter. The answer may be in {unidentified[0]}.")
+
+
+def _helper_paths(answer: Upload, uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, PurePosixPath]:
+    """Return the modules that an answer imports. One without an owner serves every answer in its folder."""
+    shared = [upload for upload in facts.ownerless if upload.path.parent == answer.path.parent]
+    helpers = helpers_of(answer, [*shared, *uploads], facts.listing.files)
+    return {name: helper.path for name, helper in helpers.items()}
+
+
+def _note_lateness(found: SortedDownload, learner: Learner, graded: Candidate, due: float) -> None:
+    handed_in_at = graded.upload.submitted_at or graded.saved_at
+    if handed_in_at is not None and handed_in_at > due:
+        learner.late.append(f"{graded.exercise.short} by {_duration(handed_in_at - due)}")
+    elif graded.upload.is_late:
+        learner.late.append(graded.exercise.short)
+    elif handed_in_at is None:
+        found.undated += 1
+
+
+def _duration(seconds: float) -> str:
+    """Say roughly how late something is.
+
+    >>> _duration(59), _duration(7_300), _duration(200_000)
+    ('1 min', '2 h', '2 days')
+    """
+    for unit, length in (("days", 86_400), ("h", 3_600)):
+        if seconds >= 2 * length:
+            return f"{seconds / length:.0f} {unit}"
+    return f"{math.ceil(seconds / 60)} min"

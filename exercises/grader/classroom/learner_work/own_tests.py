@@ -1,0 +1,101 @@
+"""Separates a learner's own tests from their answers. submissions.py calls `own_tests`.
+
+A `test_*.py` can look like an answer: it may define a model of the class, or take a fixture `make_queue`, as
+the tests of a test-writing exercise do. Only the files beside it, and those of the classmates, show what it is.
+
+For example, a learner hands in ex01.py and test_queue.py, and both define the class of ex01. Then ex01.py is
+the answer, and test_queue.py gets the `Finding` that it's a test file. A finding's `exercises` are the ids of
+those that the file answers, and an upload's `own_path` is its path as the learner named it.
+"""
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
+from itertools import chain
+from pathlib import PurePosixPath
+
+from exercises.grader.classroom.learner_work.answer_files import (
+    A_TEST_FILE,
+    UPLOADED_AGAIN,
+    Finding,
+    Findings,
+    Recogniser,
+    has_work,
+)
+from exercises.grader.classroom.owners.uploads import Upload
+from exercises.grader.judging.catalogue import Exercise
+
+# Like test_queue.py, queue_test.py or "queue_test (1).py.txt".
+PYTEST_NAME = re.compile(rf"(?i)(?:test_.*|.*_test{UPLOADED_AGAIN}?)\.py(?:\.txt)?")
+
+
+def own_tests(
+    people: Sequence[Sequence[Upload]],
+    findings: Findings,
+    files: Mapping[PurePosixPath, bytes],
+    recogniser: Recogniser,
+    only: Collection[str],
+) -> Findings:
+    """Return a corrected finding for each test file that is beside an answer, and looks like one itself.
+
+    Args:
+        people: Each learner's uploads.
+        findings: What each file seems to be when it's read alone.
+        files: Each file's content.
+        recogniser: Knows the exercises.
+        only: The ids of the assigned exercises; empty if the teacher didn't name them.
+    """
+    assigned = set(only) or _answered_without_tests(people, findings)
+
+    corrected = {}
+    for uploads in people:
+        answer_like = [upload for upload in uploads if findings[upload.path].exercises]
+        answers = [upload for upload in answer_like if not _is_test(upload)]
+        if not answers:  # then the test file is all that the learner has, and stays their answer
+            continue
+        for test in filter(_is_test, answer_like):
+            finding = findings[test.path]
+            named = recogniser.named(test.own_path)
+            still_answered = []
+            for exercise_id in finding.exercises:
+                other_answers = [answer for answer in answers if exercise_id in findings[answer.path].exercises]
+                exercise = recogniser.exercises[exercise_id]
+                if _test_is_answer(exercise, named, assigned, other_answers, files):
+                    still_answered.append(exercise_id)
+            if still_answered:
+                corrected[test.path] = replace(finding, exercises=tuple(still_answered))
+            else:
+                corrected[test.path] = Finding(why_not=A_TEST_FILE)
+    return corrected
+
+
+def _answered_without_tests(people: Sequence[Sequence[Upload]], findings: Findings) -> set[str]:
+    """Return the exercises that anybody answers in a file that is no test. They seem to be assigned."""
+    exercise_ids: set[str] = set()
+    for upload in chain.from_iterable(people):
+        if not _is_test(upload):
+            exercise_ids.update(findings[upload.path].exercises)
+    return exercise_ids
+
+
+def _test_is_answer(
+    exercise: Exercise,
+    named: Collection[str],
+    assigned: Collection[str],
+    other_answers: Sequence[Upload],
+    files: Mapping[PurePosixPath, bytes],
+) -> bool:
+    """Return whether a test file is the learner's answer to an exercise. `named` has the ids in its path."""
+    if exercise.kind == "tests":
+        if exercise.id in named:
+            return True
+        # Where tests are the task, a learner may write them into test_queue.py, and hand in the untouched
+        # starter too. So another answer counts only if it holds more than the starter.
+        other_answers = [
+            answer for answer in other_answers if has_work(exercise, answer.own_path, files[answer.path])
+        ]
+    return not other_answers and (exercise.id in named or exercise.id in assigned)
+
+
+def _is_test(upload: Upload) -> bool:
+    return bool(PYTEST_NAME.fullmatch(upload.own_path.name))

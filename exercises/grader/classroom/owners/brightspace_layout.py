@@ -1,0 +1,99 @@
+"""Reads the names in a download from Brightspace, like `4711-8800 - Ada Quill - Mar 1, 2026 215 PM/ex01.py`.
+
+That is learner 4711 and assignment 8800. The date is in the teacher's own format and language, so most of this
+module reads dates. They matter because a learner's latest attempt counts. layouts.py calls `brightspace`.
+"""
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+
+from exercises.grader.classroom.downloads.download import Listing
+from exercises.grader.classroom.owners.uploads import Upload, files_matching, local_timestamp
+
+BRIGHTSPACE_NAME = re.compile(
+    r"""
+    (?P<id>\d+)-(?P<assignment>\d+) [ ]-[ ]
+    (?P<name>.+?) [ ]?-[ ]
+    (?P<at> (?:(?![ ]-[ ]).)* \b20\d\d\b .*? )  # a date in any format, known by its year
+    (?: [ ]-[ ](?P<file>.+) | \.zip )?
+    """,
+    re.VERBOSE,
+)
+# How months begin in English, German, French, Spanish, Portuguese and Dutch.
+MONTHS = (
+    "jan|ene", "f[eé][bv]", "m[aä]r|mrt", "a[pvb]r", "ma[yi]|mei", "jui?n",
+    "jui?l", "a[ou][gtuû]|ago", "se[pt]", "o[cku]t", "nov", "d[eéi][cz]",
+)  # fmt: skip
+# The time at the end of a date, such as "215 PM", "14_15" or "14h15".
+CLOCK = re.compile(r"(?i)(?P<hour>\d{1,2})[ :_.h]?(?P<minute>\d\d)(?: ?(?P<half>[ap])\.? ?m\.?)?$")
+
+
+def brightspace(listing: Listing) -> Iterator[Upload]:
+    """Yield an upload for each file that Brightspace named, with as much of its date as is certain."""
+    hits = files_matching(listing, BRIGHTSPACE_NAME)
+    dates_by_learner: dict[str, set[str]] = {}
+    for hit in hits:
+        dates_by_learner.setdefault(hit.match["id"], set()).add(hit.match["at"])
+
+    # One download has one date format, so a single date like 14-3-2026 shows where the day is in all of them.
+    all_dates = {hit.match["at"] for hit in hits}
+    valid_day_first = len(_timestamps(all_dates, is_day_first=True))
+    valid_month_first = len(_timestamps(all_dates, is_day_first=False))
+    is_day_first = valid_day_first >= valid_month_first
+    is_format_known = valid_day_first != valid_month_first
+
+    for path, match, own_path in hits:
+        upload = Upload(path, match["name"], match["id"], own_path, assignment=match["assignment"])
+        own_dates = dates_by_learner[upload.id]
+        times = _timestamps(own_dates, is_day_first=is_day_first)
+        other_times = times if is_format_known else _timestamps(own_dates, is_day_first=False)
+        yield _dated(upload, match["at"], times, other_times)
+
+
+def _dated(upload: Upload, date: str, times: Mapping[str, float], other_times: Mapping[str, float]) -> Upload:
+    """Add to an upload what two readings of its learner's dates agree on: the time, the order, or nothing."""
+    order = _earliest_first(times)
+    if date not in times or order != _earliest_first(other_times):
+        return replace(upload, undated_attempt=date)
+    if times == other_times:
+        return replace(upload, submitted_at=times[date])
+    return replace(upload, number=order.index(date) + 1)
+
+
+def _timestamps(dates: Iterable[str], *, is_day_first: bool) -> dict[str, float]:
+    """Return the timestamp of each date that can be read in this format."""
+    times = {date: _parse_date(date, is_day_first=is_day_first) for date in dates}
+    return {date: timestamp for date, timestamp in times.items() if timestamp is not None}
+
+
+def _earliest_first(times: Mapping[str, float]) -> list[str]:
+    return sorted(times, key=lambda date: (times[date], date))
+
+
+def _parse_date(text: str, *, is_day_first: bool) -> float | None:
+    """Read a date in the teacher's own format; None if it isn't one. `is_day_first` decides 3-1-2026."""
+    clock = CLOCK.search(text)
+    if clock is None:
+        return None
+    hour = int(clock["hour"])
+    minute = int(clock["minute"])
+    if clock["half"]:
+        hour %= 12  # 12 AM is midnight, and 12 PM is noon
+        if clock["half"].lower() == "p":
+            hour += 12
+
+    date = text[: clock.start()]
+    numbers = [int(digits) for digits in re.findall(r"\d+", date)]
+    named_months = [month for month, names in enumerate(MONTHS, 1) if re.search(rf"(?i)\b(?:{names})", date)]
+    match named_months, numbers:
+        case [month, *_], [_, _]:  # Mar 1, 2026
+            day, year = sorted(numbers)
+            return local_timestamp(year, month, day, hour, minute)
+        case [], [year, month, day] if year == max(numbers):  # 2026-03-01
+            return local_timestamp(year, month, day, hour, minute)
+        case [], [first, second, year] if year == max(numbers):  # 3-1-2026 or 1.3.2026
+            # Where dates are written with dots, the day comes first.
+            day, month = (first, second) if is_day_first or "." in date else (second, first)
+            return local_timestamp(year, month, day, hour, minute)
+    return None

@@ -1,0 +1,156 @@
+"""Recognises which course system packed a download, and reads the learners from the files' names.
+
+submissions.py calls `recognise_layout`, which tries each of `READERS`. A reader yields an `Upload` for every
+file whose path fits its system's naming. To support another system, add a reader there. Brightspace and
+Gradescope have modules of their own, and files that no system named go to plain_layout.py.
+
+Sources: Canvas, lib/content_zipper.rb; Moodle, mod/assign/classes/downloader.php. Blackboard, Brightspace and
+Gradescope are closed, so their readers follow what open tools for their downloads expect.
+"""
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from os.path import commonprefix
+from typing import NamedTuple
+
+from exercises.grader.classroom.downloads.download import Listing
+from exercises.grader.classroom.downloads.file_names import EXERCISE
+from exercises.grader.classroom.downloads.spelling import spaced
+from exercises.grader.classroom.owners.brightspace_layout import brightspace
+from exercises.grader.classroom.owners.gradescope_layout import gradescope
+from exercises.grader.classroom.owners.uploads import (
+    PathMatch,
+    Upload,
+    are_minority,
+    files_matching,
+    local_timestamp,
+)
+from exercises.grader.judging.answers import source_of
+
+PLAIN = "plain folders and files"
+
+
+class Layout(NamedTuple):
+    """The name of the course system that packed a download, and the files that it named."""
+
+    system: str
+    uploads: list[Upload]
+
+
+def recognise_layout(listing: Listing) -> Layout:
+    """Return the layout whose naming fits the most files; `PLAIN`, without uploads, if none fits any."""
+    best = Layout(PLAIN, [])
+    for system, read in READERS.items():
+        uploads = list(read(listing))
+        if len(uploads) > len(best.uploads):
+            best = Layout(system, uploads)
+    return best
+
+
+CANVAS_NAME = re.compile(
+    r"""
+    (?: (?!late_|anon_) (?P<name>[^\W\d][^\s.]*?)_ | _ )??        # quillada_, unless grading is anonymous
+    (?P<late>late_)?
+    (?P<id> anon_[^\W_]+ | [1-9]\d* )_
+    (?: (?P<number>[1-9]\d*)_(?P<file>.+) | (?:text|link)\.html )  # an upload, or a text or link typed in
+    """,
+    re.IGNORECASE | re.VERBOSE,
+)
+
+
+def canvas(listing: Listing) -> Iterator[Upload]:
+    """Yield Canvas's uploads: `quillada_LATE_4711_90001_ex01.py`, or anonymous `anon_x7Kq2_90001_ex01.py`."""
+    hits = [hit for hit in files_matching(listing, CANVAS_NAME) if not EXERCISE.search(hit.match["name"] or "")]
+
+    # People's own names, like ada_2026_3_ex01.py, can fit the pattern too. But in a real download from Canvas
+    # most files fit it, and no id has two names.
+    ids = {hit.match["id"] for hit in hits}
+    ids_with_names = {(hit.match["id"], (hit.match["name"] or "").casefold()) for hit in hits}
+    if len(ids_with_names) > len(ids) or are_minority(hits, listing):
+        return
+
+    for path, match, own_path in hits:
+        name = match["name"] or match["id"]
+        number = int(match["number"] or 0)
+        yield Upload(path, name, match["id"], own_path, is_late=bool(match["late"]), number=number)
+
+
+MOODLE_NAME = re.compile(r"(?i)(?P<name>.+?)_(?P<id>\d+)_assignsubmission_[a-z]+(?:_(?P<file>.*)|\.zip)?")
+
+
+def moodle(listing: Listing) -> Iterator[Upload]:
+    """Yield Moodle's uploads: `Ada Quill_101_assignsubmission_file/ex01.py`, with or without folders."""
+    for path, match, own_path in files_matching(listing, MOODLE_NAME):
+        yield Upload(path, match["name"], match["id"], own_path)
+
+
+BLACKBOARD_NAME = re.compile(
+    r"""
+    (?P<head>.+?_.+?)_              # the assignment's title, and the username
+    [^\W\d_][^\d_]*_                # "attempt", in the course's language
+    (?P<at>\d{4}(?:-\d\d){5})
+    (?: _(?P<file>.+) | \.txt )     # an upload, or the attempt's receipt
+    """,
+    re.IGNORECASE | re.VERBOSE,
+)
+# A receipt starts like "Name: Ada Quill (aquill)".
+RECEIPT = re.compile(r"\A[^:\n]+: *(?P<name>.+?) \((?P<user>[^()\n]+)\)\s*$", re.MULTILINE)
+
+
+def blackboard(listing: Listing) -> Iterator[Upload]:
+    """Yield Blackboard's uploads: `HW 1_aquill_attempt_2026-03-01-12-00-00_ex01.py`. Receipts give names."""
+    hits = files_matching(listing, BLACKBOARD_NAME)
+    submitters = _submitters_in_receipts(listing, hits)
+    # A head is the title and the username, "HW 1_aquill". Both can hold underscores, so without a receipt the
+    # title is taken to be the start that all heads share.
+    possible_titles = [hit.match["head"].rpartition("_")[0] + "_" for hit in hits]
+    shared_start = commonprefix(possible_titles)  # noqa: RUF071  these are no paths
+
+    for path, match, own_path in hits:
+        head = match["head"]
+        submitter = submitters.get(head) or _submitter_in_head(head, shared_start)
+        yield Upload(
+            path,
+            name=submitter.name,
+            id=submitter.username.lower(),
+            own_path=own_path,
+            submitted_at=local_timestamp(*map(int, match["at"].split("-"))),
+            is_receipt=not match["file"],
+            assignment=head[: -len(f"_{submitter.username}")],
+        )
+
+
+class _Submitter(NamedTuple):
+    name: str
+    username: str
+
+
+def _submitter_in_head(head: str, shared_start: str) -> _Submitter:
+    """Return the username behind the title. It serves as the name too."""
+    title_end = shared_start.rfind("_") if "_" in shared_start else head.find("_")
+    username = head[title_end + 1 :]
+    return _Submitter(name=username, username=username)
+
+
+def _submitters_in_receipts(listing: Listing, hits: Sequence[PathMatch]) -> dict[str, _Submitter]:
+    """Return the name and the username in each of Blackboard's receipts, by the head of its file name."""
+    people = {}
+    for path, match, _ in hits:
+        if match["file"]:  # the learner's own file, and no receipt
+            continue
+        try:
+            receipt = RECEIPT.match(source_of(listing.files.get(path, b"")))
+        except ValueError:  # it isn't text
+            continue
+        if receipt and match["head"].casefold().endswith(f"_{receipt['user'].casefold()}"):
+            people[match["head"]] = _Submitter(spaced(receipt["name"]), receipt["user"])
+    return people
+
+
+READERS: dict[str, Callable[[Listing], Iterator[Upload]]] = {
+    "Moodle": moodle,
+    "Blackboard": blackboard,
+    "Brightspace": brightspace,
+    "Gradescope": gradescope,
+    "Canvas": canvas,  # last, so it loses a tie: its pattern is the loosest
+}

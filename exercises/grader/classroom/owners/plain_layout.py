@@ -1,0 +1,102 @@
+"""Finds the learners in folders and files that people arranged themselves, without a course system.
+
+submissions.py calls `plain_uploads`. For `CS 340/Section A/ada/ex01.py`, the steps are:
+
+1. trails.py reads the names in the path: CS 340, Section A and ada.
+2. name_tree.py arranges the names of all files in a tree.
+3. This module goes down the tree level by level. sections.py says that CS 340 and Section A only hold other
+   people, and that ada is a learner. All files below ada are hers.
+
+A `Node` of the tree is one name with the files below it. Its `key` has the names from the root down to it, in
+lower case: ("cs 340", "section a", "ada"). A file's `trail` has the same names as its path spells them. A
+*section* is a node that only holds other people. The result is an `Upload` for each file, which names its
+learner, and has their folder as `home`.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Collection, Mapping, Sequence
+from pathlib import PurePosixPath
+from typing import NamedTuple
+
+from exercises.grader.classroom.downloads.file_names import NameReader
+from exercises.grader.classroom.owners.name_tree import Key, Node
+from exercises.grader.classroom.owners.resubmissions import same_person_warnings
+from exercises.grader.classroom.owners.sections import guess_roles, role_by_roster
+from exercises.grader.classroom.owners.trails import read_trails
+from exercises.grader.classroom.owners.uploads import Upload
+
+
+class _Learner(NamedTuple):
+    """A node that is taken for a learner. A `warning` says why the teacher should check that."""
+
+    node: Node
+    warning: str
+
+
+def plain_uploads(
+    answers: Mapping[PurePosixPath, Sequence[str]],
+    names: NameReader,
+    ignored_folders: Collection[PurePosixPath],
+    is_enrolled: Callable[[str], bool],
+) -> list[Upload]:
+    """Find each file's learner from the names in its path. A file without a learner is left out.
+
+    Args:
+        answers: Every file, with the exercises that it answers.
+        names: Reads the names of files and folders.
+        ignored_folders: Folders that are known to be no learner's.
+        is_enrolled: Returns whether a name fits somebody on the roster.
+    """
+    root = Node(key=(), files=read_trails(answers, names, ignored_folders))
+    learners = _find_learners(root, is_enrolled)
+    same_person = same_person_warnings({learner.node.name for learner in learners}, is_enrolled)
+    name_counts = Counter(learner.node.folded_name for learner in learners)
+
+    uploads = []
+    for node, warning in learners:
+        warnings = [warning, same_person.get(node.name, "")]
+        learner_id = ""
+        if name_counts[node.folded_name] > 1:
+            warnings.append("Another folder has a learner of this name too; each has a row.")
+            # An id like "Monday/ada" keeps submissions.py from merging the files of namesakes.
+            names_from_root = node.files[0].trail[: len(node.key)]
+            learner_id = "/".join(part.name for part in names_from_root)
+
+        for file in node.files:
+            upload = Upload(
+                path=file.path,
+                name=node.name,
+                id=learner_id,
+                own_path=file.path,  # no course system has renamed it
+                is_late=file.is_late,
+                doubt=" ".join(filter(None, warnings)),
+                home=node.name_in(file).home,
+            )
+            uploads.append(upload)
+    return uploads
+
+
+def _find_learners(root: Node, is_enrolled: Callable[[str], bool]) -> list[_Learner]:
+    """Go down the tree level by level. A node is either a learner, or a section whose children come next."""
+    learners = []
+    section_warnings: dict[Key, str] = {}
+    level = root.children()
+    while level:
+        guesses = guess_roles(level)
+        next_level = []
+        for node in level:
+            role = role_by_roster(node, is_enrolled) or guesses[node.key]
+            if role.is_section:
+                section_warnings[node.key] = role.warning
+                next_level += node.children()
+            elif _may_hold_work(node):
+                # A section has no row in the results, so its learners carry its warning.
+                parent_key = node.key[:-1]
+                learners.append(_Learner(node, role.warning or section_warnings.get(parent_key, "")))
+        level = next_level
+    return learners
+
+
+def _may_hold_work(node: Node) -> bool:
+    """Return False for a loose file like syllabus.pdf, whose name is no learner's."""
+    return any(file.exercises or file.is_numbered or node.name_in(file).is_folder for file in node.files)

@@ -1,0 +1,128 @@
+"""Decides whether a folder is a learner's, or a section: any folder that holds learners, such as a lab group.
+
+The shape alone can't always show that. `Mon/ada/ex01.py` is a section with a learner, and `ada/heap/ex01.py`
+is a learner with a project. So plain_layout.py asks `role_by_roster` first, and otherwise takes the result of
+`guess_roles`, which warns the teacher where it's unsure. name_tree.py explains the nodes.
+"""
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from itertools import chain
+
+from exercises.grader.classroom.downloads.spelling import folded
+from exercises.grader.classroom.owners.name_tree import Key, Node, several_people_in
+
+# A folded name like "section a", "group-2" or "sec1".
+SECTION = re.compile(
+    r"(?:sec|section|group|class|cohort|tutorial|recitation|period)(?:[ -]*\d+\w?|[ -]+\w+|\w)"
+)
+# Days, times of day, rooms and single letters. Some are people's names too, so these only confirm a guess.
+LIKE_A_SECTION = re.compile(
+    r"(?:mon|tues?|wed(?:nes)?|thu(?:rs?)?|fri|sat(?:ur)?|sun)(?:day)?\b.*"
+    r"|morning|afternoon|evening|room\b.*|\w"
+)
+MOST_PROJECTS = 3  # a folder with more names below it is no single learner's
+MOST_NAMED = 5  # people in one warning
+ADVICE = "Pass a --roster that has the learner, or rename the folders."
+
+
+@dataclass(frozen=True, slots=True)
+class Role:
+    """Whether a node is a section or a learner. A `warning` says why the teacher should check that."""
+
+    is_section: bool
+    warning: str = ""
+
+
+def role_by_roster(node: Node, is_enrolled: Callable[[str], bool]) -> Role | None:
+    """Return a node's role if the roster has either its name or a name below it; otherwise None."""
+    answers = node.only_answers()
+    inner_names: set[str] = set()
+    for file in answers.files:
+        inner_names.update(inner.name for inner in answers.names_below(file))
+    if not inner_names:
+        return None
+
+    is_learner = is_enrolled(node.name)
+    holds_learners = any(map(is_enrolled, inner_names))
+    if is_learner and not holds_learners:
+        return Role(is_section=False)
+    if holds_learners and not is_learner and not answers.has_own_file:
+        return Role(is_section=True)
+    return None
+
+
+def guess_roles(level: Sequence[Node]) -> dict[Key, Role]:
+    """Guess the role of each node at one depth of the tree, from the answers below them."""
+    with_answers = [node.only_answers() for node in level if node.only_answers().files]
+    sections = _guess_sections(with_answers)
+
+    is_clear = len(with_answers) <= 1 or any(SECTION.fullmatch(node.folded_name) for node in with_answers)
+    if is_clear:
+        warnings = {}
+    elif sections:
+        warnings = _may_be_learners(sections)
+    else:
+        warnings = _may_be_sections(with_answers)
+
+    section_keys = {section.key for section in sections}
+    roles = {}
+    for node in level:
+        is_section = node.key in section_keys
+        warning = warnings.get(node.key, "")
+        if not is_section and (people := sorted(several_people_in(node))):
+            warning = f"The folder may hold the work of several people: {', '.join(people[:MOST_NAMED])}."
+        roles[node.key] = Role(is_section, warning)
+    return roles
+
+
+def _guess_sections(level: Sequence[Node]) -> list[Node]:
+    """Return the nodes that seem to be sections.
+
+    The whole level is weighed together. So one learner with two projects isn't taken for a section, and a
+    section with a single learner is recognised beside fuller ones.
+    """
+    people_in = {node.key: several_people_in(node) for node in level}
+    people = set(chain.from_iterable(people_in.values()))
+    possible_learners = [node for node in level if node.has_own_file or people_in[node.key]]
+    if len(people) > len(possible_learners) and len(people) >= len(level):
+        return [node for node in level if people_in[node.key] or not node.has_own_file]
+
+    # With few people below the level, a section needs a name like one, or must be the only folder of folders.
+    sections = []
+    for node in level:
+        if node.has_own_file:
+            continue
+        holds_only_folders = all(node.names_below(file)[0].is_folder for file in node.files)
+        if SECTION.fullmatch(node.folded_name) or (len(level) == 1 and holds_only_folders):
+            sections.append(node)
+    return sections
+
+
+def _may_be_learners(sections: Sequence[Node]) -> dict[Key, str]:
+    """Return a warning for each supposed section, unless one of them clearly is a section."""
+    for node in sections:
+        if LIKE_A_SECTION.fullmatch(node.folded_name) or len(several_people_in(node)) > MOST_PROJECTS:
+            return {}
+    return {
+        node.key: f"{node.name} is read as a section, but may be the learner. {ADVICE}" for node in sections
+    }
+
+
+def _may_be_sections(learners: Sequence[Node]) -> dict[Key, str]:
+    """Return a warning for each supposed learner, if all of them could be sections with one person each."""
+    warnings = {}
+    inner_names_seen = set()
+    for node in learners:
+        if node.has_own_file or not all(node.names_below(file)[0].is_likely_a_person for file in node.files):
+            return {}
+
+        # It's a project's name if other folders have it too, or if it repeats a word: ada/ada_queue.
+        inner_name = node.names_below(node.files[0])[0].name
+        repeats_a_word = any(word in folded(inner_name) for word in re.findall(r"\w{3,}", node.folded_name))
+        if repeats_a_word or folded(inner_name) in inner_names_seen:
+            return {}
+        inner_names_seen.add(folded(inner_name))
+        warnings[node.key] = f"This may be a section, and {inner_name} the learner. {ADVICE}"
+    return warnings

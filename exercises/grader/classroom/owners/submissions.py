@@ -1,0 +1,204 @@
+"""Sorts a download into learners and their submissions, and records why each other file isn't graded.
+
+`jobkit grade` and the autograder call `sort_out`. Its steps are:
+
+1. layouts.py finds the learners of the files that a course system named.
+2. answer_files.py classifies every file: which exercise it answers, or why it's no answer.
+3. plain_layout.py finds the learners of the remaining files.
+4. learner_files.py picks each learner's files to grade. Files that are left without a learner are strays.
+
+    listing     the download's files: `files` has their contents, and `refused` says why others weren't read
+    layout      the course system that packed the download, and the files that it named
+    upload      a file with its learner; `own_path` is what the learner called it, and `home` is their folder
+    finding     the exercises that a file answers, or why it answers none
+    submission  the upload that is graded for an exercise
+    doubt       a question for the teacher that concerns no single learner
+
+learners.py has the records of the result.
+"""
+
+import math
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from itertools import chain
+from pathlib import PurePosixPath
+
+from exercises.grader import ExerciseError
+from exercises.grader.classroom.downloads.download import GRADESCOPE_METADATA, Listing, is_notebook
+from exercises.grader.classroom.downloads.file_names import NameReader
+from exercises.grader.classroom.downloads.spelling import folded, letters
+from exercises.grader.classroom.learner_work.answer_files import PYTHON, Finding, Findings, Recogniser
+from exercises.grader.classroom.learner_work.learner_files import DownloadFacts, add_learner
+from exercises.grader.classroom.learner_work.own_tests import own_tests
+from exercises.grader.classroom.owners.layouts import PLAIN, Layout, recognise_layout
+from exercises.grader.classroom.owners.learners import MOST_LEARNERS, SortedDownload
+from exercises.grader.classroom.owners.plain_layout import plain_uploads
+from exercises.grader.classroom.owners.uploads import Upload
+from exercises.grader.judging.catalogue import Exercise
+
+# If the files of this many learners were all saved within a minute, the times are those of a copy.
+FEWEST_COPIED = 3
+COPIED_WITHIN_SECONDS = 60
+TEST_STUDENT = {"studenttest", "teststudent"}  # the account behind Canvas's Student View
+INDEXES = {GRADESCOPE_METADATA, "index.html"}  # what Gradescope and Brightspace put beside the submissions
+
+
+def sort_out(
+    listing: Listing,
+    exercises: Sequence[Exercise],
+    learner: str | None = None,
+    due: float = math.inf,
+    only: Sequence[str] = (),
+    *,
+    is_enrolled: Callable[[str], bool] = lambda _: False,
+) -> SortedDownload:
+    """Recognise the layout, then find each learner's answers.
+
+    Args:
+        listing: What the download holds.
+        exercises: All exercises.
+        learner: The learner's name, if the whole download is one learner's.
+        due: What was handed in after this instant (in seconds since the epoch) is late.
+        only: The ids of the exercises that were assigned; by default every one that somebody handed in.
+        is_enrolled: Returns whether a name fits somebody on the roster, which helps to find learners' folders.
+
+    Raises:
+        ExerciseError: There are too many learners.
+    """
+    recogniser = Recogniser(exercises, only)
+    layout = Layout(PLAIN, uploads=[]) if learner else recognise_layout(listing)
+    findings = _findings(listing, layout, recogniser)
+
+    # Beside the files that a course system named, there can be some that came by email.
+    named_by_system = {upload.path for upload in layout.uploads}
+    named_by_people = {path: findings[path].exercises for path in findings if path not in named_by_system}
+    if learner:
+        other_uploads = [Upload(path, name=learner, id="", own_path=path) for path in named_by_people]
+    else:
+        other_uploads = _find_owners(named_by_people, layout, listing.name, recogniser.names, is_enrolled)
+    uploads = layout.uploads + other_uploads
+
+    uploads_by_learner = _group_by_learner(uploads)
+    findings |= own_tests(uploads_by_learner, findings, listing.files, recogniser, only)
+    # Only an answer that no course system has named is dated by when its file was saved.
+    other_answers = [upload for upload in other_uploads if named_by_people[upload.path]]
+    saved_at = _trusted_times(listing, other_answers)
+    facts = DownloadFacts(
+        listing=listing,
+        recogniser=recogniser,
+        findings=findings,
+        saved_at=saved_at,
+        ownerless=_ownerless(findings, uploads),
+        due=due,
+        only=only,
+    )
+
+    found = SortedDownload(layout.system, title=_title(layout.system, uploads))
+    used = _add_learners(found, uploads_by_learner, facts)
+    for upload in facts.ownerless:
+        if upload.path not in used:
+            _add_stray(found, upload.path, findings[upload.path])
+    found.sort_submissions()
+    found.assigned = sorted(set(only) or {submission.exercise for submission in found.submissions})
+    return found
+
+
+def _findings(listing: Listing, layout: Layout, recogniser: Recogniser) -> Findings:
+    """Classify each file of the download, in the order of the paths."""
+    by_path = {upload.path: upload for upload in layout.uploads}
+    findings = {}
+    for path in sorted((*listing.files, *listing.refused)):
+        upload = by_path.get(path)
+        if upload and upload.is_receipt:
+            findings[path] = Finding(why_not=f"{layout.system} wrote it", is_generated=True)
+        elif path in listing.refused:
+            findings[path] = Finding(why_not=listing.refused[path], could_be_work=True)
+        else:
+            findings[path] = recogniser.finding(upload.own_path if upload else path, listing.files[path])
+    return findings
+
+
+def _find_owners(
+    answers: Mapping[PurePosixPath, Sequence[str]],
+    layout: Layout,
+    download_name: str,
+    names: NameReader,
+    is_enrolled: Callable[[str], bool],
+) -> list[Upload]:
+    """Find the learners of the files that no course system named. `answers` has each file's exercises."""
+    system_folders = set(chain.from_iterable(upload.path.parents for upload in layout.uploads))
+    uploads = plain_uploads(answers, names, system_folders, is_enrolled)
+    if uploads or layout.uploads or not any(answers.values()):
+        return uploads
+    # There are answers, but no path names anybody: the download is one learner's own folder.
+    return [Upload(path, name=download_name, id="", own_path=path, home=path.parts) for path in answers]
+
+
+def _ownerless(paths: Iterable[PurePosixPath], uploads: Sequence[Upload]) -> list[Upload]:
+    """Return the files that no learner was found for, as uploads without a name."""
+    owned = {upload.path for upload in uploads}
+    return [
+        Upload(path, name="", id="", own_path=path)
+        for path in paths
+        if path not in owned and path.name not in INDEXES
+    ]
+
+
+def _title(layout: str, uploads: Sequence[Upload]) -> str:
+    """Return the assignment's title, which only Blackboard puts into its file names; "" if it's unclear."""
+    titles = {upload.assignment for upload in uploads}
+    return titles.pop() if layout == "Blackboard" and len(titles) == 1 else ""
+
+
+def _group_by_learner(uploads: Iterable[Upload]) -> list[list[Upload]]:
+    """Group files by the learner's id and address, or else by name. People mistype ids in Gradescope."""
+    people: dict[tuple[str, str], list[Upload]] = {}
+    for upload in sorted(uploads, key=lambda upload: upload.path):
+        email_or_name = upload.email.casefold() if upload.id else folded(upload.name)
+        people.setdefault((upload.id, email_or_name), []).append(upload)
+    if len(people) > MOST_LEARNERS:
+        raise ExerciseError(
+            f"The download has {len(people):,} learners, and the limit is {MOST_LEARNERS:,}. Grade it in parts."
+        )
+    return list(people.values())
+
+
+def _trusted_times(listing: Listing, answers: Sequence[Upload]) -> dict[PurePosixPath, float]:
+    """Return when each file was saved; nothing if the times only show when the folder was copied."""
+    dated = [answer for answer in answers if answer.path in listing.saved_at]
+    times = {answer.path: listing.saved_at[answer.path] for answer in dated}
+    if len({answer.name for answer in dated}) < FEWEST_COPIED:
+        return times
+    is_copy = max(times.values()) - min(times.values()) < COPIED_WITHIN_SECONDS
+    return {} if is_copy else times
+
+
+def _add_learners(
+    found: SortedDownload, uploads_by_learner: Sequence[Sequence[Upload]], facts: DownloadFacts
+) -> set[PurePosixPath]:
+    """Add each learner to `found`. Return the paths of all answers and helper modules."""
+    learners = []
+    for uploads in uploads_by_learner:
+        is_test_student = found.layout == "Canvas" and letters(uploads[0].name) in TEST_STUDENT
+        # Alone, the Test Student is a teacher who tries the assignment out, and is graded.
+        if is_test_student and len(uploads_by_learner) > 1:
+            found.strays |= {upload.path: "it's from Canvas's Test Student" for upload in uploads}
+        else:
+            learners.append(uploads)
+
+    name_counts = Counter(folded(uploads[0].name) for uploads in learners)
+    used: set[PurePosixPath] = set()
+    for uploads in learners:
+        used |= add_learner(found, uploads, facts, has_namesake=name_counts[folded(uploads[0].name)] > 1)
+    return used
+
+
+def _add_stray(found: SortedDownload, path: PurePosixPath, finding: Finding) -> None:
+    """Record a file that is nobody's, and a doubt if it may be somebody's work."""
+    why = finding.why_not or "its name doesn't say whose it is"
+    found.strays[path] = why
+
+    is_code = PYTHON.search(path.name) or is_notebook(path.name)
+    is_somebodys_code = is_code and not finding.is_generated
+    if finding.exercises or finding.could_be_work or is_somebodys_code:
+        found.doubts.append(f"Nobody's file: {path}: {why}.")

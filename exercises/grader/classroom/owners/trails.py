@@ -1,0 +1,126 @@
+"""Reads from a file's path the names that may be its learner's. plain_layout.py then chooses among them.
+
+These names, outermost first, are the file's trail. Words that name nobody, like "answers" or "ex01", are
+left out:
+
+    CS 340/Section A/ada/answers/ex01.py  ->  CS 340, Section A, ada
+    Monday/bo_ex01.py                     ->  Monday, bo
+
+A `NameReader` parses one part of a path. Its result's `person` is what is left without the exercise and such
+words: "bo" for `bo_ex01.py`, and "" for `answers`. `folded` puts a name in lower case with spaces for
+underscores, to compare spellings.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import PurePosixPath
+
+from exercises.grader.classroom.downloads.file_names import ENDINGS, EXERCISE, NameReader
+from exercises.grader.classroom.downloads.spelling import folded, spaced
+
+LONGEST_NAME = 100  # characters; anything longer isn't taken for a name
+
+
+@dataclass(frozen=True, slots=True)
+class PathName:
+    """One name in a trail.
+
+    Args:
+        name: As the path spells it.
+        home: The parts of the path of the folder with this name, or of the folder that holds the file.
+        is_folder: Whether it's a folder's name, and not the file's own.
+        is_before_exercise: Whether an exercise follows it, as in ada_ex01.py.
+    """
+
+    name: str
+    home: tuple[str, ...]
+    is_folder: bool
+    is_before_exercise: bool
+
+    @property
+    def is_likely_a_person(self) -> bool:
+        """False for a word behind an exercise: in ex01_heap.py, `heap` may be a remark."""
+        return self.is_folder or self.is_before_exercise
+
+
+@dataclass(frozen=True, slots=True)
+class TrailedFile:
+    """A file of the download, with its trail."""
+
+    path: PurePosixPath
+    exercises: Sequence[str]  # the ids of those that it answers
+    trail: tuple[PathName, ...]
+    is_numbered: bool  # whether its name has a number like ex99, even if there is no such exercise
+    is_late: bool
+
+
+def read_trails(
+    answers: Mapping[PurePosixPath, Sequence[str]],
+    names: NameReader,
+    ignored_folders: Collection[PurePosixPath],
+) -> list[TrailedFile]:
+    """Return each file with its trail, which can be empty.
+
+    Args:
+        answers: Every file, with the exercises that it answers.
+        names: Reads the names of files and folders.
+        ignored_folders: Folders that are known to be no learner's.
+    """
+    files = [_read_trail(path, exercises, names, ignored_folders) for path, exercises in answers.items()]
+    if not any(file.trail and file.exercises for file in files):
+        return files
+
+    # "main" usually names nobody. But beside `ada/ex01.py`, `main/ex01.py` must be somebody's too.
+    # A folder counts as shared if it holds a file that has a trail, so it can't be that somebody's own.
+    shared_folders = set(ignored_folders)
+    for file in files:
+        if file.trail:
+            shared_folders.update(file.path.parents)
+    return [
+        _with_fallback_trail(file, shared_folders) if file.exercises and not file.trail else file
+        for file in files
+    ]
+
+
+def _read_trail(
+    path: PurePosixPath, exercises: Sequence[str], names: NameReader, ignored_folders: Collection[PurePosixPath]
+) -> TrailedFile:
+    is_zip = path.suffix.lower() == ".zip"  # a zip file that couldn't be opened counts as a folder
+    file_name = names.folder(path.name) if is_zip else names.file(path.name)
+    all_names = [*map(names.folder, path.parts[:-1]), file_name]
+
+    trail: list[PathName] = []
+    for depth, name in enumerate(all_names, 1):
+        parts = path.parts[:depth]
+        if ignored_folders and PurePosixPath(*parts) in ignored_folders:
+            continue
+        if not name.person or len(name.person) > LONGEST_NAME or not name.person.isprintable():
+            continue
+        # In `Ada Quill/ada_ex01.py` the file names nobody new.
+        if trail and set(folded(name.person).split()) <= set(folded(trail[-1].name).split()):
+            continue
+        is_folder = is_zip or depth < len(all_names)
+        home = parts if is_folder else parts[:-1]
+        trail.append(PathName(name.person, home, is_folder, is_before_exercise=name.is_person_first))
+
+    is_late = any(name.is_late for name in all_names)
+    return TrailedFile(path, exercises, tuple(trail), file_name.is_numbered, is_late)
+
+
+def _with_fallback_trail(file: TrailedFile, shared_folders: Collection[PurePosixPath]) -> TrailedFile:
+    """Take the outermost unshared name in a file's path for its learner, even a generic one like "main"."""
+    outermost_first = list(reversed(file.path.parents[:-1]))  # the last parent is "."
+    if file.is_numbered:
+        outermost_first.append(file.path)
+
+    for path in outermost_first:
+        stem = ENDINGS.sub("", spaced(path.name))  # with plain spaces, and without endings such as ".py"
+        name = EXERCISE.split(stem)[0].strip(" _.+-")  # "main" of "main_ex01"
+        if path in shared_folders or not name or not name.isprintable():
+            continue
+        if path == file.path:
+            owner = PathName(name, path.parts[:-1], is_folder=False, is_before_exercise=True)
+        else:
+            owner = PathName(name, path.parts, is_folder=True, is_before_exercise=False)
+        return replace(file, trail=(owner,), is_late=False)  # a folder called "late" is now the learner's name
+    return file

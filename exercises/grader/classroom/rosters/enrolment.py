@@ -1,0 +1,101 @@
+"""Writes the result of matching.py into the learners: ids, lateness, who is missing, and flags.
+
+The *download* has a class's work, sorted into learners and submissions. A *roster* is a teacher's list of the
+class, with an `Entry` for each person. A *label* is a learner's name, made unique. A *flag* asks the teacher to
+decide about one learner, and a *doubt* about the download as a whole.
+
+`Matches` says how the learners fit one roster:
+
+    entries   by label, the entry of each matched learner; `rules` says how each was matched, such as by id
+    unclear   by label, the entries of a learner who fits several, or who shares one with another learner
+    disputed  by label, the evidence for which a match was undone
+    unknown   the labels of the learners who fit no entry
+    missing   the entries of the people who handed in nothing
+
+`jobkit grade` calls `flag_unmatched` for each roster, then `enrol` with the class list, and then `flag_absent`
+for each roster. That order matters: `flag_absent` flags the missing learners that `enrol` has added.
+"""
+
+from collections.abc import Callable
+
+from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.owners.learners import Learner, SortedDownload
+from exercises.grader.classroom.rosters import name_keys as keys
+from exercises.grader.classroom.rosters.matching import Matches
+from exercises.grader.classroom.rosters.roster import Roster
+from exercises.grader.classroom.rosters.roster_entry import Entry
+
+MOST_NAMED = 5  # roster entries in one flag
+
+
+def flag_unmatched(download: SortedDownload, roster: Roster, matches: Matches, *, needs_all: bool) -> None:
+    """Flag the learners without a sure roster entry.
+
+    One who isn't on the roster is flagged only with `needs_all`, or if somebody on it has no submission.
+    """
+    file_name = roster.path.name
+    owners = {entry: download.learners[label] for label, entry in matches.entries.items()}
+    for label, entries in matches.unclear.items():
+        fits = " or ".join(
+            f"{entry.name} ({entry.id})" if entry.id else entry.name for entry in entries[:MOST_NAMED]
+        )
+        if len(entries) == 1:
+            fits += ", and so does another learner"
+            if owner := owners.get(entries[0]):  # the two may be one person with two submissions
+                owner.flags.append(f"In {file_name}, {label} fits their row too.")
+        download.learners[label].flags.append(f"In {file_name} this learner fits {fits}.")
+
+    for label, why in matches.disputed.items():
+        download.learners[label].flags.append(f"In {file_name}, {why}.")
+    if needs_all or matches.missing:
+        for label in matches.unknown:
+            download.learners[label].flags.append(f"Not found in {file_name}.")
+
+
+def enrol(download: SortedDownload, matches: Matches) -> None:
+    """Copy ids and lateness from the roster to the learners, and add the people who handed in nothing."""
+    handed_in: dict[str, list[str]] = {}
+    for submission in download.submissions:
+        handed_in.setdefault(submission.learner, []).append(short_name(submission.exercise))
+
+    for label, entry in matches.entries.items():
+        learner = download.learners[label]
+        learner.id = learner.id or entry.id
+        if entry.is_late and not learner.late:
+            learner.late = handed_in.get(label, [])  # the roster doesn't say which exercise, so all are late
+    for entry in matches.missing:
+        download.add(Learner(entry.name, entry.id, is_missing=True))
+
+
+def flag_absent(
+    download: SortedDownload, roster: Roster, matches: Matches, awaits_grading: Callable[[Entry], bool]
+) -> None:
+    """Flag each learner whose submission the course system shows, but the download lacks.
+
+    Also flag Moodle's drafts: their files are in the download, although they weren't handed in.
+    `awaits_grading` returns whether the gradebook shows ungraded work for an entry.
+    """
+    for label, entry in matches.entries.items():
+        if entry.status.startswith("Draft") and label in download.learners:
+            download.learners[label].flags.append(
+                f"{roster.path.name} shows this work as a draft, not submitted."
+            )
+
+    # Moodle's status is in the course's language. To learn its word for "submitted", look at the learners who
+    # were matched by id: their files came through Moodle, and not by email.
+    matched_by_id = [entry for label, entry in matches.entries.items() if matches.rules[label] == keys.ID]
+    submitted_statuses = {entry.status for entry in matched_by_id if entry.status}
+
+    flag = (
+        f"{roster.path.name} shows a submission, but the download has none. Is it older, or only one group's?"
+    )
+    missing = {
+        (learner.name, learner.id): learner for learner in download.learners.values() if learner.is_missing
+    }
+    for entry in matches.missing:
+        if not (entry.has_submitted or entry.status in submitted_statuses or awaits_grading(entry)):
+            continue
+        if learner := missing.get((entry.name, entry.id)):
+            learner.flags.append(flag)
+        else:  # the missing learners were taken from another roster
+            download.doubts.append(f"{entry.name}: {flag}")

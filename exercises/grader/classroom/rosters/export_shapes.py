@@ -1,0 +1,154 @@
+"""Recognises which course system exported a table, and finds its columns. roster.py calls `export_of`.
+
+Headings are translated, so each system is known by its shape: a few fixed headings, the form of an assignment's
+heading, or the values in a column. Sources: Canvas, lib/gradebook_importer.rb; Moodle,
+mod/assign/gradingtable.php and grade/export; the help pages of Blackboard and Brightspace on uploads.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+
+from exercises.grader.classroom.downloads.spelling import letters, spaced
+from exercises.grader.classroom.rosters.exports import (
+    BLACKBOARD,
+    BRIGHTSPACE,
+    CANVAS,
+    MOODLE_GRADEBOOK,
+    WORKSHEET,
+    Column,
+    Export,
+    PersonField,
+    points_possible,
+)
+from exercises.grader.classroom.rosters.table_cells import EXPONENT, NUMBER, cell, without_thousands
+
+PARTICIPANT = re.compile(r"(?P<word>[^\W\d][^\d@]*?) ?(?P<id>\d+)")
+"""The first column of Moodle's worksheet: `Participant 11`, `Teilnehmer/in11`."""
+_KNOWN_PARTICIPANT = re.compile(r"(?i)participante?|partecipante|teilnehmer(?:/in|in)?|deelnemer")
+
+# The heading of an assignment's column, in each system.
+_ASSIGNMENT_HEADINGS = {
+    # like "ex01 (4711)"
+    CANVAS: re.compile(r"(?P<title>.+) \(\d+\)"),
+    # like "ex01 Points Grade <Numeric MaxPoints:10>"
+    BRIGHTSPACE: re.compile(
+        rf"(?i)(?P<title>.+) Points Grade(?: <(?:.*MaxPoints: ?(?P<maximum>[\d.,]+{EXPONENT}))?.*>)?"
+    ),
+    # like "ex01 [Total Pts: 10 Score] |500100"; a total says "up to 110"
+    BLACKBOARD: re.compile(
+        rf"(?P<title>.+?) ?\[[^][]*?(?P<maximum>\d+(?:[.,]\d+|[ ']\d{{3}})*{EXPONENT}) ?"
+        r"(?P<shown_as>[^][\d]*)\] ?\| ?\d+"
+    ),
+    # like "Assignment: ex01 (Real)"
+    MOODLE_GRADEBOOK: re.compile(r"(?P<title>.+) \((?P<shown_as>[^()\d]+)\)"),
+}
+# How a column is shown, in several languages, if not as points: as a percentage, a letter or text.
+_NOT_POINTS = re.compile(r"(?i)percent|pro[zc]ent|pourcent|porcent|lett|letra|buchst|text|complete|feedback")
+_TOTAL = re.compile(r"(?i) total \(|\bup to\b")
+
+
+def export_of(rows: Sequence[list[str]]) -> Export:
+    """Recognise the course system and the columns of a table whose first row has the headings."""
+    headings = [spaced(heading) for heading in rows[0]]
+    heading_keys = [letters(heading) for heading in headings]
+    body = [row for row in rows[1:] if "".join(row).strip()]
+
+    # These are the headings without case and gaps: "SIS Login ID" is "sisloginid".
+    if {"id", "section", "sisloginid"} <= set(heading_keys) or heading_keys[:2] == ["student", "id"]:
+        return Export(CANVAS, {}, tuple(_assignments(CANVAS, headings, points_possible(body))))
+    if "endoflineindicator" in heading_keys or "orgdefinedid" in heading_keys:
+        return Export(BRIGHTSPACE, {}, tuple(_assignments(BRIGHTSPACE, headings)))
+    if len(headings) > 1 and any(map(_ASSIGNMENT_HEADINGS[BLACKBOARD].fullmatch, headings)):
+        first_columns = (PersonField.LAST_NAME, PersonField.FIRST_NAME, PersonField.LOGIN, PersonField.ID)
+        people = dict(enumerate(first_columns[: len(headings)]))  # the teacher may have deleted columns
+        return Export(BLACKBOARD, people, tuple(_assignments(BLACKBOARD, headings)))
+    return _worksheet(headings, body) or _moodle_gradebook(headings, body) or Export()
+
+
+def _assignments(system: str, headings: Sequence[str], maximums: Sequence[str] = ()) -> Iterator[Column]:
+    """Yield the columns with grades. Canvas has their `maximums` in a row; others have them in the headings."""
+    for index, heading in enumerate(headings):
+        maximum = without_thousands(cell(maximums, index))
+        if match := _ASSIGNMENT_HEADINGS[system].fullmatch(heading):
+            parts = match.groupdict()
+            maximum = without_thousands(parts.get("maximum") or maximum)
+            if system == BLACKBOARD:  # its 1,000 is read as a thousand
+                maximum = re.sub(r"[.,](?=\d{3}(?!\d))", "", maximum)
+            is_points = not _NOT_POINTS.search(parts.get("shown_as", "")) and not _TOTAL.search(heading)
+            yield Column(index, match["title"], maximum, is_points)
+        elif letters(maximum) == "readonly":  # Canvas has "(read only)" in place of a total's maximum
+            yield Column(index, heading, is_points=False)
+        elif NUMBER.fullmatch(maximum):  # added by hand: Canvas makes an assignment of it
+            yield Column(index, heading, maximum)
+
+
+def _addresses(headings: Sequence[str], body: Sequence[list[str]]) -> dict[int, PersonField]:
+    """Return the columns in which everybody has an email address, as entries for `Export.people`."""
+    columns = {}
+    for index in range(len(headings)):
+        if body and all(re.fullmatch(r"\S+@\S+", cell(row, index)) for row in body):
+            columns[index] = PersonField.LOGIN
+    return columns
+
+
+def _worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
+    """Recognise Moodle's grading worksheet, whose headings can be in any language. Return None if it's none.
+
+    Identifier      Full name  Status     Grade  Maximum grade
+    Participant 11  Ada Quill  Submitted         100.00
+    """
+    heading_keys = [letters(heading) for heading in headings]
+    id_index = heading_keys.index("identifier") if "identifier" in heading_keys else 0
+
+    # Every learner is called "Participant 11", with the same word. Somebody can have added a row of totals.
+    rows = []
+    words = set()
+    for row in body:
+        if participant := PARTICIPANT.fullmatch(cell(row, id_index)):
+            rows.append(row)
+            words.add(participant["word"])
+    if len(words) != 1 or len(rows) < len(body) / 2:
+        return None
+
+    people = {id_index: PersonField.ID}
+    maximum_index = _maximum_column(heading_keys, rows)
+    if maximum_index is None:  # the word alone has to show that it's a worksheet
+        return Export(WORKSHEET, people) if _KNOWN_PARTICIPANT.fullmatch(words.pop()) else None
+    grade_index = heading_keys.index("grade") if "grade" in heading_keys else maximum_index - 1
+
+    # With anonymous grading there is no name, and the second column is the status. Names are mostly distinct.
+    name_index = 1
+    has_room_for_names = id_index == 0 and grade_index > name_index + 1 and heading_keys[name_index] != "status"
+    if has_room_for_names and len({cell(row, name_index) for row in rows}) > len(rows) / 2:
+        people[name_index] = PersonField.NAME
+    grade = Column(grade_index, headings[grade_index], max(_numbers_at(maximum_index, rows)))
+    return Export(WORKSHEET, people | _addresses(headings, rows), (grade,))
+
+
+def _maximum_column(heading_keys: Sequence[str], rows: Sequence[list[str]]) -> int | None:
+    """Find a worksheet's maximum: by its English heading, or as the one number that every row has."""
+    if "maximumgrade" in heading_keys:
+        return heading_keys.index("maximumgrade") or None  # the first column is the learners'
+    for index in range(1, len(heading_keys)):
+        values = _numbers_at(index, rows)
+        is_one_number = len(values) == 1 and re.fullmatch(r"\d+[.,]\d\d", min(values))  # like 100.00
+        # If everybody has full marks already, this is the grade, and the maximum comes next.
+        if is_one_number and _numbers_at(index + 1, rows) != values:
+            return index
+    return None
+
+
+def _numbers_at(index: int, rows: Sequence[list[str]]) -> set[str]:
+    return {without_thousands(cell(row, index)) for row in rows}
+
+
+def _moodle_gradebook(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
+    """Read Moodle's gradebook: two names, ..., `Assignment: ex01 (Real)`, ..., and when it was downloaded."""
+    columns = list(_assignments(MOODLE_GRADEBOOK, headings))
+    # The last column is a Unix time.
+    is_stamped = bool(body) and all(re.fullmatch(r"1\d{9}", cell(row, len(headings) - 1)) for row in body)
+    is_english = any(heading.endswith(" (Real)") for heading in headings)
+    if not columns or not (is_stamped or is_english):
+        return None
+    people = {0: PersonField.FIRST_NAME, 1: PersonField.LAST_NAME} if is_stamped else {}
+    return Export(MOODLE_GRADEBOOK, people | _addresses(headings, body), tuple(columns))

@@ -1,0 +1,88 @@
+"""Describes a table that a course system exported: the system, and its columns. export_shapes.py finds both."""
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import Enum, auto
+
+from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.rosters.table_cells import NUMBER
+
+# `Roster` compares these with the names of the downloads' layouts, the keys of `layouts.READERS`.
+CANVAS = "Canvas"
+BLACKBOARD = "Blackboard"
+BRIGHTSPACE = "Brightspace"
+WORKSHEET = "Moodle"  # one assignment's grading worksheet, which has the same ids as its download
+MOODLE_GRADEBOOK = "Moodle's gradebook"
+
+
+NO_GRADE = {"", "-", "--", "\u2013", "\u2014", "N/A", "n/a", "NA"}
+# How "excused" or "exempt" begins in several languages, and the short form "EX".
+EXCUSED = re.compile(r"(?i)ex$|exe[mn]|excus|befreit|entschuldigt|vrijgest|dispens|isent|esonerat")
+
+
+_POINTS = re.compile(rf"(?:(?<![\w.,])(?:-?[.,](?=\d)|-))?{NUMBER.pattern}")  # also -2 and .5
+_LETTER_GRADE = re.compile(r"[A-F][+-]?")
+
+
+class PersonField(Enum):
+    """What a column says about a person."""
+
+    FIRST_NAME = auto()
+    LAST_NAME = auto()
+    NAME = auto()  # the whole name
+    LOGIN = auto()  # a username or an email address
+    ID = auto()
+    ROLE = auto()
+    GROUP = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Column:
+    """An assignment's column.
+
+    Args:
+        index: Its index in a row.
+        title: The assignment's name.
+        maximum_text: Its maximum as written, but without thousands separators; empty if the file has none.
+        is_points: False if it shows a percentage or a letter, so that a number there would be misread.
+        exercises: The ids of the exercises whose points go into it.
+    """
+
+    index: int
+    title: str
+    maximum_text: str = ""
+    is_points: bool = True
+    exercises: tuple[str, ...] = ()
+
+    @property
+    def maximum(self) -> float:
+        """The maximum as a number; 0 if there is none."""
+        return float(self.maximum_text.replace(",", ".")) if NUMBER.fullmatch(self.maximum_text) else 0
+
+
+@dataclass(frozen=True, slots=True)
+class Export:
+    """The course system that exported a table, and its columns with people and grades.
+
+    Args:
+        system: The course system; empty if the shape is unknown.
+        people: What each column about the person holds, by its index, as far as the shape shows that.
+        assignments: The columns with grades.
+    """
+
+    system: str = ""
+    people: Mapping[int, PersonField] = field(default_factory=dict)
+    assignments: tuple[Column, ...] = ()
+
+
+def is_grade(text: str, system: str) -> bool:
+    """Return whether a cell holds a grade, and isn't empty, excused or waiting to be graded."""
+    if system == BLACKBOARD:  # it writes "Needs Grading", in the course's language
+        return any(map(str.isdigit, text)) or bool(_LETTER_GRADE.fullmatch(text))
+    return text not in NO_GRADE and not EXCUSED.match(text)
+
+
+def points_possible(rows: Sequence[list[str]]) -> list[str]:
+    """Return the row in which Canvas has each assignment's maximum; empty if there is none."""
+    return next((row for row in rows if "pointspossible" in map(letters, row)), [])

@@ -1,0 +1,103 @@
+"""Looks for evidence against a match that matching.py has made, so that no grade goes to the wrong person.
+
+A match rests on one of id, login and name. It's disputed if another of them points to somebody else. For
+example, the download has "Ada Quill, id 4712", and on the roster 4712 is Bo Lark.
+
+A `Learner` is a person in the download of submissions, and an `Entry` is a row of the roster. The `layout` is
+the name of the course system that packed the download, and a `rule` names what matched, such as `keys.ID`.
+
+The functions in name_keys.py turn a name into a set of spellings. Two names fit if their sets overlap:
+
+    as_written("Ada Quill")       {"adaquill", "quillada"}
+    without_accents("Jo Müller")  the same for each ASCII form, such as "jomuller" and "jomueller"
+    shortened("Ada May Quill")    the same without the middle name, and so on; empty for two words
+    single_words("Ada Quill")     {"ada", "quill"}
+
+`letters` reduces one text to its letters and digits, and `look_up` returns the entries with any of some keys.
+"""
+
+import re
+import unicodedata
+
+from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.owners.learners import Learner
+from exercises.grader.classroom.rosters import name_keys as keys
+from exercises.grader.classroom.rosters.exports import BLACKBOARD
+from exercises.grader.classroom.rosters.roster import Roster
+from exercises.grader.classroom.rosters.roster_entry import Entry
+from exercises.grader.classroom.rosters.roster_index import index_entries, look_up
+
+NEAR_MATCHES = {keys.WITHOUT_ACCENTS, keys.WITHOUT_MIDDLE_NAMES, keys.PART_OF_THE_NAME}
+
+
+class MatchCheck:
+    """Checks the matches between one download and one roster."""
+
+    def __init__(self, roster: Roster, layout: str) -> None:
+        self._layout = layout
+        self._is_one_system = roster.is_from(layout)  # then both spell each name in the same way
+        self._by_name = index_entries(roster.entries, lambda entry: keys.as_written(entry.name))
+        self._by_id = index_entries(roster.entries, lambda entry: map(keys.id_key, entry.ids))
+
+    def objection(self, learner: Learner, entry: Entry, rule: str) -> str:
+        """Return why a learner may not be the person whom this rule matched them with; "" if all agrees."""
+        # In Gradescope learners type their id, so it can be somebody else's.
+        id_owners = self._by_id.get(keys.id_key(learner.id))
+        if self._layout == "Gradescope" and id_owners and entry not in id_owners:
+            owner = max(id_owners, key=lambda owner: owner.row)
+            return f"{learner.id} is {owner.name}, a different name"
+
+        if rule == keys.LOGIN_IN_THE_NAME:
+            return self._against_login_in_name(learner, entry)
+        if rule in {keys.ID, keys.LOGIN}:
+            return self._against_id(learner, entry)
+        return self._against_name(learner, entry, rule)
+
+    def _against_id(self, learner: Learner, entry: Entry) -> str:
+        """Object if a learner who matched by id or login has a different name."""
+        name_is_a_login = letters(learner.name) in {letters(learner.id), *keys.logins(entry)}
+        if not learner.id or name_is_a_login or not entry.has_name:
+            return ""  # there are no two names to compare
+
+        in_download = keys.without_accents(learner.name) | keys.shortened(learner.name)
+        on_roster = keys.without_accents(entry.name)
+        if in_download & (on_roster | keys.shortened(entry.name)):
+            return ""
+        if letters(learner.name).endswith(tuple(on_roster)):  # like "Team Red-Ada Quill"
+            return ""
+
+        # Two systems can differ, as "Bob Lark" and "Robert Lark" do. One word in common is enough then.
+        is_somebody_elses = look_up(self._by_name, keys.as_written(learner.name))
+        shares_a_word = keys.single_words(learner.name) & keys.single_words(entry.name)
+        if self._is_one_system or is_somebody_elses or not shares_a_word:
+            return f"{learner.id} is {entry.name}, a different name"
+        return ""
+
+    def _against_login_in_name(self, learner: Learner, entry: Entry) -> str:
+        """Object if the name and the login in a folder like `Lark, Bo(blark)` seem to be different people."""
+        # The name is what is left without the login's last occurrence, digits and brackets: "lark, bo".
+        login = max(keys.logins_and_ids(entry) & keys.login_parts(learner.name), key=len)
+        without_login = " ".join(learner.name.casefold().rsplit(login, 1))
+        name = re.sub(r"[^\w,]|\d", " ", without_login)
+
+        people_of_that_name = look_up(self._by_name, keys.as_written(name))
+        is_somebody_elses = people_of_that_name and entry not in people_of_that_name
+        # `Ada Lark` isn't Ada Quill, although Ada Quill's login is ada.
+        entry_words = keys.single_words(entry.name)
+        is_coincidence = letters(login) in entry_words and keys.single_words(name) - entry_words
+        return f"{login} is {entry.name}, a different name" if is_somebody_elses or is_coincidence else ""
+
+    def _against_name(self, learner: Learner, entry: Entry, rule: str) -> str:
+        """Object if a learner who matched by name has another spelling in the same system, or another login."""
+        if self._is_one_system and rule in NEAR_MATCHES:
+            composed = unicodedata.normalize("NFC", learner.name)
+            if keys.as_written(composed).isdisjoint(keys.as_written(entry.name)):
+                return f"the nearest name is {entry.name}, but one system spells a name one way"
+
+        # matching.py tries the rules for logins before those for names, and none has fitted. So if the learner
+        # and the entry both have a username, or both have an address, then those must differ.
+        login = learner.id if self._layout == BLACKBOARD else learner.email
+        comparable = [other for other in entry.logins if ("@" in other) == ("@" in login)]
+        if login and comparable and rule != keys.ID_AND_NAME:
+            return f"{entry.name} is {comparable[0]}, not {login}"
+        return ""

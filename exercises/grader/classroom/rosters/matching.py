@@ -1,0 +1,154 @@
+"""Matches the download's learners with a roster. Where the evidence disagrees, the teacher decides.
+
+A `Learner` comes from the download, and has a label: their name, made unique. An `Entry` is a person on the
+roster. `jobkit grade` calls `match`, which pairs them by the rules in name_keys.py, and then undoes the pairs
+that match_check.py objects to. It changes no learner; enrolment.py does that with the result.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cache
+from itertools import chain
+
+from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.owners.learners import Learner, SortedDownload
+from exercises.grader.classroom.rosters import name_keys as keys
+from exercises.grader.classroom.rosters.match_check import MatchCheck
+from exercises.grader.classroom.rosters.name_keys import Rule
+from exercises.grader.classroom.rosters.roster import Roster
+from exercises.grader.classroom.rosters.roster_entry import Entry
+from exercises.grader.classroom.rosters.roster_index import Index, index_entries, look_up
+
+
+@dataclass(slots=True)
+class Matches:
+    """The result of matching. Learners are given by their labels.
+
+    Args:
+        entries: The roster entry of each matched learner.
+        rules: The name of the rule that matched each of them.
+        unclear: The learners who fit several entries, or share one with another learner, with those entries.
+        disputed: The learners whose match was undone, with the evidence against it.
+        unknown: The learners who fit no entry.
+        missing: The people on the roster who handed in nothing.
+    """
+
+    entries: dict[str, Entry] = field(default_factory=dict)
+    rules: dict[str, str] = field(default_factory=dict)
+    unclear: dict[str, list[Entry]] = field(default_factory=dict)
+    disputed: dict[str, str] = field(default_factory=dict)
+    unknown: list[str] = field(default_factory=list)
+    missing: list[Entry] = field(default_factory=list)
+
+    def undo(self, label: str) -> Entry:
+        """Undo a learner's match, and return the entry that they had."""
+        del self.rules[label]
+        return self.entries.pop(label)
+
+
+def match(found: SortedDownload, roster: Roster) -> Matches:
+    """Match learners with a roster's entries. A pair matches only if neither of them fits anybody else."""
+    matches = _match_by_rules(found, roster)
+    # Taken before any match is undone: the entry of a doubtful match isn't missing.
+    matched = set(matches.entries.values())
+    unmatched = [entry for entry in roster.entries if entry not in matched]
+
+    check = MatchCheck(roster, found.layout)
+    for label, entry in list(matches.entries.items()):
+        if objection := check.objection(found.learners[label], entry, matches.rules[label]):
+            matches.undo(label)
+            matches.disputed[label] = objection
+    _undo_ambiguous_logins(found, matches, unmatched)
+
+    possibly_present = _possibly_present(matches.unclear)
+    matches.missing = [entry for entry in unmatched if entry not in possibly_present]
+    return matches
+
+
+def _match_by_rules(found: SortedDownload, roster: Roster) -> Matches:
+    """Try the rules in order. The first by which a learner fits anybody decides, even if it's unclear whom."""
+    matches = Matches()
+    has_same_ids = roster.has_ids_of(found.layout)
+    remaining = {label: learner for label, learner in found.learners.items() if not learner.is_missing}
+    taken: set[Entry] = set()
+
+    for rule in keys.rules(has_same_ids=has_same_ids):
+        if not remaining:
+            break
+        claims = _claims(rule, remaining, roster, taken, has_same_ids=has_same_ids)
+        claim_counts = Counter(chain.from_iterable(claims))
+        for fitting, labels in claims.items():
+            entries = sorted(fitting, key=lambda entry: entry.row)
+            are_free = all(entry not in taken and claim_counts[entry] == 1 for entry in entries)
+            # Usually it's one learner and one entry. But a list that has Wei Lark twice, and nothing else
+            # about them, fits two Wei Larks in any order.
+            if are_free and _are_identical(entries) and len(labels) == len(entries):
+                matches.entries |= dict(zip(labels, entries, strict=True))
+                matches.rules |= dict.fromkeys(labels, rule.name)
+                taken |= fitting
+            else:
+                matches.unclear |= dict.fromkeys(labels, entries)
+            for label in labels:
+                del remaining[label]
+    matches.unknown = list(remaining)
+    return matches
+
+
+def _claims(
+    rule: Rule, learners: Mapping[str, Learner], roster: Roster, taken: set[Entry], *, has_same_ids: bool
+) -> dict[frozenset[Entry], list[str]]:
+    """Return the labels of the learners who fit anybody by a rule, grouped by the entries that they fit."""
+    index = index_entries(roster.entries, rule.entry_keys)
+    claims: dict[frozenset[Entry], list[str]] = {}
+    for label, learner in learners.items():
+        fitting = look_up(index, rule.learner_keys(learner))
+        # Under the same system another id is another person, whatever the name.
+        if has_same_ids and learner.id and rule.name != keys.ID:
+            fitting = frozenset(entry for entry in fitting if not entry.ids)
+        # Of two namesakes, one may have been found by a surer rule. That leaves the other.
+        if rule.name == keys.NAME and fitting - taken:
+            fitting -= taken
+        if fitting:
+            claims.setdefault(fitting, []).append(label)
+    return claims
+
+
+def _are_identical(entries: Iterable[Entry]) -> bool:
+    return len({(entry.name, entry.id) for entry in entries}) == 1
+
+
+def _undo_ambiguous_logins(found: SortedDownload, matches: Matches, unmatched: Iterable[Entry]) -> None:
+    """Mark a folder like `ada` as unclear if it matched a login, while another Ada has no submission."""
+    by_word = index_entries(unmatched, lambda entry: keys.single_words(entry.name))
+    for label, rule in list(matches.rules.items()):
+        learner = found.learners[label]
+        namesakes = sorted(by_word.get(letters(learner.name), ()), key=lambda entry: entry.row)
+        if rule == keys.LOGIN and not learner.id and namesakes:
+            matches.unclear[label] = [matches.undo(label), *namesakes]
+
+
+def _possibly_present(unclear: Mapping[str, list[Entry]]) -> set[Entry]:
+    """Return the roster entries not to count as missing, because ambiguous submissions may be theirs.
+
+    Of identical entries, only as many are returned as there are such learners.
+    """
+    possibly_present: set[Entry] = set()
+    for entries, learner_count in Counter(map(tuple, unclear.values())).items():
+        possibly_present.update(entries[:learner_count] if _are_identical(entries) else entries)
+    return possibly_present
+
+
+def enrolled_in(rosters: Sequence[Roster]) -> Callable[[str], bool]:
+    """Return a function that says whether the name of a file or folder fits anybody on the rosters."""
+    entries = list(chain.from_iterable(roster.entries for roster in rosters))
+    rules = keys.rules(has_same_ids=False) if entries else []
+
+    @cache
+    def index(rule: Rule) -> Index:
+        return index_entries(entries, rule.entry_keys)
+
+    def is_enrolled(name: str) -> bool:
+        return any(look_up(index(rule), rule.learner_keys(Learner(name))) for rule in rules)
+
+    return is_enrolled

@@ -1,0 +1,73 @@
+"""Reads a roster without known headings, such as a typed list of names. roster.py falls back on this.
+
+Each cell is known by its form, and a line that looks like a title is skipped:
+
+    CS 340 class list                        a title
+    1. Ada Quill <ada@example.edu>           a name and a login
+    Lark, Bo, 4712                           a name in two cells, and an id
+"""
+
+import re
+from collections.abc import Sequence
+
+from exercises.grader.classroom.downloads.spelling import words_of
+from exercises.grader.classroom.rosters.roster_entry import NO_LEARNER, Entry, clean_cell
+
+EMAIL = re.compile(r"[\w.+-]+@[\w.-]+")
+LIST_MARKER = re.compile(r"^(?:\d{1,3}[.)]|[-*\u2022]) ")  # "1. ", "1) ", or a bullet
+YEAR = re.compile(r"\b20\d\d\b")
+MAY_BE_TITLE = re.compile(
+    r"(?i)^#|:|\b(?:roster|list|course|class|export(?:ed)?|report|semester|generated|20\d\d)\b"
+)
+SURNAME_OR_TITLE = re.compile(r"(?i)\b(?:list|class|course)\b")
+NO_GIVEN_NAME = re.compile(
+    r"(?i)\b(?:students?|names?|participants?|learners?|spring|summer|fall|autumn|winter|my|of)\b|\d"
+)
+MOST_GIVEN_NAMES = 2
+MOST_NAME_CELLS = 2  # the surname, and the given names
+
+
+def guess_entry(row_index: int, row: Sequence[str]) -> Entry | None:
+    """Separate a row's addresses, ids and name by their form. Return None if the row is no person."""
+    line = LIST_MARKER.sub("", "\t".join(filter(None, map(clean_cell, row))))
+    if not any(map(str.isalnum, line)) or is_title(row):
+        return None
+
+    logins = EMAIL.findall(line)
+    cells = [text.strip(" <>()") for text in EMAIL.sub("", line).split("\t")]
+    ids = [text for text in cells if re.fullmatch(r"\S*\d\S*", text)]  # one word with a digit
+    texts = [text for text in cells if text and text not in ids]
+
+    # Two cells are the two halves of a name, unless the first is a whole one and more columns follow.
+    starts_with_whole_name = texts and " " in texts[0] and len(cells) > MOST_NAME_CELLS
+    name = texts[0] if starts_with_whole_name else ", ".join(texts[:MOST_NAME_CELLS])
+    if NO_LEARNER.fullmatch(name):
+        return None
+    substitutes = [*logins, *ids, line]
+    return Entry(row_index, name or substitutes[0], tuple(ids), tuple(logins))
+
+
+def is_title(row: Sequence[str]) -> bool:
+    """Return whether a row is a title or a footnote, and no person.
+
+    >>> [is_title([text]) for text in ("Class List", "Student list", "CS 340 class", "Franz List")]
+    [True, True, True, False]
+    """
+    cells = [text for text in map(clean_cell, row) if text]
+    if not cells:
+        return False
+    # Beside other cells, what looks like a year can be an id.
+    first_cell = YEAR.sub("", row[0]) if len(cells) > 1 else row[0]
+    if not MAY_BE_TITLE.search(first_cell):
+        return False
+    name = first_cell if " " in first_cell.strip() else " ".join(cells[:MOST_NAME_CELLS])
+    return not _is_name_like_a_title(name)
+
+
+def _is_name_like_a_title(text: str) -> bool:
+    """Return whether a text is a person called List, Class or Course: the rest must look like given names."""
+    name = re.sub(r"^\d{1,3}[.)] |\S+@\S+", "", text)  # without a list's number, or an address
+    rest = SURNAME_OR_TITLE.sub("", name, count=1)
+    if MAY_BE_TITLE.search(rest) or NO_GIVEN_NAME.search(rest):
+        return False
+    return any(map(str.isalpha, rest)) and len(words_of(rest)) <= MOST_GIVEN_NAMES

@@ -1,0 +1,103 @@
+"""Reads who is in the class from the file that `jobkit grade` gets as --roster or --gradebook.
+
+tables.py offers several readings of the file, such as one for each separator. If roster_headings.py finds known
+headings in one of them, roster_rows.py reads the people by those. Otherwise name_list.py guesses from the form
+of each cell.
+"""
+
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from exercises.grader import ExerciseError
+from exercises.grader.classroom.downloads.spelling import spaced
+from exercises.grader.classroom.owners.learners import MOST_LEARNERS
+from exercises.grader.classroom.rosters.export_shapes import export_of
+from exercises.grader.classroom.rosters.exports import BLACKBOARD, CANVAS, MOODLE_GRADEBOOK, WORKSHEET, Export
+from exercises.grader.classroom.rosters.name_list import guess_entry, is_title
+from exercises.grader.classroom.rosters.roster_entry import Entry
+from exercises.grader.classroom.rosters.roster_headings import (
+    NOT_IDENTIFYING,
+    person_fields,
+    table_from_headings,
+)
+from exercises.grader.classroom.rosters.roster_rows import read_entries
+from exercises.grader.classroom.rosters.tables import Table, readings
+
+
+@dataclass(frozen=True, slots=True)
+class Roster:
+    """A class list.
+
+    Args:
+        path: Its file.
+        table: Its rows, from the headings down.
+        entries: The learners in it.
+        export: The course system that exported it, if any, and its assignments' columns.
+        titles: The lines that were skipped in a list without headings, where a title can look like a name.
+        people: The indexes of the columns with names, ids and logins.
+    """
+
+    path: Path
+    table: Table
+    entries: tuple[Entry, ...]
+    export: Export = field(default_factory=Export)
+    titles: tuple[str, ...] = ()
+    people: tuple[int, ...] = ()
+
+    def is_from(self, layout: str) -> bool:
+        """Return whether this table comes from the same course system as a download with this layout."""
+        if self.export.system == MOODLE_GRADEBOOK:  # Moodle has two kinds of table, and one layout
+            return layout == WORKSHEET
+        return layout == self.export.system
+
+    def has_ids_of(self, layout: str) -> bool:
+        """Return whether each entry's first id is the one in the file names of a download with this layout."""
+        return self.export.system == layout and layout in {CANVAS, WORKSHEET, BLACKBOARD}
+
+
+def read_roster(path: Path, heading: str | None = None) -> Roster:
+    """Read a course system's export, a spreadsheet, or a list with a name on each line.
+
+    Args:
+        path: The file.
+        heading: One of its headings. That shows which row has them, where none of them is known.
+
+    Raises:
+        ExerciseError: It's no table, names nobody, or names too many.
+    """
+    tables = readings(path)
+    if table_with_headings := table_from_headings(tables):
+        roster = _with_headings(path, table_with_headings)
+    else:
+        # The right separator is the one that splits the most rows.
+        table = max(tables, key=lambda table: sum(len(row) > 1 for row in table.rows), default=Table([]))
+        roster = _without_known_headings(path, table, heading)
+
+    if not roster.entries:
+        raise ExerciseError(f"{path} names nobody. It needs a name on each line, or a column headed Name.")
+    if len(roster.entries) > MOST_LEARNERS:
+        raise ExerciseError(f"{path} names {len(roster.entries):,} people, and the limit is {MOST_LEARNERS:,}.")
+    return roster
+
+
+def _with_headings(path: Path, table: Table) -> Roster:
+    """Read a table whose first row has the headings."""
+    export = export_of(table.rows)
+    fields = person_fields(table.rows[0], export)
+    entries = read_entries(table, fields, export)
+    identifying_columns = tuple(index for index in fields if fields[index] not in NOT_IDENTIFYING)
+    return Roster(path, table, tuple(entries), export, people=identifying_columns)
+
+
+def _without_known_headings(path: Path, table: Table, heading: str | None) -> Roster:
+    """Read each row as a person. If the teacher named a `heading`, only the rows below it count."""
+    first_row = 0
+    for top, row in enumerate(table.rows):
+        if heading and spaced(heading) in map(spaced, row):
+            table = replace(table, rows=table.rows[top:])
+            first_row = 1
+            break
+
+    titles = [", ".join(filter(None, map(spaced, row))) for row in table.rows if is_title(row)]
+    entries = [guess_entry(index, table.rows[index]) for index in range(first_row, len(table.rows))]
+    return Roster(path, table, tuple(filter(None, entries)), titles=tuple(titles))

@@ -1,0 +1,62 @@
+"""`Entry`, one person on a roster, and the cleaning of a roster's cells."""
+
+import re
+import unicodedata
+from dataclasses import dataclass
+
+from exercises.grader.classroom.downloads.spelling import spaced
+
+# Rows that stand among the learners but are none, such as "Points Possible" or "24 students".
+NO_LEARNER = re.compile(r"(?i)points possible|student, test|test student|(?:grand )?total\b.*|average|\d+ \w+s")
+_SPREADSHEET_MARKS = re.compile(
+    r"""
+      ^[#']               # Brightspace's #4711, and Excel's '4711
+    | ^=" | (?<=\d)"$     # Excel's ="04711"
+    | (?<=\d)[.,]0+$      # 4711.0
+    | ^-$                 # an empty cell
+    """,
+    re.VERBOSE,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """One person on a roster.
+
+    Args:
+        row: The index of their row in the table.
+        name: As written.
+        ids: Student numbers and the like; in Canvas's and Moodle's files the system's own id comes first.
+        logins: Usernames and email addresses.
+        is_late: Whether Moodle's status says so.
+        groups: The teams that they may be in.
+        status: What Moodle's worksheet says of their submission, in any language.
+        has_submitted: Whether that worksheet shows a submission.
+        is_locked: Whether that worksheet says that their grade can't be changed.
+        has_name: False if `name` is only their login or number.
+    """
+
+    row: int
+    name: str
+    ids: tuple[str, ...] = ()
+    logins: tuple[str, ...] = ()
+    is_late: bool = False
+    groups: tuple[str, ...] = ()
+    status: str = ""
+    has_submitted: bool = False
+    is_locked: bool = False
+    has_name: bool = True
+
+    @property
+    def id(self) -> str:
+        """The first id, or else the first login; empty if there is neither."""
+        return next(iter((*self.ids, *self.logins)), "")
+
+
+def clean_cell(written: str) -> str:
+    """Return a cell without what spreadsheets add to it.
+
+    >>> clean_cell("#4711"), clean_cell(" 4711.0")
+    ('4711', '4711')
+    """
+    return _SPREADSHEET_MARKS.sub("", spaced(unicodedata.normalize("NFC", written)))

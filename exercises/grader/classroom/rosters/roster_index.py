@@ -1,0 +1,23 @@
+"""Looks up a roster's entries by keys, such as the spellings of their names that name_keys.py makes."""
+
+from collections.abc import Callable, Iterable
+from itertools import chain
+
+from exercises.grader.classroom.rosters.roster_entry import Entry
+
+Index = dict[str, set[Entry]]
+"""A roster's entries, by each key that they have."""
+
+
+def index_entries(entries: Iterable[Entry], keys_of: Callable[[Entry], Iterable[str]]) -> Index:
+    """File each entry under all of its keys."""
+    index: Index = {}
+    for entry in entries:
+        for key in keys_of(entry):
+            index.setdefault(key, set()).add(entry)
+    return index
+
+
+def look_up(index: Index, wanted_keys: Iterable[str]) -> frozenset[Entry]:
+    """Return the entries that have any of these keys."""
+    return frozenset(chain.from_iterable(index.get(key, ()) for key in wanted_keys))

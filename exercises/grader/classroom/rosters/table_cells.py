@@ -1,0 +1,55 @@
+"""Reads the cells of a gradebook, whose numbers can be in any locale: 1,000.50 or 1.000,50 or 1 000,50."""
+
+import re
+from collections.abc import Sequence
+
+from exercises.grader.classroom.downloads.spelling import spaced
+
+EXPONENT = r"(?:[eE][-+]?\d\d?)?"  # a spreadsheet can save 100 as 1.00E+02
+NUMBER = re.compile(rf"\d+(?:[.,]\d+)?{EXPONENT}")
+
+AMBIGUOUS = re.compile(r"[1-9]\d{0,2}[.,]\d{3}")
+"""A number like 1,000, which is a thousand in English and one in German."""
+
+_GROUPED = re.compile(
+    r"""[1-9]\d{0,2}
+    (?P<separator>[., '\u2019])\d{3} (?:(?P=separator)\d{3})*  # the thousands
+    (?:(?!(?P=separator))[.,]\d+)?                             # the decimals, behind another mark
+    """,
+    re.VERBOSE,
+)
+_POINTS = re.compile(
+    rf"""(?: (?<![\w.,]) (?: -?[.,](?=\d) | - ) )?  # the start of .5, -.5 or -2, unless it follows a word
+    {NUMBER.pattern}
+    """,
+    re.VERBOSE,
+)
+# A mark that can only separate thousands: the comma in 1,000.00, or the space in 1 000.
+_THOUSANDS = re.compile(r"(?<=\d)(?:[.,](?=\d{3}[.,]\d)|[ '](?=\d{3}(?!\d)))")
+
+
+def cell(row: Sequence[str], index: int) -> str:
+    """Return a row's cell with its whitespace tidied; empty if the row is too short."""
+    return spaced(row[index]) if index < len(row) else ""
+
+
+def number_in(grade: str) -> float | None:
+    """Return the points in a cell; None for a word, a letter or a percentage.
+
+    >>> [number_in(text) for text in ("31,20", "1,000.00", "Needs Grading(30.00)", "B+", "85 %")]
+    [31.2, 1000.0, 30.0, None, None]
+    """
+    found = _POINTS.search(_THOUSANDS.sub("", grade))
+    return float(found[0].replace(",", ".")) if found and "%" not in grade else None
+
+
+def without_thousands(number: str) -> str:
+    """Drop the separators between a number's thousands, unless one could be its decimal mark.
+
+    >>> [without_thousands(text) for text in ("1,000.00", "1.000,00", "1 000", "1,000")]
+    ['1000.00', '1000,00', '1000', '1,000']
+    """
+    grouped = _GROUPED.fullmatch(number)
+    if not grouped or AMBIGUOUS.fullmatch(number):
+        return number
+    return number.replace(grouped["separator"], "")

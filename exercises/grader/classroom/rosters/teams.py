@@ -1,0 +1,70 @@
+"""Gives a team's submission to each of its members, as a roster's column of groups lists them.
+
+In a group assignment, a "learner" of the download can be a team, such as "Team Red". `jobkit grade` calls
+`share_with_members` before it matches the learners with the roster.
+Names are compared as `letters` writes them: "teamred".
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.owners.learners import SortedDownload
+from exercises.grader.classroom.rosters.roster import Roster
+from exercises.grader.classroom.rosters.roster_entry import Entry
+
+
+def share_with_members(found: SortedDownload, rosters: Sequence[Roster]) -> None:
+    """Replace each team in the download by its members, and give each of them the team's submissions."""
+    for roster in rosters:
+        members_by_folder = _members_by_folder(found, roster)
+        people = {letters(entry.name) for entry in roster.entries}
+        for label, learner in list(found.learners.items()):
+            name = letters(learner.name)
+            if name in members_by_folder and name not in people:  # a person's name wins over a team's
+                _replace_team(
+                    found, label, members_by_folder[name], has_same_ids=roster.has_ids_of(found.layout)
+                )
+    found.sort_submissions()
+
+
+def _members_by_folder(found: SortedDownload, roster: Roster) -> dict[str, list[Entry]]:
+    """Return who gets the work in a folder, for each name that a team's folder can have."""
+    members_by_folder: dict[str, list[Entry]] = {}
+    for entry in roster.entries:
+        for group in entry.groups:
+            members_by_folder.setdefault(letters(group), []).append(entry)
+
+    # A folder can be called `Team Red-Ada Quill`. If the team has one such folder, that names who handed the
+    # work in for all. If it has several, each member has a copy.
+    folders = {letters(learner.name) for learner in found.learners.values()}
+    for team_name, members in list(members_by_folder.items()):
+        own_folders = {team_name + letters(member.name): member for member in members}
+        member_folders = [folder for folder in own_folders if folder in folders]
+        for folder in member_folders:
+            members_by_folder[folder] = members if len(member_folders) == 1 else [own_folders[folder]]
+    return members_by_folder
+
+
+def _replace_team(found: SortedDownload, label: str, members: Sequence[Entry], *, has_same_ids: bool) -> None:
+    """Replace the team with this label by one learner for each member, each with the team's submissions."""
+    team = found.learners.pop(label)
+    team_work = [submission for submission in found.submissions if submission.learner == label]
+    found.submissions = [submission for submission in found.submissions if submission.learner != label]
+
+    somebody_submitted = any(member.has_submitted for member in members)
+    for member in members:
+        learner = replace(
+            team,
+            name=member.name,
+            # Not the team's id: a group's number can be a participant's too.
+            id=member.id if has_same_ids else "",
+            email=next((login for login in member.logins if "@" in login), ""),
+            team=team.name,
+            flags=team.flags.copy(),
+            late=team.late.copy(),
+        )
+        if somebody_submitted and not member.has_submitted:
+            learner.flags.append(f"The worksheet shows no submission, although {team.name} has one.")
+        member_label = found.add(learner)
+        found.submissions += [replace(submission, learner=member_label) for submission in team_work]

@@ -1,0 +1,215 @@
+"""Calls a handler, plain or `async`, and describes how it ended in plain values: an `Ending`.
+
+Start at `run_handler`, which a worker's thread calls for each job. `finished` awaits what an `async` handler
+returned, and `failure_from` turns an error into text and a traceback.
+
+The objects that a handler returns or raises are the user's code, which can raise or hang even in `__str__`. So
+they never leave the handler's thread. That's also why the code asks `issubclass(type(x), ...)`: `isinstance`
+can read the object's own `__class__`.
+"""
+
+import inspect
+import traceback
+from collections.abc import Awaitable, Callable, Coroutine, Iterator
+from contextlib import suppress
+from types import AsyncGeneratorType, CoroutineType, FrameType, GeneratorType
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
+
+from jobqueue.arguments import check_integer, check_text, error_text, json_text
+from jobqueue.handlers import NEVER_RUNS, Context, Handler, PermanentError, RetryAfter
+from jobqueue.worker.django_connections import with_own_connections
+
+if TYPE_CHECKING:
+    from asyncio import Task
+
+LONGEST_TRACEBACK = 16_000
+"""The most characters of a traceback to store. A longer one loses its beginning."""
+
+
+class Ending(NamedTuple):
+    """How a handler ended, in plain values.
+
+    Attributes:
+        result: what to store, if it returned.
+        warning: why what it returned can't be stored.
+        error: what it raised; None if it returned. The next three fields are the arguments of `fail`.
+        returned_false: it returned False, which looks like a failure and isn't one.
+        is_released: the worker's stop caused the error, so the job goes back and the attempt doesn't count.
+    """
+
+    result: str | None = None
+    warning: str | None = None
+    error: str | None = None
+    permanent: bool = False
+    retry_after_millis: int | None = None
+    traceback: str | None = None
+    returned_false: bool = False
+    is_released: bool = False
+
+
+OnTask = Callable[["Task[Any]"], None]
+"""A callback that receives the `asyncio` task in which an `async` handler is about to run."""
+
+
+def run_handler(function: Handler, context: Context, on_task: OnTask | None = None) -> Ending:
+    """Run a handler, plain or `async`, and return its `Ending`. It never raises."""
+    try:
+        returned = finished(function(context), on_task, with_own_connections)
+    except BaseException as error:  # SystemExit too: a handler ends its attempt, never the worker
+        ending = failure_from(error)
+        _drop_tracebacks(error)
+        return ending
+    try:
+        if returned is None:
+            return Ending()
+        if returned is False:
+            return Ending(result="false", returned_false=True)
+        if issubclass(type(returned), str):
+            return Ending(result=check_text("result", cast("str", returned)))
+        return Ending(result=json_text("result", returned))
+    except BaseException as error:  # the work is done, so whatever is wrong with the result is no failure
+        return Ending(warning=error_text(error))
+
+
+def _drop_tracebacks(error: BaseException) -> None:
+    """Free a failed handler's variables at once.
+
+    An error that is kept in a variable, or in an `asyncio` task, forms a cycle with its traceback's frames.
+    Python's collector can leave that cycle, and all the handler's data, in memory for many jobs.
+    """
+    seen = {id(error)}
+    waiting = [error]
+    with suppress(BaseException):  # it runs the errors' own code
+        for current in waiting:  # it grows meanwhile
+            for related in (current.__cause__, current.__context__, *_members(current)):
+                if related is not None and id(related) not in seen:
+                    seen.add(id(related))
+                    waiting.append(related)
+            BaseException.with_traceback(current, None)
+
+
+def finished(
+    returned: object,
+    on_task: OnTask | None = None,
+    around: Callable[[Awaitable[object]], Coroutine[Any, Any, object]] | None = None,
+) -> object:
+    """Return a handler's final result: if it returned an awaitable, run that to its end first.
+
+    Args:
+        returned: what the call returned.
+        on_task: gets the task in which an awaitable runs.
+        around: a coroutine function that awaits it, with its own set-up and clean-up.
+
+    Raises:
+        PermanentError: it returned a generator that never started, so the work isn't done.
+    """
+    if issubclass(type(returned), Awaitable):
+        import asyncio  # noqa: PLC0415 - it's slow to import, and most workers don't need it
+
+        job = _awaited(returned, on_task)
+        returned = asyncio.run(job if around is None else around(job))
+    name = _unstarted_generator_name(returned)
+    if name is not None and name != "<genexpr>":  # a generator expression is a value, built after the work
+        raise PermanentError(f"the handler returned the generator {name}(), {NEVER_RUNS}")
+    return returned
+
+
+def _unstarted_generator_name(value: object) -> str | None:
+    """Return the name of a generator whose body has yet to run; None for any other value."""
+    if type(value) is GeneratorType and inspect.getgeneratorstate(value) == inspect.GEN_CREATED:
+        return value.gi_code.co_name
+    if type(value) is AsyncGeneratorType and value.ag_frame is not None:
+        return value.ag_code.co_name
+    return None
+
+
+async def _awaited(result: Any, on_task: OnTask | None) -> object:
+    """Await until the result isn't awaitable: a decorator that forgets `await` returns a coroutine."""
+    import asyncio  # noqa: PLC0415 - as in `finished`
+
+    if on_task is not None and (task := asyncio.current_task()) is not None:
+        on_task(task)
+    awaited = None
+    while issubclass(type(result), Awaitable) and result is not awaited:  # some clients await to themselves
+        awaited, result = result, await result
+    return result
+
+
+def deciding_error(error: BaseException) -> BaseException:
+    """Return the error that decides about the retry.
+
+    In a group, such as a `TaskGroup`'s, that's a `PermanentError`, or else the longest `RetryAfter`.
+    """
+    with suppress(BaseException):  # it runs the errors' own code
+        members = list(_members(error))
+        for member in members:
+            if issubclass(type(member), PermanentError):
+                return member
+        waits = [cast("RetryAfter", member) for member in members if issubclass(type(member), RetryAfter)]
+        if waits:
+            return max(waits, key=lambda wait: wait.millis)
+    return error
+
+
+def _members(error: BaseException) -> Iterator[BaseException]:
+    """Yield an error, and if it's a group, every error inside it at any depth."""
+    yield error
+    if issubclass(type(error), BaseExceptionGroup):
+        for member in cast("BaseExceptionGroup[BaseException]", error).exceptions:
+            yield from _members(member)
+
+
+def failure_from(error: BaseException) -> Ending:
+    """Return the `Ending` for a handler that raised this error."""
+    deciding = deciding_error(error)
+    # Ask the type, because an object can lie about its class.
+    ending = Ending(error=error_text(deciding), permanent=issubclass(type(deciding), PermanentError))
+    with suppress(BaseException):  # both run the error's own code
+        if issubclass(type(deciding), RetryAfter):
+            millis = check_integer("millis", cast("RetryAfter", deciding).millis, low=0)
+            ending = ending._replace(retry_after_millis=millis)
+            if deciding is error:  # it's no fault, so it needs no traceback; a group can have faults too
+                return ending
+        return ending._replace(traceback=traceback_of(error))
+    return ending
+
+
+def traceback_of(error: BaseException) -> str:
+    """Return a caught error's traceback, without the frames that caught it and ran its event loop."""
+    # Start after the frame that caught it, or for an `async` handler after the last frame of `_awaited`.
+    first = None if error.__traceback__ is None else error.__traceback__.tb_next
+    frame = first
+    while frame is not None:
+        if frame.tb_frame.f_code is _awaited.__code__:
+            first = frame.tb_next
+        frame = frame.tb_next
+    while first is not None and first.tb_frame.f_globals.get("__package__") == "importlib":
+        first = first.tb_next  # a module that fails to load: its own line matters, not Python's loader
+    return _storable("".join(traceback.format_exception(type(error), error, first)))
+
+
+def _storable(text: str) -> str:
+    """Return the end of a traceback, as text that every store can keep."""
+    cut = text if len(text) <= LONGEST_TRACEBACK else f"[cut]\n{text[-LONGEST_TRACEBACK:]}"
+    return error_text(cut.rstrip())
+
+
+def stack_of(innermost: FrameType | None, task: "Task[Any] | None") -> str:
+    """Return a running handler's current stack, formatted like a traceback."""
+    frames = [] if innermost is None else [frame for frame, _ in traceback.walk_stack(innermost)]
+    frames.reverse()
+    if task is not None and not any(frame.f_code is _awaited.__code__ for frame in frames):
+        frames = list(_waiting_frames(task.get_coro())) or frames  # a coroutine that waits is on no stack
+
+    # The handler's own frames begin after the last of ours.
+    ours = {run_handler.__code__, _awaited.__code__}
+    first = max((place for place, frame in enumerate(frames, 1) if frame.f_code in ours), default=0)
+    stack = traceback.StackSummary.extract((frame, frame.f_lineno) for frame in frames[first:])
+    return _storable("".join(["Stack (most recent call last):\n", *stack.format()]))
+
+
+def _waiting_frames(coroutine: Any) -> Iterator[FrameType]:
+    """Yield the frames of a suspended coroutine and of those that it awaits, outermost first."""
+    while type(coroutine) is CoroutineType and (frame := coroutine.cr_frame) is not None:
+        yield frame
+        coroutine = coroutine.cr_await

@@ -1,0 +1,234 @@
+"""A worker's handler threads, and the `Run` that each of them works on.
+
+The poller makes a `Run` for each leased job, and queues it in `HandlerThreads`. A free thread takes it to
+`Worker._work`, which calls `Run.go`. That calls the handler (see `handler_calls.py`), and stores an `Ending`.
+
+Python can't kill a thread. So if a handler takes too long, the worker ends its run with `time_out`, and
+`take_over` starts a new thread. The old one leaves the pool when its handler returns, if it ever does.
+"""
+
+import decimal
+import sys
+import threading
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from contextvars import Context as Variables
+from contextvars import copy_context
+from typing import TYPE_CHECKING, Any
+
+from jobqueue.handlers import Context, Handler
+from jobqueue.model import Lease
+from jobqueue.worker.django_connections import close_old_connections
+from jobqueue.worker.handler_calls import Ending, run_handler, stack_of
+from jobqueue.worker.heartbeat import Heartbeat, HeldLease
+
+if TYPE_CHECKING:
+    from asyncio import Task
+
+
+class Run:
+    """One run of a handler. It ends once: when the handler does, or when its time is up.
+
+    Attributes:
+        is_alone: no other job can run or wait in this worker meanwhile.
+        started_at: when the handler began, on the worker's clock.
+        ending: None until it has ended.
+        standstill_millis: the longest time during this run for which the whole process was stalled.
+    """
+
+    def __init__(self, held: HeldLease, heart: Heartbeat, handler: Handler, *, is_alone: bool = False) -> None:
+        self.held = held
+        self.context = Context(held, heart)
+        self._handler = handler
+        self.is_alone = is_alone
+        self.started_at: int | None = None
+        self.ending: Ending | None = None
+        self.standstill_millis = 0
+        self._thread_id = 0
+        self._task: Task[Any] | None = None
+        self._is_stopped = False  # by the worker's stop, not by a timeout
+        self._is_cancelled = False
+        self._ended = threading.Lock()  # taken, and never released, by the thread that ends the run
+
+    @property
+    def lease(self) -> Lease:
+        """The job's lease, as it was last confirmed."""
+        return self.held.lease
+
+    def go(self, now: int) -> bool:
+        """Run the handler to its end; return False if its time was up before that."""
+        self._thread_id = threading.get_ident()
+        self.started_at = now
+        close_old_connections()
+        # A copy, so the next job of this thread doesn't see the context variables that this one sets.
+        variables = copy_context()
+        ending = variables.run(run_handler, self._handler, self.context, self._note_task)
+        _keep_decimal_context(variables)
+        self._task = None  # it holds the handler's result or error
+        close_old_connections()
+        if self._is_stopped and ending.error is not None and not ending.permanent:
+            ending = ending._replace(is_released=True)
+        return self._end(ending)
+
+    def _note_task(self, task: "Task[Any]") -> None:
+        self._task = task
+        if self._is_cancelled:  # its time was up before it had a task to cancel
+            task.cancel()
+
+    def time_out(self, millis: int) -> bool:
+        """End the run as failed, and stop or cancel the handler; return False if it has ended already."""
+        stack = stack_of(sys._current_frames().get(self._thread_id), self._task)  # noqa: SLF001 - the documented way
+        error = f"TimeoutError: the handler was still running after {millis} ms"
+        if not self._end(Ending(error=error, traceback=stack)):
+            return False
+        self.context.stop()
+        self.cancel()
+        return True
+
+    def stop(self) -> None:
+        """Tell the handler that the worker stops. If it then raises, its job is released."""
+        self._is_stopped = True
+        self.context.stop()
+
+    def cancel(self) -> bool:
+        """Cancel an `async` handler at its `await`; return whether there was a task to cancel."""
+        self._is_cancelled = True
+        if (task := self._task) is not None:
+            with suppress(RuntimeError):  # its event loop has just closed
+                task.get_loop().call_soon_threadsafe(task.cancel)
+        return task is not None
+
+    def _end(self, ending: Ending) -> bool:
+        """Store the ending, unless the run has ended already; return whether this call ended it."""
+        if is_first := self._ended.acquire(blocking=False):
+            self.ending = ending
+        return is_first
+
+
+class HandlerThreads:
+    """A pool of threads that take runs from a shared FIFO, each thread one run at a time.
+
+    They are daemons: a handler that never returns keeps neither the worker nor the program from ending.
+
+    Args:
+        threads: the number of threads.
+        work: does one job, and never raises. It returns False if `take_over` has replaced its thread.
+    """
+
+    def __init__(self, threads: int, work: Callable[[Run, "HandlerThreads"], bool]) -> None:
+        self._threads = threads
+        self._work = work
+        # A run moves from `_waiting` to `_running`, and leaves that when `work` has returned True for it.
+        self._waiting: deque[Run] = deque()
+        self._running: list[Run] = []
+        self._is_closed = False
+        # Guards all of the above; waited for by threads without a job, and by a worker whose threads are busy.
+        self._change = threading.Condition()
+        for number in range(1, threads + 1):
+            threading.Thread(target=self._thread_loop, name=f"handler {number}", daemon=True).start()
+
+    def take_over(self, run: Run) -> None:
+        """Start a thread to replace one whose handler hangs; it first reports that handler's job."""
+        threading.Thread(target=self._thread_loop, args=(run,), name="handler", daemon=True).start()
+
+    def close(self) -> None:
+        """Let each thread end once it has nothing to do."""
+        with self._change:
+            self._is_closed = True
+            self._change.notify_all()
+
+    def add(self, runs: list[Run], *, wakes: bool = True) -> list[Run]:
+        """Queue jobs for the handler threads, in order; return the jobs that weren't accepted.
+
+        No job is accepted after `close`, or while a job with `is_alone` is queued or running. Such a job is
+        suspected of crashing workers, so it has to run by itself.
+
+        Args:
+            runs: one for each job.
+            wakes: False if the calling thread is about to take the job itself.
+        """
+        with self._change:
+            left = deque(runs)
+            is_open = not self._is_closed and not self._has_job_that_runs_alone()
+            while left and is_open:
+                is_open = not left[0].is_alone
+                self._waiting.append(left.popleft())
+            if wakes:
+                self._change.notify_all()
+            return list(left)
+
+    def take_back(self) -> list[Run]:
+        """Take out and return the jobs that no thread has begun."""
+        with self._change:
+            waiting = list(self._waiting)
+            self._waiting.clear()
+            self._change.notify_all()
+            return waiting
+
+    def running(self) -> list[Run]:
+        """Return the jobs that have begun and not ended."""
+        with self._change:
+            return self._running.copy()
+
+    def can_go_on(self) -> bool:
+        """Return whether a thread can poll for its next job: none is queued, and none must run alone."""
+        with self._change:
+            return not self._waiting and not self._has_job_that_runs_alone()
+
+    def is_batch_over(self) -> bool:
+        """Return whether no queued job can start now."""
+        with self._change:
+            return not self._can_begin()
+
+    def wait_for_free(self, millis: int) -> int:
+        """Wait up to `millis` for a free thread; return how many jobs could start now."""
+        with self._change:
+            self._change.wait_for(lambda: self._free() > 0, millis / 1000)
+            return max(0, self._free())
+
+    def wait_for_end(self, millis: int) -> bool:
+        """Wait up to `millis` for all queued and running jobs to end; return whether they have."""
+        with self._change:
+            return self._change.wait_for(lambda: not self._running and not self._waiting, millis / 1000)
+
+    def _free(self) -> int:
+        """Return how many more jobs could start now; it's negative if a batch is waiting."""
+        return 0 if self._has_job_that_runs_alone() else self._threads - len(self._running) - len(self._waiting)
+
+    def _has_job_that_runs_alone(self) -> bool:
+        # Checking the last is enough: nothing is added behind such a job, and it starts only when none runs.
+        return any(runs[-1].is_alone for runs in (self._waiting, self._running) if runs)
+
+    def _thread_loop(self, taken_over: Run | None = None) -> None:
+        """Work on runs until the pool closes or this thread is replaced."""
+        run = taken_over or self._next(ended=None)
+        while run is not None and self._work(run, self):
+            run = self._next(ended=run)
+
+    def _next(self, ended: Run | None) -> Run | None:
+        """Remove the run that has ended, and wait for the next one; None once the pool is closed."""
+        with self._change:
+            if ended is not None:
+                self._running.remove(ended)
+                # Waking the others costs a short job much of its time, so only if it matters to them.
+                if not self._waiting or self._free() > 0:
+                    self._change.notify_all()
+            self._change.wait_for(lambda: self._can_begin() or self._is_closed)
+            if not self._can_begin():
+                return None
+            self._running.append(self._waiting.popleft())
+            return self._running[-1]
+
+    def _can_begin(self) -> bool:
+        """Return whether a run is waiting and can start: one that must be alone waits for all others."""
+        return bool(self._waiting) and not (self._waiting[0].is_alone and self._running)
+
+
+def _keep_decimal_context(variables: Variables) -> None:
+    """Make a `decimal` context that a job has set apply to the later jobs of its thread too.
+
+    Each job has its own context variables, but Python documents the `decimal` context as per thread.
+    """
+    if any(issubclass(type(value), decimal.Context) for value in variables.values()):
+        decimal.setcontext(variables.run(decimal.getcontext))
