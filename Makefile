@@ -2,6 +2,7 @@
 SHELL := /bin/sh
 VENV := .venv
 BIN := $(VENV)/bin
+FOR_LEARNERS := $(VENV)/for-learners
 READY := $(VENV)/ready
 OTHER_QUEUES := $(VENV)/other-queues
 # Plugins are named: in a plugin that it finds by itself, pytest rewrites every module, once in each process.
@@ -19,12 +20,12 @@ unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
 SAID := plan-fast plan-test plan-check plan-check-long
-.PHONY: $(SAID) help lab fast test check check-long format lint types notebooks-clean verify docs picture bench constraints clean
+.PHONY: $(SAID) help lab fast test check check-long coverage format lint types notebooks-clean verify docs picture bench constraints clean
 
 help: ## list what make can do
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1|\2/' | awk -F'|' '{printf "%-22s %s\n", $$1, $$2}'
 
-lab: $(READY) ## the board and the lessons in your browser, until Ctrl-C; or only the link: ARGS=--no-browser
+lab: $(FOR_LEARNERS) ## the board and the lessons in your browser, until Ctrl-C; or only the link: ARGS=--no-browser
 	@$(BIN)/jobkit lab $(ARGS)
 
 fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of the project
@@ -41,6 +42,10 @@ check: | plan-check $(OTHER_QUEUES) ## what continuous integration runs: all but
 
 check-long: | plan-check-long $(OTHER_QUEUES) ## the heavy runs: soaks, long walks, many seeds
 	@$(PYTEST) $(ALL_PLUGINS) -n auto -vv -m long --timeout=0 --durations=0 --durations-min=1
+
+coverage: $(READY) ## the branches of the queue in memory that its contract tests don't take
+	@$(BIN)/coverage run -m pytest -m "not long and not store" --ignore tests/contract/test_schedules.py tests/contract
+	@$(BIN)/coverage report
 
 # Said first of all, before .venv is set up: nobody should wait without knowing for what.
 plan-fast:
@@ -97,17 +102,26 @@ constraints: $(READY) ## choose new versions for constraints.txt
 	@mv constraints.new constraints.txt
 
 clean: ## remove the virtual environment and what tools left behind
-	rm -rf $(VENV) .pytest_cache .mypy_cache .ruff_cache .hypothesis .jobkit-cache
+	rm -rf $(VENV) .pytest_cache .mypy_cache .ruff_cache .hypothesis .jobkit-cache .coverage
 
 # Celery and the others are large, and only the slow tests of `jobkit compare`, the crash test and the worker need them.
 $(OTHER_QUEUES): $(READY)
 	@$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -e '.[compare,django]' --group libraries -c constraints.txt
 	@touch $@
 
+# All that the tests and the linters need.
+$(READY): pyproject.toml constraints.txt
+	@rm -f $@
+	@$(MAKE) --no-print-directory $(FOR_LEARNERS)
+	@echo "Adding the tools for tests to $(VENV), once ..."
+	@$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --group dev -c constraints.txt
+	@$(BIN)/python -c 'import hypothesis'
+	@touch $@
+
 # A stamp, so that a second run starts at once; removed first, so that a broken install is not taken for done.
 # pip compiles nothing: that takes longer than the install, and most of those files are never imported.
-$(READY): pyproject.toml constraints.txt
-	@rm -f $(READY)
+$(FOR_LEARNERS): pyproject.toml constraints.txt
+	@rm -f $@
 	@python=""; \
 	for p in $(PYTHON) python3.13 python3.12 python3.11 python3 python3.14 python3.15 python; do \
 	  if "$$p" -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; then python="$$p"; break; fi; \
@@ -116,7 +130,7 @@ $(READY): pyproject.toml constraints.txt
 	echo "Setting up in $(VENV), once; this takes one to three minutes ..."; \
 	"$$python" -m venv $(VENV) && \
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --upgrade 'pip>=25.1' && \
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -e '.[postgres,jupyter,watch,demo,django]' --group dev -c constraints.txt
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -e '.[postgres,jupyter,watch,demo,django]' -c constraints.txt
 	@$(BIN)/python -m compileall -qq jobqueue exercises webui   # an answer's process can't save what it compiles
-	@$(BIN)/python -c 'import webui.app, webui.cli, pytest, hypothesis'   # compiles what is used most
-	@touch $(READY)
+	@$(BIN)/python -c 'import webui.app, webui.cli, pytest'   # compiles what is used most
+	@touch $@

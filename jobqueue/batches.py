@@ -9,10 +9,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from jobqueue.arguments import check_document, check_flag, check_integer, check_string, error_text
 from jobqueue.errors import JobQueueError
-from jobqueue.lifecycle import Lifecycle
-from jobqueue.model import Job
 from jobqueue.submission import JobRequest, job_request
-from jobqueue.transitions import Changes
 
 T = TypeVar("T")
 Refusal = JobQueueError | ValueError
@@ -33,13 +30,12 @@ class Report(NamedTuple):
     retry_after_millis: int | None = None
     traceback: str | None = None
 
-    def as_failure(self, lifecycle: Lifecycle, job: Job, now: int) -> Changes:
-        """Return what the rule `failed` changes in a job for this report."""
-        delay: dict[str, Any] = {}
-        if self.retry_after_millis is not None:  # a subclass can override the rule without this argument
-            delay["retry_after_millis"] = self.retry_after_millis
-        changes = lifecycle.failed(job, now, self.text or "", permanent=self.permanent, **delay)
-        return {**changes, "traceback": self.traceback}
+    @property
+    def options(self) -> dict[str, Any]:
+        """The keyword arguments for the rule `Lifecycle.failed`."""
+        if self.retry_after_millis is None:  # a subclass can override the rule without this argument
+            return {"permanent": self.permanent}
+        return {"permanent": self.permanent, "retry_after_millis": self.retry_after_millis}
 
 
 def checked(name: str, items: Iterable[Any], read: Callable[[Any], T]) -> list[T | ValueError]:

@@ -38,7 +38,7 @@ def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts
         changes = None if job is None else changes_of(event, job, previous, lifecycle)
         if job is not None and changes is not None:
             if previous is not None and previous.kind is EventKind.FAILED:
-                # No rule sets the traceback: `Report.as_failure` adds it to the rule's changes too.
+                # No rule sets the traceback: `CoreQueue._fail` adds it to the rule's changes too.
                 changes["traceback"] = previous.detail.get("traceback")
             status_before = job.status
             store.put(job, changes, event.at)

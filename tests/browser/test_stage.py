@@ -578,3 +578,9 @@ def test_a_missions_words_fit_a_phone(page, site):
     visit(page, f"{site}/missions/zombie")
     page.locator(".words summary").click()
     expect(page.locator(".words dl")).to_be_in_viewport(ratio=1)
+
+
+def test_a_worker_shows_how_much_of_its_work_is_done(page: Page, site: str) -> None:
+    visit(page, f"{site}/scenarios/heartbeat?position=4")
+    row = page.locator(".worker", has=page.locator("[data-worker='A']"))
+    expect(row).to_contain_text("1 s of 12 s")

@@ -5,7 +5,20 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from jobqueue import JobQueue, JobQueueError, Lease, RetryPolicy, UnknownJobError, WeightedBands
+from jobqueue import (
+    Attempt,
+    DeficitRoundRobin,
+    JobQueue,
+    JobQueueError,
+    JobStatus,
+    JobView,
+    Lease,
+    ManualClock,
+    RetryPolicy,
+    StaleTokenError,
+    UnknownJobError,
+    WeightedBands,
+)
 from jobqueue.stores import fast_path
 
 if TYPE_CHECKING:
@@ -108,3 +121,81 @@ def tenants_served(queue: JobQueue, polls: int, **options: Any) -> str:
     """Poll so often and return the tenants of what was handed out."""
     leases = [queue.poll("w", 1_000_000, **options) for _ in range(polls)]
     return " ".join(lease.tenant for lease in leases if lease)
+
+
+def last_error_after(queue: JobQueue, error: Any) -> Any:
+    """Submit a job, fail its first attempt with `error` and return its last_error."""
+    job_id = queue.submit("mail")
+    queue.fail(job_id, polled(queue).token, error)
+    (row,) = queue.history(job_id)
+    assert row.error == queue.view(job_id).last_error
+    return row.error
+
+
+def submit_dead(queue: JobQueue, jobs: Any) -> None:
+    """Submit so many jobs to a queue with one attempt per job and fail each."""
+    for _ in range(jobs):
+        queue.submit("mail")
+    for _ in range(jobs):
+        lease = polled(queue)
+        queue.fail(lease.job_id, lease.token, f"error of {lease.job_id}")
+
+
+REPORTS = {
+    "complete": lambda queue, job_id, token: queue.complete(job_id, token),
+    "fail": lambda queue, job_id, token: queue.fail(job_id, token, "late"),
+    "renew": lambda queue, job_id, token: queue.renew(job_id, token, 1000),
+}
+
+
+def assert_refused(
+    queue: JobQueue, call: Any, job_id: str, token: Any, reason: Any, *, submitted: Any = 2
+) -> None:
+    """Assert that the call is refused for `reason`, and that it changed nothing that can be seen."""
+    before = everything(queue, submitted)
+    refusal = outcome(call, queue, job_id, token)
+    assert isinstance(refusal, StaleTokenError), f"the token {token!a:.40} works"
+    assert (refusal.reason, everything(queue, submitted)) == (reason, before)
+
+
+def by_cost(
+    make_queue: Callable[..., JobQueue],
+    clock: ManualClock,
+    quantum: Any = 10,
+    cycle: Any = "N",
+    aging_millis: Any = None,
+    **options: Any,
+) -> Any:
+    """Return a queue whose tenants take turns by cost."""
+    tenants = DeficitRoundRobin(quantum=quantum)
+    bands = WeightedBands(cycle, tenants=tenants, aging_millis=aging_millis)
+    return banded(make_queue, clock, bands, **options)
+
+
+def submit_costs(queue: JobQueue, tenant: Any, *costs: Any, **options: Any) -> Any:
+    """Submit one job for each cost."""
+    return [queue.submit("mail", tenant=tenant, cost=cost, **options) for cost in costs]
+
+
+def attempt_row(number: Any, worker_id: Any, started_at: Any, *ending: Any) -> Any:
+    """Return attempt `number`; `ending` is its ended_at, outcome and error, left out while it runs."""
+    ended_at, outcome, error = ending or (None, None, None)
+    return Attempt(number, number, worker_id, started_at, ended_at, outcome, error, era=0)
+
+
+def expected_view(**changes: Any) -> Any:
+    """Return the view of a job submitted at 5 with every option left out, and the changes made to it."""
+    values = dict.fromkeys(JobView.__dataclass_fields__) | {
+        "id": "J1",
+        "type": "mail",
+        "priority": 0,
+        "status": JobStatus.PENDING,
+        "attempts": 0,
+        "next_run_at": 5,
+        "tenant": "default",
+        "cost": 1,
+        "submitted_at": 5,
+        "generation": 0,
+        "redrive_generation": 0,
+    }
+    return JobView(**(values | changes))  # type: ignore[arg-type]

@@ -24,21 +24,6 @@ def first(queue: JobQueue) -> Any:
     return queue.next_up(1)[0]
 
 
-@pytest.mark.parametrize(
-    ("priority", "instant"), [(0, 60_000), (-1, 120_000)], ids=["normal to high", "low to high"]
-)
-def test_a_job_gains_a_band_at_the_very_instant(
-    ageing: Any, clock: ManualClock, priority: Any, instant: Any
-) -> None:
-    """One millisecond before a full minute it has not; at the minute it has, without anybody's sweep."""
-    ageing.submit("mail", priority=priority)
-    clock.advance_to(instant - 1)
-    ageing.submit("mail", priority=1)
-    assert first(ageing) == "J2"
-    clock.advance_to(instant)
-    assert first(ageing) == "J1"
-
-
 def test_a_low_job_passes_a_normal_one_after_a_minute(ageing: Any, clock: ManualClock) -> None:
     """First it is as good as normal, and the longest ready there."""
     ageing.submit("mail", priority=-1)
@@ -157,7 +142,7 @@ def test_an_aged_job_is_shown_as_such(make_queue: Callable[..., JobQueue], clock
     assert queue.view("J2").priority == -1
 
 
-def test_nobody_gains_more_than_the_highest_band(ageing: Any, clock: ManualClock) -> None:
+def test_aging_stops_at_the_highest_band(ageing: Any, clock: ManualClock) -> None:
     """An old high job is a high job; one that aged into the band goes before it, being the older claim."""
     ageing.submit("mail", priority=1)
     ageing.submit("mail", priority=0)
@@ -165,7 +150,7 @@ def test_nobody_gains_more_than_the_highest_band(ageing: Any, clock: ManualClock
     assert polled_ids(ageing) == ["J2", "J1"]
 
 
-def test_without_aging_nobody_gains(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_without_aging_a_job_stays_in_its_band(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     """It is off until asked for."""
     queue = banded(make_queue, clock, WeightedBands("H"))
     queue.submit("mail", priority=-1)
@@ -177,7 +162,7 @@ def test_without_aging_nobody_gains(make_queue: Callable[..., JobQueue], clock: 
 @pytest.mark.parametrize(
     ("aging", "error"), [(0, ValueError), (-1, ValueError), (True, TypeError), (0.5, TypeError)]
 )
-def test_the_time_to_gain_a_band_is_checked(aging: Any, error: Any) -> None:
+def test_aging_millis_is_checked(aging: Any, error: Any) -> None:
     """At least a millisecond."""
     with pytest.raises(error, match="aging_millis"):
         WeightedBands(aging_millis=aging)

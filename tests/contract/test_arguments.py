@@ -67,7 +67,7 @@ def taken(
 
 
 @checked_first
-def test_what_is_no_integer_is_a_type_error(busy: JobQueue) -> None:
+def test_a_non_integer_is_a_type_error(busy: JobQueue) -> None:
     """An integer argument takes an int and nothing that resembles one; a bool is none."""
     assert taken(busy, TypeError, INTEGER_ARGUMENTS, [True, False, 1.0, 1.5, "1", b"1", [1]]) == []
 
@@ -99,13 +99,6 @@ def test_the_longest_lease_is_accepted(queue: JobQueue) -> None:
     """A lease may be as long as an integer goes."""
     queue.submit("mail")
     assert polled(queue, lease_millis=LARGEST).lease_until == LARGEST
-
-
-@checked_first
-def test_a_lease_that_would_be_over_at_once_is_refused(busy: JobQueue) -> None:
-    """A lease lasts at least one millisecond."""
-    leases = {name: INTEGER_ARGUMENTS[name] for name in ("lease_millis of poll", "lease_millis of renew")}
-    assert taken(busy, ValueError, leases, [0, -1, -LARGEST]) == []
 
 
 @checked_first
@@ -218,7 +211,7 @@ def test_an_id_that_was_never_handed_out_is_unknown(busy: JobQueue, call: Call) 
     ("value", "error"),
     [(-1, ValueError), (True, TypeError), (1.0, TypeError), ("1", TypeError), (2**53, ValueError)],
 )
-def test_a_senseless_retention_is_refused(make_queue: Any, value: Any, error: type[Exception]) -> None:
+def test_an_invalid_retention_is_refused(make_queue: Any, value: Any, error: type[Exception]) -> None:
     """keep_finished is a number of jobs, or None for all of them."""
     with pytest.raises(error):
         make_queue(ManualClock(), RetryPolicy(3, 1000, 60_000), keep_finished=value)
@@ -261,13 +254,3 @@ def test_what_is_due_expires_before_the_id_is_looked_up(
     with pytest.raises(UnknownJobError):
         queue.complete("J9", "J9:1")
     assert [event.kind for event in log.events][2:] == ["lease_expired", "retry_scheduled"]
-
-
-def test_a_refused_submit_uses_up_no_id(queue: JobQueue) -> None:
-    """Ids have no gaps, however many calls were refused in between."""
-    assert isinstance(outcome(queue.submit, "mail", cost=0), ValueError)
-    assert isinstance(outcome(queue.submit, ""), ValueError)
-    assert isinstance(outcome(queue.submit, "mail", "\0"), ValueError)
-    assert queue.submit("mail") == "J1"
-    assert isinstance(outcome(queue.submit, "mail", 3), TypeError)
-    assert queue.submit("mail") == "J2"

@@ -101,7 +101,7 @@ def test_a_policy_takes_integers_alone(position: Any, value: Any) -> None:
 @pytest.mark.parametrize(
     ("attempt", "error"), [(0, ValueError), (-1, ValueError), (1.0, TypeError), (True, TypeError)]
 )
-def test_there_is_no_wait_after_no_attempt(attempt: Any, error: Any) -> None:
+def test_backoff_needs_a_positive_attempt_number(attempt: Any, error: Any) -> None:
     """Attempts count from 1."""
     with pytest.raises(error):
         RetryPolicy(3, 1000, 60_000).backoff_millis(attempt)
@@ -147,7 +147,7 @@ def rests(
     ("kind", "least"), [("full", lambda _backoff: 0), ("equal", lambda backoff: backoff // 2)]
 )
 @pytest.mark.one_store("one pure rule that every store asks")
-def test_a_rest_lies_in_the_range_of_its_kind(
+def test_a_backoff_is_within_the_range_of_its_jitter(
     make_queue: Callable[..., JobQueue], kind: Any, least: Any
 ) -> None:
     """Full: from 0 to the capped backoff; equal: from half of it. Both ends are met, nothing lies outside."""
@@ -158,7 +158,7 @@ def test_a_rest_lies_in_the_range_of_its_kind(
 
 
 @pytest.mark.long_over_stores
-def test_a_decorrelated_rest_grows_from_the_one_before(make_queue: Callable[..., JobQueue]) -> None:
+def test_decorrelated_jitter_grows_from_the_previous_backoff(make_queue: Callable[..., JobQueue]) -> None:
     """From the base to three times the rest before, within the cap; at first the rest before is the base."""
     drawn = rests(make_queue, RetryPolicy(6, 10, 100), Jitter.decorrelated(seed=1), jobs=400)
     assert {job[0] for job in drawn} == set(range(10, 31))
@@ -168,7 +168,7 @@ def test_a_decorrelated_rest_grows_from_the_one_before(make_queue: Callable[...,
     assert max(max(job) for job in drawn) > 90
 
 
-def test_after_a_redrive_the_rest_before_is_the_base_again(
+def test_a_redrive_resets_decorrelated_jitter_to_the_base(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
     """A new era starts as small as the first."""
@@ -186,7 +186,7 @@ def test_after_a_redrive_the_rest_before_is_the_base_again(
 
 @every_kind
 @pytest.mark.one_store("one pure rule that every store asks")
-def test_a_rest_never_exceeds_the_cap(make_queue: Callable[..., JobQueue], kind: Any) -> None:
+def test_jitter_never_exceeds_the_cap(make_queue: Callable[..., JobQueue], kind: Any) -> None:
     """Jitter is drawn within the cap, not added to it, at any attempt and for many seeds."""
     for seed in range(40):
         for job in rests(make_queue, RetryPolicy(12, 1000, 60_000), KINDS[kind](seed), jobs=2):
@@ -235,7 +235,7 @@ def test_draws_are_uniform(make_queue: Callable[..., JobQueue]) -> None:
     assert all(320 <= drawn.count(number) <= 480 for number in range(10))
 
 
-def test_a_generation_of_its_own_draws_anew(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_each_generation_draws_its_own_jitter(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     """The draw is bound to the hand-out, so a release in between changes it, and an era does not repeat it."""
     queue = make_queue(clock, RetryPolicy(2, 60_000, 60_000), jitter=Jitter.full(seed=1))
     drawn: list[Any] = []
@@ -253,7 +253,7 @@ def test_a_generation_of_its_own_draws_anew(make_queue: Callable[..., JobQueue],
 
 
 @every_kind
-def test_a_replay_rests_as_long_as_the_queue_did(
+def test_a_replay_has_the_same_backoffs(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, kind: Any
 ) -> None:
     """What was drawn is drawn again: a job that runs in a replay fails into the same instant."""

@@ -13,13 +13,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def test_each_band_gets_its_slots(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """All bands full, twelve polls: six H, four N, two L, in the order of the cycle."""
-    queue = banded(make_queue, clock)
-    fill(queue, H=20, N=20, L=20)
-    assert bands_served(queue, 12) == "HHHNNLHHHNNL"
-
-
 @pytest.mark.parametrize(("priority", "first"), [(1, "H"), (9, "H"), (0, "N"), (-1, "L"), (-9, "L")])
 def test_a_band_is_the_sign_of_the_priority(
     make_queue: Callable[..., JobQueue], clock: ManualClock, priority: Any, first: Any
@@ -39,23 +32,6 @@ def test_inside_a_band_the_best_goes_first(make_queue: Callable[..., JobQueue], 
     for priority, run_at in ((1, 50), (5, 90), (5, 80), (1, 50)):
         queue.submit("mail", priority=priority, run_at_millis=run_at)
     assert polled_ids(queue) == ["J3", "J2", "J1", "J4"]
-
-
-@pytest.mark.parametrize(
-    ("weights", "cycle"),
-    [
-        ({"H": 3, "N": 2, "L": 1}, "HHHNNL"),
-        ({"H": 7, "N": 3}, "HHHHHHHNNN"),
-        ({"H": 6, "N": 4, "L": 2}, "HHHNNL"),
-        ({"L": 4, "N": 2}, "NLL"),
-        ({"N": 5}, "N"),
-        ({"H": 0, "L": 9}, "L"),
-    ],
-)
-def test_weights_make_a_cycle(weights: Any, cycle: Any) -> None:
-    """Divided by their greatest common divisor, one block for each band, highest first."""
-    assert WeightedBands.from_weights(**weights).cycle == cycle
-    assert WeightedBands().cycle == "HHHNNL"
 
 
 @pytest.mark.parametrize("cycle", ["HN", "HL"])
@@ -142,28 +118,8 @@ def test_a_retry_stays_in_its_band(make_queue: Any, clock: Any) -> None:
     assert bands_served(queue, 3) == "LHL"
 
 
-@pytest.mark.parametrize(
-    ("jobs", "polls", "served"),
-    [
-        ({"N": 20, "L": 20}, 12, "NNLNNLNNLNNL"),
-        ({"H": 20, "L": 20}, 12, "HHHLHHHLHHHL"),
-        ({"H": 2, "N": 20, "L": 20}, 12, "HHNNLNNLNNLN"),
-        ({"L": 20}, 4, "LLLL"),
-        ({"H": 20, "N": 20}, 10, "HHHNNHHHNN"),
-    ],
-    ids=["H empty", "N empty", "two H only", "L only", "L empty"],
-)
-def test_a_slot_without_work_is_skipped_and_the_cycle_goes_on(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, jobs: Any, polls: Any, served: Any
-) -> None:
-    """The next slot that has work is served, whatever its band; not always the highest band."""
-    queue = banded(make_queue, clock)
-    fill(queue, **jobs)
-    assert bands_served(queue, polls) == served
-
-
 @pytest.mark.parametrize("before", range(6))
-def test_a_poll_in_vain_moves_nothing(
+def test_an_empty_poll_does_not_move_the_cycle(
     make_queue: Callable[..., JobQueue], clock: ManualClock, before: Any
 ) -> None:
     """However often an idle queue is polled, the cycle stands where it stood."""

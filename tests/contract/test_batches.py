@@ -56,7 +56,9 @@ def test_jobs_are_submitted_in_order(queue: JobQueue) -> None:
 
 
 @pytest.mark.not_over_http("a producer's token is for one tenant")
-def test_each_submit_counts_for_the_next(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_a_submit_sees_the_earlier_submits_of_its_batch(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     """Three fit; a fourth is refused as it would be alone."""
     queue = make_queue(clock, POLICY, limits=Limits(max_queued=3, max_queued_per_tenant=2))
     asked = [{"type": "mail", "tenant": tenant} for tenant in "aaabb"]
@@ -153,7 +155,7 @@ def test_a_wrong_type_refuses_the_whole_call(queue: JobQueue, log: EventLog, cal
 
 
 @pytest.mark.parametrize("call", ["submit_many", "complete_many", "fail_many"])
-def test_no_items_are_no_rows(queue: JobQueue, call: str) -> None:
+def test_an_empty_batch_returns_no_rows(queue: JobQueue, call: str) -> None:
     """Any iterable will do, an empty one too."""
     assert getattr(queue, call)(iter([])) == []
 
@@ -174,7 +176,9 @@ def test_leases_are_renewed_together(queue: JobQueue, clock: ManualClock) -> Non
         queue.renew_many([("J1", "J1:1", "more")], 1000)
 
 
-def test_it_hands_out_what_so_many_polls_would(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_poll_many_hands_out_what_single_polls_would(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     """The same jobs, in the same order, with the same leases as single polls of a twin."""
     many, single = (banded(make_queue, clock) for _ in range(2))
     for queue in (many, single):
@@ -204,7 +208,7 @@ def test_each_tenant_has_its_own_count_within_the_batch(
 
 
 @pytest.mark.not_over_http("the API itself says how much is enough")
-def test_a_batch_ends_where_its_payloads_are_enough(make_queue: Any, clock: Any) -> None:
+def test_a_batch_ends_once_it_has_enough_characters(make_queue: Any, clock: Any) -> None:
     """Checkpoints count, too; what is not handed out is as it was."""
     queue = make_queue(clock, RetryPolicy(3, 0, 0))
     for length in (4, 4, 4, 4):
@@ -221,7 +225,7 @@ def test_a_batch_ends_where_its_payloads_are_enough(make_queue: Any, clock: Any)
     ("limit", "error"),
     [(0, ValueError), (-1, ValueError), (True, TypeError), (None, TypeError), ("3", TypeError)],
 )
-def test_the_number_is_checked(queue: JobQueue, limit: Any, error: Any) -> None:
+def test_the_number_of_jobs_is_checked(queue: JobQueue, limit: Any, error: Any) -> None:
     """At least one, and a number."""
     queue.submit("mail")
     with pytest.raises(error, match="limit"):
@@ -241,7 +245,7 @@ def test_the_number_is_checked(queue: JobQueue, limit: Any, error: Any) -> None:
         (["a\0"], ValueError),
     ],
 )
-def test_types_are_several_names(queue: JobQueue, call: Any, types: Any, error: Any) -> None:
+def test_types_must_be_a_collection_of_names(queue: JobQueue, call: Any, types: Any, error: Any) -> None:
     """None of them would never be answered; one str would be read letter by letter."""
     queue.submit("mail")
     limit = [3] if call == "poll_many" else []

@@ -44,7 +44,7 @@ def fail(queue: JobQueue, leases: Any) -> None:
         queue.fail(lease.job_id, lease.token)
 
 
-def test_it_starts_at_the_ceiling(make_limited: Any) -> None:
+def test_a_dispatch_limit_starts_at_its_ceiling(make_limited: Any) -> None:
     """Nothing is known yet, so as many run as may."""
     queue = make_limited(ceiling=8)
     assert len(filled(queue)) == 8
@@ -92,7 +92,7 @@ def test_a_failure_handed_out_after_the_halving_halves_again(make_limited: Any) 
 
 
 @pytest.mark.parametrize("end", ["permanent", "release"])
-def test_what_says_nothing_of_the_load_does_not_halve(make_limited: Any, end: Any) -> None:
+def test_endings_unrelated_to_load_do_not_halve_the_limit(make_limited: Any, end: Any) -> None:
     """A permanent failure is the job's own, and a job that was given back was not tried."""
     queue = make_limited(ceiling=8)
     for lease in filled(queue):
@@ -114,7 +114,7 @@ def test_as_many_successes_in_a_row_as_the_limit_add_one(make_limited: Any) -> N
     assert len(filled(queue)) == 2
 
 
-def test_a_failure_breaks_the_row_even_if_it_does_not_halve(make_limited: Any) -> None:
+def test_a_failure_resets_the_successes_even_without_halving(make_limited: Any) -> None:
     """An old failure is no news for the limit, but a row with it in between is none."""
     queue = make_limited(ceiling=8)
     old = filled(queue)
@@ -218,7 +218,7 @@ def test_retries_run_up_to_floor_and_percent(
     assert [queue.view(job_id).hold for job_id in ids] == [None] * retries + ["budget"] * (8 - retries)
 
 
-def test_a_held_job_is_pending_and_neither_lost_nor_dead_of_it(make_budgeted: Any) -> None:
+def test_a_job_held_by_the_budget_stays_pending(make_budgeted: Any) -> None:
     """It waits, attempts untouched, and goes when a retry ends."""
     queue = make_budgeted()
     failed_once(queue, 2)

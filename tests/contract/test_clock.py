@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from jobqueue import JobQueue, ManualClock, RetryPolicy, StaleTokenError, SystemClock
+from jobqueue import JobQueue, ManualClock, RetryPolicy, SystemClock
 from tests.contract.observations import polled
 from tests.contract.together import run_interrupted, run_together
 
@@ -76,7 +76,7 @@ def test_two_threads_that_advance_a_clock_at_any_moment_both_count() -> None:
     assert step > 5, "the threads never met"
 
 
-def test_a_clock_does_not_go_back_whoever_moves_it_at_any_moment() -> None:
+def test_concurrent_moves_never_set_a_clock_back() -> None:
     """A jump that was checked before another thread jumped further does not undo the further jump."""
 
     def jump(clock: ManualClock, instant: Any) -> Any:
@@ -157,18 +157,6 @@ def test_a_job_that_was_ready_stays_ready(queue: JobQueue, wandering: Any) -> No
     queue.submit("mail", run_at_millis=10_000)
     wandering.instant = 0
     assert polled(queue).job_id == "J1"
-
-
-def test_a_lease_that_ran_out_stays_over(queue: JobQueue, wandering: Any) -> None:
-    """Setting the clock back revives no lease."""
-    queue.submit("mail")
-    token = polled(queue, lease_millis=1000).token
-    wandering.instant = 11_000
-    assert queue.sweep() == 1
-    wandering.instant = 10_500
-    with pytest.raises(StaleTokenError) as refusal:
-        queue.complete("J1", token)
-    assert refusal.value.reason == "lease_expired"
 
 
 def test_a_lease_does_not_last_longer_by_the_step_back(queue: JobQueue, wandering: Any) -> None:

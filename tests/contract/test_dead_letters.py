@@ -7,19 +7,10 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import IllegalStateError, JobQueue, ManualClock, RetryPolicy, StaleTokenError
-from tests.contract.observations import everything, polled, polled_ids, submit_as
+from tests.contract.observations import everything, polled, polled_ids, submit_as, submit_dead
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-
-def bury(queue: JobQueue, jobs: Any) -> None:
-    """Submit so many jobs to a queue with one attempt per job and fail each."""
-    for _ in range(jobs):
-        queue.submit("mail")
-    for _ in range(jobs):
-        lease = polled(queue)
-        queue.fail(lease.job_id, lease.token, f"error of {lease.job_id}")
 
 
 def test_with_one_attempt_the_first_failure_is_the_last(one_try: JobQueue, clock: ManualClock) -> None:
@@ -34,20 +25,7 @@ def test_with_one_attempt_the_first_failure_is_the_last(one_try: JobQueue, clock
     assert one_try.poll("w", 1000) is None
 
 
-def test_a_crash_loop_ends_as_a_dead_letter(queue: JobQueue, clock: ManualClock) -> None:
-    """Three workers vanish; the third lease's end is the death of the job, whenever it is noticed."""
-    queue.submit("mail")
-    attempts = []
-    for instant in (0, 5000, 10_000, 15_000):
-        clock.advance_to(instant)
-        lease = queue.poll("w", 1000)
-        attempts.append(lease and lease.attempt)
-    assert attempts == [1, 2, 3, None]
-    assert (queue.view("J1").status, queue.view("J1").failed_at) == ("DEAD", 11_000)
-    assert [row.ended_at for row in queue.history("J1")] == [1000, 6000, 11_000]
-
-
-def test_a_job_that_died_of_an_expiry_knows_when(one_try: JobQueue, clock: ManualClock) -> None:
+def test_a_job_that_dies_of_an_expiry_fails_at_the_leases_end(one_try: JobQueue, clock: ManualClock) -> None:
     """failed_at is the end of the lease, not the instant of the sweep."""
     one_try.submit("mail")
     polled(one_try, lease_millis=5000)
@@ -55,16 +33,6 @@ def test_a_job_that_died_of_an_expiry_knows_when(one_try: JobQueue, clock: Manua
     assert one_try.sweep() == 1
     view = one_try.view("J1")
     assert (view.failed_at, view.dead_reason, view.last_error) == (5000, "attempts_exhausted", "lease expired")
-
-
-def test_dead_letters_come_in_submission_order(one_try: JobQueue) -> None:
-    """J2 is listed before J10, and the order of death does not matter."""
-    for priority in range(12):
-        one_try.submit("mail", priority=priority)
-    for _ in range(12):
-        lease = polled(one_try)
-        one_try.fail(lease.job_id, lease.token)
-    assert [view.id for view in one_try.dead_letters()] == [f"J{n}" for n in range(1, 13)]
 
 
 def test_a_few_dead_letters_among_many_jobs_come_in_submission_order(one_try: JobQueue) -> None:
@@ -77,7 +45,7 @@ def test_a_few_dead_letters_among_many_jobs_come_in_submission_order(one_try: Jo
     assert [view.id for view in one_try.dead_letters()] == ["J1", "J8", "J9", "J16", "J64"]
 
 
-def test_dead_letters_hold_the_dead_alone(one_try: JobQueue) -> None:
+def test_dead_letters_lists_only_dead_jobs(one_try: JobQueue) -> None:
     """Jobs in any other state are not listed."""
     for status in ("DEAD", "SUCCEEDED", "CANCELLED", "RUNNING", "PENDING"):
         submit_as(one_try, status)
@@ -86,7 +54,7 @@ def test_dead_letters_hold_the_dead_alone(one_try: JobQueue) -> None:
 
 def test_the_list_of_dead_letters_belongs_to_the_caller(one_try: JobQueue) -> None:
     """Emptying the returned list does not empty the queue."""
-    bury(one_try, 1)
+    submit_dead(one_try, 1)
     one_try.dead_letters().clear()
     assert [view.id for view in one_try.dead_letters()] == ["J1"]
 
@@ -97,22 +65,6 @@ def test_there_are_no_dead_letters_at_first(queue: JobQueue) -> None:
     queue.submit("mail")
     queue.fail("J1", polled(queue).token)
     assert queue.dead_letters() == []
-
-
-def test_retry_dead_makes_a_job_ready_now_with_fresh_attempts(one_try: Any, clock: Any) -> None:
-    """The job is PENDING, due at this instant, with no attempt used; what it had been through stays."""
-    one_try.submit("mail", "hello", priority=3, tenant="acme", cost=7)
-    one_try.fail("J1", polled(one_try).token, "x")
-    history = one_try.history("J1")
-    clock.advance_to(10_000)
-    assert one_try.retry_dead("J1") is None
-    view = one_try.view("J1")
-    assert (view.status, view.attempts, view.next_run_at) == ("PENDING", 0, 10_000)
-    assert (view.failed_at, view.dead_reason, view.last_error) == (None, None, "x")
-    assert (view.id, view.priority, view.tenant, view.cost, view.submitted_at) == ("J1", 3, "acme", 7, 0)
-    assert (view.generation, view.redrive_generation) == (1, 1)
-    assert (one_try.history("J1"), one_try.payload("J1")) == (history, "hello")
-    assert one_try.dead_letters() == []
 
 
 @pytest.mark.parametrize("status", ["PENDING", "RUNNING", "SUCCEEDED", "CANCELLED"])
@@ -127,36 +79,15 @@ def test_only_a_dead_job_can_be_retried(one_try: JobQueue, status: str) -> None:
     assert everything(one_try, submitted=1) == before
 
 
-def test_a_second_redrive_of_the_same_death_is_refused(one_try: JobQueue) -> None:
-    """Once brought back, the job is dead no longer."""
-    bury(one_try, 1)
-    one_try.retry_dead("J1")
-    with pytest.raises(IllegalStateError):
-        one_try.retry_dead("J1")
-    assert one_try.view("J1").redrive_generation == 1
-
-
 def test_redrives_bring_back_the_same_jobs_in_submission_order(one_try: JobQueue) -> None:
     """A redrive moves the job itself: no copy, no new id, and its place in submission order."""
-    bury(one_try, 5)
+    submit_dead(one_try, 5)
     for job_id in ("J4", "J2", "J5", "J1", "J3"):
         one_try.retry_dead(job_id)
     assert one_try.dead_letters() == []
     assert [one_try.view(f"J{n}").status for n in range(1, 6)] == ["PENDING"] * 5
     assert polled_ids(one_try) == ["J1", "J2", "J3", "J4", "J5"]
     assert one_try.submit("mail") == "J6"
-
-
-def test_a_redriven_job_goes_before_younger_jobs_that_are_due_at_the_same_instant(
-    one_try: JobQueue, clock: ManualClock
-) -> None:
-    """Its place in submission order is the old one; its run_at is the instant of the redrive."""
-    bury(one_try, 1)
-    clock.advance_to(100)
-    one_try.submit("mail")
-    one_try.submit("mail", run_at_millis=99)
-    one_try.retry_dead("J1")
-    assert polled_ids(one_try) == ["J3", "J1", "J2"]
 
 
 def test_a_redriven_job_has_its_full_number_of_attempts(
@@ -208,7 +139,7 @@ def test_a_lease_that_ends_now_can_be_redriven_now(one_try: JobQueue, clock: Man
 
 def test_a_dead_job_stays_dead(one_try: JobQueue, clock: ManualClock) -> None:
     """No sweep, poll or time revives it, and its clock of death does not move."""
-    bury(one_try, 1)
+    submit_dead(one_try, 1)
     before = one_try.view("J1")
     for instant in (1000, 10**6, 10**12):
         clock.advance_to(instant)

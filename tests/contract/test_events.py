@@ -214,7 +214,7 @@ def test_a_stale_call_is_recorded_as_refused(
 
 
 @pytest.mark.parametrize("token", ["junk", "J1:7", "J2:1", "J1:01", ""])
-def test_a_refused_token_of_nobody_names_no_attempt(queue: JobQueue, log: EventLog, token: Any) -> None:
+def test_the_refusal_of_a_made_up_token_names_no_attempt(queue: JobQueue, log: EventLog, token: Any) -> None:
     """A token that names no attempt of the job leaves worker, attempt and generation empty."""
     queue.submit("mail")
     polled(queue, "a")
@@ -293,7 +293,7 @@ def test_without_a_listener_no_event_is_built(
     assert len(built) == 1
 
 
-def test_a_log_and_a_subscriber_are_told_the_same(
+def test_a_log_and_a_subscriber_get_the_same_events(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
     """There is one stream of events, whoever listens."""

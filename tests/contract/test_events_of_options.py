@@ -106,7 +106,7 @@ def test_a_submit_that_is_turned_away_is_recorded_as_refused(
     assert (event.detail["operation"], event.detail["message"]) == ("submit", str(refusal))
 
 
-def test_a_deadline_without_time_is_a_wrong_argument_and_no_event(queue: JobQueue, log: EventLog) -> None:
+def test_an_invalid_deadline_records_no_event(queue: JobQueue, log: EventLog) -> None:
     """As other ValueErrors."""
     outcome(queue.submit, "mail", deadline_millis=0)
     assert list(log.events) == []

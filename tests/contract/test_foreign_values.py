@@ -53,7 +53,7 @@ def test_a_subclass_is_taken_for_the_plain_value_that_it_is(queue: Any) -> None:
     assert (type(queue.view("J1").priority), type(lease.lease_until)) == (int, int)
 
 
-def test_a_token_that_is_equal_to_everything_opens_nothing(queue: JobQueue) -> None:
+def test_a_token_that_compares_equal_to_everything_is_refused(queue: JobQueue) -> None:
     """Tokens are compared as the texts that they are."""
     queue.submit("mail")
     queue.poll("a", 1000)
@@ -100,7 +100,7 @@ def test_reporting_a_failure_never_fails(queue: Any, error: Any, text: Any) -> N
 
 
 @pytest.mark.parametrize("instant", [1.5, True, None, "5"])
-def test_a_clock_that_tells_no_instant_is_refused(instant: Any) -> None:
+def test_an_invalid_clock_reading_is_refused(instant: Any) -> None:
     """What a clock tells must be an int."""
 
     class Broken:
@@ -119,7 +119,7 @@ def test_a_clock_cannot_be_moved_past_the_last_instant() -> None:
     assert clock.now() == 2**53 - 2
 
 
-def test_no_instant_is_past_the_last_one(make_queue: Any) -> None:
+def test_computed_instants_stop_at_the_largest_integer(make_queue: Any) -> None:
     """A lease and a retry that would reach past the largest integer end there, and the log can be replayed."""
     clock = ManualClock(2**53 - 1000)
     queue, log = make_queue(clock, RetryPolicy(3, 5000, 5000)), None
@@ -141,7 +141,7 @@ def test_an_event_can_be_copied_pickled_and_written_as_json(queue: JobQueue, log
             change(event.detail)  # type: ignore[no-untyped-call]
 
 
-def test_a_refused_token_is_kept_only_as_far_as_it_could_be_one(queue: JobQueue, log: EventLog) -> None:
+def test_a_long_refused_token_is_truncated(queue: JobQueue, log: EventLog) -> None:
     """A log does not grow by what somebody sends in place of a token."""
     queue.submit("mail")
     queue.poll("a", 1000)

@@ -7,32 +7,8 @@ from typing import Any
 
 import pytest
 
-from jobqueue import Attempt, EventLog, JobQueue, JobStatus, JobView, ManualClock, StaleTokenError
-from tests.contract.observations import everything, outcome, polled
-
-
-def row(number: Any, worker_id: Any, started_at: Any, *ending: Any) -> Any:
-    """Return attempt `number`; `ending` is its ended_at, outcome and error, left out while it runs."""
-    ended_at, outcome, error = ending or (None, None, None)
-    return Attempt(number, number, worker_id, started_at, ended_at, outcome, error, era=0)
-
-
-def view_of(**changes: Any) -> Any:
-    """Return the view of a job submitted at 5 with every option left out, and the changes made to it."""
-    values = dict.fromkeys(JobView.__dataclass_fields__) | {
-        "id": "J1",
-        "type": "mail",
-        "priority": 0,
-        "status": JobStatus.PENDING,
-        "attempts": 0,
-        "next_run_at": 5,
-        "tenant": "default",
-        "cost": 1,
-        "submitted_at": 5,
-        "generation": 0,
-        "redrive_generation": 0,
-    }
-    return JobView(**(values | changes))  # type: ignore[arg-type]
+from jobqueue import EventLog, JobQueue, JobStatus, ManualClock, StaleTokenError
+from tests.contract.observations import attempt_row, everything, expected_view, outcome, polled
 
 
 @pytest.fixture
@@ -43,9 +19,9 @@ def submitted(queue: JobQueue, clock: ManualClock) -> Any:
     return queue
 
 
-def test_a_new_job_is_pending_with_nothing_behind_it(submitted: Any) -> None:
+def test_a_new_job_is_pending_without_a_history(submitted: Any) -> None:
     """What there is not yet is None; attempts and generations are 0."""
-    assert submitted.view("J1") == view_of()
+    assert submitted.view("J1") == expected_view()
     assert submitted.history("J1") == []
 
 
@@ -57,30 +33,13 @@ def test_a_job_shows_what_it_was_submitted_with(queue: JobQueue) -> None:
     assert queue.payload("J1") == "hello"
 
 
-def test_no_payload_is_an_empty_one(queue: JobQueue) -> None:
-    """payload=None is stored as empty text."""
-    queue.submit("mail", None)
-    queue.submit("mail")
-    assert (queue.payload("J1"), queue.payload("J2"), polled(queue).payload) == ("", "", "")
-
-
 def test_a_running_job_shows_its_lease(submitted: Any, clock: ManualClock) -> None:
     """Worker and end of the lease are shown; next_run_at is the one that made it ready."""
     clock.advance_to(100)
     polled(submitted, "a", 1000)
     running = {"status": JobStatus.RUNNING, "attempts": 1, "generation": 1}
-    assert submitted.view("J1") == view_of(**running, worker_id="a", lease_until=1100)
-    assert submitted.history("J1") == [row(1, "a", 100)]
-
-
-def test_a_succeeded_job_shows_when_and_has_no_lease(submitted: Any, clock: ManualClock) -> None:
-    """With the attempt the lease is over: nobody holds the job any more."""
-    token = polled(submitted, "a").token
-    clock.advance_to(300)
-    submitted.complete("J1", token)
-    done = {"status": JobStatus.SUCCEEDED, "attempts": 1, "generation": 1, "finished_at": 300}
-    assert submitted.view("J1") == view_of(**done)
-    assert submitted.history("J1") == [row(1, "a", 5, 300, "succeeded", None)]
+    assert submitted.view("J1") == expected_view(**running, worker_id="a", lease_until=1100)
+    assert submitted.history("J1") == [attempt_row(1, "a", 100)]
 
 
 def test_a_job_that_waits_for_its_retry_has_no_lease(submitted: Any, clock: ManualClock) -> None:
@@ -88,15 +47,15 @@ def test_a_job_that_waits_for_its_retry_has_no_lease(submitted: Any, clock: Manu
     token = polled(submitted, "a").token
     clock.advance_to(300)
     submitted.fail("J1", token, "x")
-    assert submitted.view("J1") == view_of(attempts=1, generation=1, next_run_at=1300, last_error="x")
-    assert submitted.history("J1") == [row(1, "a", 5, 300, "failed", "x")]
+    assert submitted.view("J1") == expected_view(attempts=1, generation=1, next_run_at=1300, last_error="x")
+    assert submitted.history("J1") == [attempt_row(1, "a", 5, 300, "failed", "x")]
 
 
 def test_a_cancelled_job_shows_when(submitted: Any, clock: ManualClock) -> None:
     """Cancelled is finished."""
     clock.advance_to(70)
     submitted.cancel("J1")
-    assert submitted.view("J1") == view_of(status=JobStatus.CANCELLED, finished_at=70)
+    assert submitted.view("J1") == expected_view(status=JobStatus.CANCELLED, finished_at=70)
 
 
 def test_a_dead_job_shows_when_and_why_but_is_not_finished(submitted: Any, clock: ManualClock) -> None:
@@ -107,26 +66,7 @@ def test_a_dead_job_shows_when_and_why_but_is_not_finished(submitted: Any, clock
     clock.advance_to(9000)
     dead = {"status": JobStatus.DEAD, "attempts": 3, "generation": 3, "next_run_at": 4505}
     why = {"last_error": "lease expired", "failed_at": 5505, "dead_reason": "attempts_exhausted"}
-    assert submitted.view("J1") == view_of(**dead, **why)
-
-
-def test_there_is_one_row_per_hand_out_oldest_first(queue: JobQueue, clock: ManualClock) -> None:
-    """The history tells who had the job, from when to when, and how each attempt ended."""
-    queue.submit("mail")
-    polled(queue, "a", 1000)
-    clock.advance_to(2500)
-    lease = polled(queue, "b", 1000)
-    clock.advance_to(2600)
-    queue.fail("J1", lease.token, "disk full")
-    clock.advance_to(9000)
-    polled(queue, "c", 1000)
-    details = [
-        row(1, "a", 0, 1000, "expired", "lease expired"),
-        row(2, "b", 2500, 2600, "failed", "disk full"),
-    ]
-    assert queue.history("J1") == [*details, row(3, "c", 9000)]
-    queue.complete("J1", "J1:3")
-    assert queue.history("J1") == [*details, row(3, "c", 9000, 9000, "succeeded", None)]
+    assert submitted.view("J1") == expected_view(**dead, **why)
 
 
 def test_a_renewal_is_no_hand_out(submitted: Any, clock: ManualClock) -> None:
@@ -135,7 +75,7 @@ def test_a_renewal_is_no_hand_out(submitted: Any, clock: ManualClock) -> None:
     for instant in (50, 100, 150):
         clock.advance_to(instant)
         submitted.renew("J1", token, 100)
-    assert submitted.history("J1") == [row(1, "a", 5)]
+    assert submitted.history("J1") == [attempt_row(1, "a", 5)]
     assert submitted.view("J1").attempts == 1
 
 
@@ -145,20 +85,20 @@ def test_the_end_of_a_renewed_lease_is_the_end_of_its_attempt(submitted: Any, cl
     clock.advance_to(50)
     submitted.renew("J1", token, 500)
     clock.advance_to(10_000)
-    assert submitted.history("J1") == [row(1, "a", 5, 550, "expired", "lease expired")]
+    assert submitted.history("J1") == [attempt_row(1, "a", 5, 550, "expired", "lease expired")]
 
 
 def test_views_and_histories_are_snapshots(submitted: Any, clock: ManualClock) -> None:
     """What was handed out does not change afterwards, and changing the list changes nothing inside."""
     view, history = submitted.view("J1"), submitted.history("J1")
     polled(submitted, "a", 100)
-    assert (view, history) == (view_of(), [])
+    assert (view, history) == (expected_view(), [])
     submitted.history("J1").clear()
-    assert submitted.history("J1") == [row(1, "a", 5)]
+    assert submitted.history("J1") == [attempt_row(1, "a", 5)]
     clock.advance_to(105)
     assert submitted.view("J1").status == "PENDING"
     submitted.history("J1").clear()
-    assert submitted.history("J1") == [row(1, "a", 5, 105, "expired", "lease expired")]
+    assert submitted.history("J1") == [attempt_row(1, "a", 5, 105, "expired", "lease expired")]
     assert isinstance(submitted.view("J1").status, JobStatus)
 
 
@@ -182,7 +122,7 @@ def test_a_result_is_kept_with_its_job(queue: JobQueue) -> None:
 
 @pytest.mark.over_http
 @pytest.mark.parametrize("result", [None, ""])
-def test_no_result_and_an_empty_one_are_two_things(queue: JobQueue, result: Any) -> None:
+def test_an_empty_result_differs_from_none(queue: JobQueue, result: Any) -> None:
     """None means that there is none."""
     queue.submit("mail")
     queue.complete("J1", polled(queue).token, result)

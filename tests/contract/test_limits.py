@@ -91,7 +91,7 @@ def test_a_limit_per_tenant_is_for_each_of_them(make_limited: Any) -> None:
         assert isinstance(outcome(queue.submit, "mail", tenant=tenant), AdmissionError)
 
 
-def test_delayed_jobs_wait_too(make_limited: Any) -> None:
+def test_delayed_jobs_count_as_queued(make_limited: Any) -> None:
     """Queued means PENDING, whatever it waits for; running jobs are not queued."""
     queue = make_limited(max_queued=2)
     queue.submit("mail", run_at_millis=9000)
@@ -277,7 +277,7 @@ def test_limits_are_checked(limits: Any, error: Any) -> None:
         Limits(**limits)
 
 
-def test_a_limit_of_zero_closes(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_a_limit_of_zero_admits_nothing(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     """Nobody runs and nobody waits, which is a way to switch something off."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), limits=Limits(max_running_per_tenant=0))
     queue.submit("mail")

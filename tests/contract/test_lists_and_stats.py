@@ -48,9 +48,7 @@ def test_pages_go_on_after_a_job(one_try: JobQueue) -> None:
     assert found == [f"J{number}" for number in range(23, 0, -1)]
 
 
-def test_a_page_goes_on_after_a_job_that_is_no_more(
-    make_queue: Callable[..., JobQueue], clock: ManualClock
-) -> None:
+def test_a_page_can_start_after_a_deleted_job(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     """A job may be dropped between two pages."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), keep_finished=0)
     for _ in range(3):
@@ -79,7 +77,7 @@ def test_a_page_goes_on_after_a_job_that_is_no_more(
         ({"q": "acm", "status": "RUNNING"}, []),
     ],
 )
-def test_a_list_is_of_the_jobs_that_fit(mixed: Any, fits: Any, expected: Any) -> None:
+def test_list_jobs_applies_its_filters(mixed: Any, fits: Any, expected: Any) -> None:
     """By state, type, tenant, and text in id, names and error; payloads are never looked at."""
     assert ids(mixed.list_jobs(**fits)) == expected
 
@@ -111,7 +109,7 @@ def test_only_the_beginning_of_an_error_is_searched(one_try: JobQueue) -> None:
     assert ids(one_try.list_jobs(q="needle")) == ["J1"]
 
 
-def test_only_ascii_letters_are_the_same_large_and_small(one_try: JobQueue) -> None:
+def test_a_search_ignores_case_only_for_ascii(one_try: JobQueue) -> None:
     """In every store alike, whatever its language."""
     for name in ("\xc4pfel", "\xe4pfel"):
         one_try.submit(name)
@@ -142,13 +140,13 @@ def test_a_list_expires_what_is_due(one_try: JobQueue, clock: ManualClock) -> No
         ({"limit": True}, TypeError),
     ],
 )
-def test_what_makes_no_sense_is_refused(queue: JobQueue, argument: Any, error: Any) -> None:
+def test_list_jobs_checks_its_arguments(queue: JobQueue, argument: Any, error: Any) -> None:
     """The message names the argument."""
     with pytest.raises(error, match=next(iter(argument))):
         queue.list_jobs(**argument)
 
 
-def test_an_empty_queue_has_figures(queue: JobQueue) -> None:
+def test_an_empty_queue_has_stats(queue: JobQueue) -> None:
     """Every status is named, and nothing is divided by zero."""
     stats = queue.stats()
     assert stats.by_status == dict.fromkeys(["PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"], 0)
@@ -189,7 +187,7 @@ def test_the_oldest_ready_age_counts_from_being_ready(queue: JobQueue, clock: Ma
     assert queue.stats().oldest_ready_millis_by_tenant == {"b": 700}
 
 
-def test_attempts_are_counted_by_how_they_went(queue: JobQueue, clock: ManualClock) -> None:
+def test_attempts_are_counted_by_outcome(queue: JobQueue, clock: ManualClock) -> None:
     """Two succeed at once, a third fails twice first: five started, three succeeded, two failed."""
     for _ in range(3):
         queue.submit("mail")

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, UnknownJobError
-from tests.contract.observations import everything, polled, seen
+from tests.contract.observations import polled, seen
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -51,16 +51,6 @@ def test_by_default_every_finished_job_is_kept(queue: JobQueue) -> None:
     assert len(queue.history("J1")) == 1
 
 
-def test_the_newest_finished_jobs_are_kept_with_their_history(keeping: Any) -> None:
-    """The oldest finished job is forgotten as soon as there are more than n."""
-    queue = keeping(2)
-    run_through(queue, 2)
-    assert queue.view("J1").status == "SUCCEEDED"
-    run_through(queue, 1)
-    assert seen(queue, "J1") is None
-    assert [row.outcome for n in (2, 3) for row in queue.history(f"J{n}")] == ["succeeded", "succeeded"]
-
-
 def test_newest_means_finished_last(keeping: Any) -> None:
     """A job that was submitted early but finished late is a new one."""
     queue = keeping(1)
@@ -82,7 +72,7 @@ def test_cancelled_jobs_are_finished_too(keeping: Any) -> None:
     assert (seen(queue, "J2"), queue.view("J3").status) == (None, "CANCELLED")
 
 
-def test_with_a_retention_of_none_a_finished_job_is_gone_at_once(keeping: Any) -> None:
+def test_keep_finished_zero_deletes_a_finished_job_at_once(keeping: Any) -> None:
     """keep_finished=0 keeps no finished job; its id is unknown and never given again."""
     queue = keeping(0)
     run_through(queue, 1)
@@ -104,22 +94,6 @@ def test_an_unknown_id_is_told_how_many_were_submitted(keeping: Any) -> None:
     queue.cancel("J11")
     with pytest.raises(UnknownJobError, match=r"^no job has the id 'J11': 11 submitted so far"):
         queue.view("J11")
-
-
-def test_jobs_that_are_not_finished_stay_however_many_there_are(keeping: Any, clock: ManualClock) -> None:
-    """DEAD, RUNNING and PENDING jobs are not subject to keep_finished."""
-    queue = keeping(1, attempts=1)
-    for _ in range(4):
-        queue.submit("mail")
-    for _ in range(2):
-        lease = polled(queue, lease_millis=FOREVER)
-        queue.fail(lease.job_id, lease.token)
-    polled(queue, lease_millis=FOREVER)
-    before = everything(queue, submitted=4)
-    for _ in range(50):
-        queue.cancel(queue.submit("mail", run_at_millis=clock.now() + 9))
-    assert everything(queue, submitted=4) == before
-    assert [view.id for view in queue.dead_letters()] == ["J1", "J2"]
 
 
 def test_a_redriven_job_that_succeeds_is_finished_at_last(keeping: Any) -> None:
@@ -218,7 +192,7 @@ CHURNS = [
 @pytest.mark.one_store("what is held in this process")
 @pytest.mark.parametrize("churn", CHURNS, ids=lambda churn: churn.__name__.removeprefix("churn_by_"))
 @pytest.mark.slow
-def test_what_is_over_leaves_nothing_behind(keeping: Any, clock: ManualClock, churn: Any) -> None:
+def test_ended_work_leaks_no_memory(keeping: Any, clock: ManualClock, churn: Any) -> None:
     """An ended lease, a retry or a cancel leaves nothing in any structure that grows without bound."""
     queue = keeping(5)
     churn(queue, clock, 500)

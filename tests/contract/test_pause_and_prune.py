@@ -58,14 +58,14 @@ def test_any_type_can_be_paused(line: Any) -> None:
     ("type_", "error"), [("", ValueError), ("x" * 201, ValueError), ("a\0", ValueError), (None, TypeError)]
 )
 @pytest.mark.parametrize("call", ["pause", "resume"])
-def test_what_is_paused_is_a_type(line: Any, call: Any, type_: Any, error: Any) -> None:
+def test_pause_checks_the_name_of_the_type(line: Any, call: Any, type_: Any, error: Any) -> None:
     """Anything else is refused."""
     with pytest.raises(error, match="type"):
         getattr(line, call)(type_)
     assert line.paused() == []
 
 
-def test_only_hand_outs_stop(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_a_pause_stops_only_hand_outs(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     """Renewals, completions, failures, cancels and submits of the type go on."""
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000))
     for _ in range(4):
@@ -134,7 +134,7 @@ def test_the_slots_of_a_paused_type_are_lent(make_queue: Callable[..., JobQueue]
     assert bands_served(queue, 6) == "NNLNNL"
 
 
-def test_ageing_goes_on(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_aging_continues_during_a_pause(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     """A paused job gains its band all the same."""
     queue = banded(make_queue, clock, WeightedBands("HNL", aging_millis=60_000))
     queue.submit("mail", priority=-1)
@@ -180,7 +180,7 @@ def test_the_oldest_finished_jobs_are_removed(queue: JobQueue, log: EventLog) ->
     assert queue.prune(keep=2) == 0
 
 
-def test_what_is_not_finished_stays(one_try: JobQueue) -> None:
+def test_prune_keeps_unfinished_jobs(one_try: JobQueue) -> None:
     """Waiting, running and dead jobs are nobody's to forget unasked."""
     one_try.submit("mail")
     one_try.fail("J1", polled(one_try).token)
@@ -191,7 +191,7 @@ def test_what_is_not_finished_stays(one_try: JobQueue) -> None:
     assert remembered(one_try, submitted=3) == [1, 2, 3]
 
 
-def test_dead_jobs_go_if_asked(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_prune_deletes_dead_jobs_if_asked(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     """Those that died first, beyond the newest; finished ones are counted apart."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0))
     for instant, priority in ((0, 0), (10, 0), (20, 0)):
@@ -236,7 +236,7 @@ def test_jobs_with_a_young_key_are_passed_over(
     assert (queue.submit_once("k", "mail").job_id, queue.dead_letters()) == ("J2", [])
 
 
-def test_those_passed_over_do_not_take_the_place_of_the_newest(
+def test_jobs_kept_for_their_keys_do_not_displace_the_newest(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
     """Of three old jobs with keys and three new ones without, the two newest stay beside those with keys."""

@@ -75,7 +75,7 @@ def busy(request: Any, make_queue: Any, clock: Any) -> Any:
     return queue
 
 
-def test_it_names_what_the_next_polls_hand_out(busy: JobQueue) -> None:
+def test_next_up_names_what_the_next_polls_hand_out(busy: JobQueue) -> None:
     """The same ids in the same order, for as many as there are, and as many as limits allow."""
     for polls in (1, 3, 20):
         coming = busy.next_up(polls)
@@ -83,7 +83,7 @@ def test_it_names_what_the_next_polls_hand_out(busy: JobQueue) -> None:
         assert coming or not busy.next_up(1)
 
 
-def test_each_ahead_counts_against_the_limits(busy: JobQueue) -> None:
+def test_next_up_counts_each_job_against_the_limits(busy: JobQueue) -> None:
     """Asking for more than may run names no more than a batch would hand out."""
     coming = busy.next_up(1000)
     assert 0 < len(coming) < 30
@@ -91,7 +91,7 @@ def test_each_ahead_counts_against_the_limits(busy: JobQueue) -> None:
     assert busy.next_up(1000) == []
 
 
-def test_it_changes_nothing(
+def test_a_preview_changes_nothing(
     busy: JobQueue, request: pytest.FixtureRequest, make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
     """Views, turns, slots and credits are as in a twin that nobody asked."""
@@ -107,14 +107,14 @@ def test_it_changes_nothing(
     assert polled_ids(busy) == polled_ids(twin)
 
 
-def test_it_is_no_event(queue: JobQueue, log: EventLog) -> None:
+def test_a_preview_records_no_event(queue: JobQueue, log: EventLog) -> None:
     """Nobody did anything."""
     queue.submit("mail")
     assert queue.next_up(3) == ["J1"]
     assert [event.kind for event in log.events] == ["submitted"]
 
 
-def test_it_leaves_out_what_is_not_due_paused_or_held(
+def test_next_up_leaves_out_delayed_paused_and_held_jobs(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
     """Polls of this instant would not hand it out."""
@@ -131,7 +131,7 @@ def test_it_leaves_out_what_is_not_due_paused_or_held(
     assert queue.next_up(9) == ["J1", "J3"] or queue.next_up(9) == ["J3", "J1"]
 
 
-def test_it_expires_what_is_due_first(queue: JobQueue, clock: ManualClock) -> None:
+def test_a_preview_first_expires_what_is_due(queue: JobQueue, clock: ManualClock) -> None:
     """A lease that is over and a job that is due are seen like by a poll."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
@@ -151,7 +151,7 @@ def test_the_cycle_goes_on_after_a_look(make_queue: Callable[..., JobQueue], clo
 @pytest.mark.parametrize(
     ("n", "error"), [(-1, ValueError), (True, TypeError), (None, TypeError), ("3", TypeError)]
 )
-def test_the_number_is_checked(queue: JobQueue, n: Any, error: Any) -> None:
+def test_the_number_of_jobs_is_checked(queue: JobQueue, n: Any, error: Any) -> None:
     """None, or as many as one likes."""
     assert queue.next_up(0) == []
     with pytest.raises(error):
@@ -167,7 +167,9 @@ def test_the_number_is_checked(queue: JobQueue, n: Any, error: Any) -> None:
         ("CANCELLED", ["it is CANCELLED: "]),
     ],
 )
-def test_a_job_that_does_not_wait_is_told_by_its_state(one_try: JobQueue, status: str, parts: Any) -> None:
+def test_why_not_gives_the_state_of_a_job_that_is_not_pending(
+    one_try: JobQueue, status: str, parts: Any
+) -> None:
     """With what is most worth knowing of it."""
     submit_as(one_try, status)
     answer = one_try.why_not("J1")
@@ -262,7 +264,7 @@ def test_a_band_at_its_limit_is_named(make_queue: Callable[..., JobQueue], clock
     assert queue.why_not("J2") == "band L is at its limit, 1 of 1 running"
 
 
-def test_the_turn_of_others_and_the_own_line_are_reported(
+def test_why_not_names_other_tenants_turns_and_jobs_ahead(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
     """Other tenants first, or other jobs of the same tenant first."""
@@ -272,7 +274,7 @@ def test_the_turn_of_others_and_the_own_line_are_reported(
     assert "1 job of tenant b" in queue.why_not("J4")
 
 
-def test_it_is_one_sentence_always(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_why_not_is_always_one_sentence(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     """One line of text, for any job in any state."""
     queue = banded(
         make_queue, clock, WeightedBands("NH", aging_millis=1000), limits=Limits(max_running_per_tenant=2)
@@ -285,7 +287,7 @@ def test_it_is_one_sentence_always(make_queue: Callable[..., JobQueue], clock: M
     assert [answer for answer in answers if not answer.strip() or "\n" in answer or len(answer) > 200] == []
 
 
-def test_an_unknown_job_is_unknown(queue: JobQueue) -> None:
+def test_why_not_refuses_an_unknown_job(queue: JobQueue) -> None:
     """There is nothing to say of it."""
     with pytest.raises(UnknownJobError):
         queue.why_not("J1")

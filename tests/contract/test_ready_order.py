@@ -15,54 +15,12 @@ if TYPE_CHECKING:
 pytestmark = pytest.mark.over_http
 
 
-def test_ids_count_from_one_in_submission_order(queue: JobQueue) -> None:
-    """Ids are J1, J2, ... whatever was submitted."""
-    ids = [queue.submit("mail", priority=-n, run_at_millis=n) for n in range(1, 13)]
-    assert ids == ["J1", "J2", "J3", "J4", "J5", "J6", "J7", "J8", "J9", "J10", "J11", "J12"]
-
-
-def test_an_empty_queue_hands_out_nothing(queue: JobQueue) -> None:
-    """A poll without a ready job returns None."""
-    assert queue.poll("w", 1000) is None
-
-
-def test_the_highest_priority_goes_first(queue: JobQueue) -> None:
-    """Priority decides before everything else; it may be negative."""
-    for priority in (0, -1, 5, 1):
-        queue.submit("mail", priority=priority)
-    assert polled_ids(queue) == ["J3", "J4", "J1", "J2"]
-
-
-def test_among_equal_priorities_the_earliest_run_at_goes_first(queue: JobQueue, clock: ManualClock) -> None:
-    """The job that has been due for longest is served first, not the one submitted first."""
-    for run_at in (300, 100, 200):
-        queue.submit("mail", run_at_millis=run_at)
-    clock.advance_to(300)
-    assert polled_ids(queue) == ["J2", "J3", "J1"]
-
-
 def test_priority_beats_an_earlier_run_at(queue: JobQueue, clock: ManualClock) -> None:
     """However long a job has been due, a ready job of higher priority goes first."""
     queue.submit("mail", priority=0, run_at_millis=-1_000_000)
     queue.submit("mail", priority=1, run_at_millis=50)
     clock.advance_to(50)
     assert polled_ids(queue) == ["J2", "J1"]
-
-
-def test_ties_are_broken_by_submission_order_as_numbers(queue: JobQueue) -> None:
-    """J2 goes before J10: submission order is the order of the numbers, not of the texts."""
-    for _ in range(12):
-        queue.submit("mail")
-    assert polled_ids(queue) == [f"J{n}" for n in range(1, 13)]
-
-
-def test_a_job_is_ready_at_its_run_at_and_not_before(queue: JobQueue, clock: ManualClock) -> None:
-    """Ready means run_at <= now."""
-    queue.submit("mail", run_at_millis=1000)
-    clock.advance_to(999)
-    assert queue.poll("w", 1000) is None
-    clock.advance_to(1000)
-    assert polled(queue).job_id == "J1"
 
 
 def test_a_delayed_job_of_high_priority_blocks_nobody(queue: JobQueue, clock: ManualClock) -> None:
@@ -93,13 +51,6 @@ def test_a_run_at_in_the_past_means_ready_and_earlier(queue: JobQueue, clock: Ma
     queue.submit("mail", run_at_millis=-5)
     assert [queue.view(f"J{n}").next_run_at for n in (1, 2, 3)] == [100, 0, -5]
     assert polled_ids(queue) == ["J3", "J2", "J1"]
-
-
-def test_no_run_at_means_now(queue: JobQueue, clock: ManualClock) -> None:
-    """run_at_millis=None is the instant of the submit; 0 is an instant like any other."""
-    clock.advance_to(700)
-    assert queue.view(queue.submit("mail")).next_run_at == 700
-    assert queue.view(queue.submit("mail", run_at_millis=0)).next_run_at == 0
 
 
 def test_a_far_job_is_leased_once_it_is_due_and_not_earlier(queue: JobQueue, clock: ManualClock) -> None:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from jobqueue import Jitter, RetryPolicy
+from jobqueue import Jitter, JobQueue, RetryPolicy
 
 pytestmark = pytest.mark.over_http
 
@@ -81,3 +81,10 @@ def test_a_traceback_is_kept_beside_the_error_until_the_next_reported_failure(qu
     assert queue.traceback("J1") == "line 1\N{REPLACEMENT CHARACTER}"
     queue.fail("J1", queue.poll("w", 10).token)
     assert queue.traceback("J1") is None
+
+
+def test_a_queue_in_memory_refuses_a_connection(clock):
+    queue = JobQueue(clock, RetryPolicy(1, 0, 0))
+    with pytest.raises(ValueError, match="in memory"):
+        queue.submit("mail", connection=object())
+    assert queue.list_jobs() == []

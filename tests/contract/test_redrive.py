@@ -90,7 +90,7 @@ def test_a_corrected_payload_is_what_the_next_worker_gets(one_try: Any) -> None:
     ("details", "accepted"),
     [({}, False), ({"payload": "better"}, True), ({"payload": ""}, True), ({"unchanged": True}, True)],
 )
-def test_a_permanent_failure_needs_a_correction_or_a_clear_word(
+def test_a_permanent_failure_needs_a_new_payload_or_unchanged(
     one_try: Any, details: Any, accepted: Any
 ) -> None:
     """A new payload, or the statement that it is to go unchanged."""
@@ -134,7 +134,7 @@ def test_an_unknown_job_can_not_be_redriven(one_try: Any) -> None:
         ({"deadline_millis": "soon"}, TypeError),
     ],
 )
-def test_what_is_recorded_is_checked(one_try: JobQueue, details: Any, error: Any) -> None:
+def test_the_arguments_of_a_redrive_are_checked(one_try: JobQueue, details: Any, error: Any) -> None:
     """Refused by name, before the sweep; the job stays dead."""
     bury(one_try, 1)
     with pytest.raises(error, match=next(iter(details))):
@@ -152,7 +152,7 @@ def test_the_token_of_an_earlier_era_is_refused(one_try: Any) -> None:
     assert refusal.value.reason == "stale_generation"
 
 
-def test_nothing_of_its_death_is_left_after_a_success(make_queue: Any, clock: Any) -> None:
+def test_a_redriven_job_that_succeeds_has_no_dead_reason(make_queue: Any, clock: Any) -> None:
     """A job that was dead and then done is done: it is in no list and no figure of the dead."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0))
     bury(queue, 1)
@@ -199,7 +199,7 @@ def test_each_row_says_what_became_of_its_id(one_try: Any, clock: Any) -> None:
     assert states == ["PENDING", "DEAD", "RUNNING", "DEAD"]
 
 
-def test_many_can_be_spread(one_try: JobQueue, clock: ManualClock) -> None:
+def test_redrive_many_spreads_the_starts(one_try: JobQueue, clock: ManualClock) -> None:
     """Each starts that much later than the one before; the skipped ones leave no gap."""
     bury(one_try, 4)
     clock.advance_to(1000)
@@ -222,7 +222,7 @@ def test_a_spread_that_passes_a_deadline_skips_the_job(one_try: JobQueue) -> Non
 
 
 @pytest.mark.parametrize(("now", "spread_millis"), [(0, 0), (100, 0), (100, 99), (100, 100), (200, 0)])
-def test_what_can_be_redriven_is_what_would_be(
+def test_redrivable_agrees_with_redrive_many(
     one_try: JobQueue, clock: ManualClock, now: Any, spread_millis: Any
 ) -> None:
     """Before anybody confirms: one row for each id, with the reasons that a bulk redrive would give."""
@@ -253,9 +253,7 @@ def test_what_can_be_redriven_is_what_would_be(
     ("ids", "details", "error"),
     [("J1", {}, TypeError), (["J1", 2], {}, TypeError), (["J1"], {"spread_millis": -1}, ValueError)],
 )
-def test_the_arguments_of_a_look_at_what_can_be_redriven_are_checked(
-    one_try: JobQueue, ids: Any, details: Any, error: Any
-) -> None:
+def test_redrivable_checks_its_arguments(one_try: JobQueue, ids: Any, details: Any, error: Any) -> None:
     """As those of the bulk redrive itself; no ids, no rows."""
     with pytest.raises(error):
         one_try.redrivable(ids, **details)
@@ -294,7 +292,7 @@ def test_two_bulk_redrives_are_two_batches_numbered_by_the_queue(make_queue: Any
     assert numbers[0][0] != numbers[0][1]
 
 
-def test_a_redrive_of_none_is_no_redrive(one_try: Any) -> None:
+def test_an_empty_bulk_redrive_does_nothing(one_try: Any) -> None:
     """No ids, no rows."""
     assert one_try.redrive_many([], **WHO) == []
 

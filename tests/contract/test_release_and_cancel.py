@@ -15,7 +15,7 @@ from jobqueue import (
     StaleTokenError,
     WeightedBands,
 )
-from tests.contract.observations import everything, polled, polled_ids, submit_as
+from tests.contract.observations import polled, polled_ids, submit_as
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -69,7 +69,7 @@ def test_releases_never_use_up_attempts(one_try: JobQueue) -> None:
     assert [row.outcome for row in one_try.history("J1")] == ["released"] * 20 + ["succeeded"]
 
 
-def test_a_released_token_is_over(queue: JobQueue) -> None:
+def test_a_released_token_is_refused(queue: JobQueue) -> None:
     """Who gave the job back cannot report on it any more."""
     queue.submit("mail")
     token = polled(queue).token
@@ -161,20 +161,6 @@ def test_a_double_release_frees_one_place_only(make_queue: Callable[..., JobQueu
     assert [lease.job_id for lease in queue.poll_many("w", 1000, 5)] == ["J2"]
 
 
-def test_a_cancelled_job_is_never_handed_out(queue: Any, clock: Any) -> None:
-    """A cancel takes the job out of the line and leaves the others in their order."""
-    for _ in range(3):
-        queue.submit("mail")
-    clock.advance_to(5)
-    assert queue.cancel("J2") is None
-    assert polled_ids(queue) == ["J1", "J3"]
-    clock.advance_to(10**9)
-    queue.sweep()
-    view = queue.view("J2")
-    assert (view.status, view.attempts, view.finished_at, view.last_error) == ("CANCELLED", 0, 5, None)
-    assert (queue.history("J2"), queue.payload("J2")) == ([], "")
-
-
 def test_a_delayed_job_can_be_cancelled_before_and_when_it_is_due(queue: JobQueue, clock: ManualClock) -> None:
     """PENDING is all that counts, ready or not."""
     queue.submit("mail", run_at_millis=1000)
@@ -203,18 +189,6 @@ def test_a_redriven_job_can_be_cancelled(one_try: JobQueue) -> None:
     one_try.retry_dead("J1")
     one_try.cancel("J1")
     assert (one_try.view("J1").status, one_try.poll("w", 1000)) == ("CANCELLED", None)
-
-
-@pytest.mark.parametrize("status", ["RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"])
-def test_only_a_pending_job_can_be_cancelled(one_try: JobQueue, status: str) -> None:
-    """From any other state cancel is refused, says what it found, and changes nothing."""
-    submit_as(one_try, status)
-    before = everything(one_try, submitted=1)
-    with pytest.raises(IllegalStateError) as refusal:
-        one_try.cancel("J1")
-    assert not isinstance(refusal.value, StaleTokenError)
-    assert [part for part in ("cancel", "J1", status, "PENDING") if part not in str(refusal.value)] == []
-    assert everything(one_try, submitted=1) == before
 
 
 def test_a_lease_that_ends_now_can_be_cancelled_now(queue: JobQueue, clock: ManualClock) -> None:

@@ -91,7 +91,7 @@ def test_a_replay_at_a_later_instant_finds_what_is_due_by_then(
     assert everything(copy, submitted=1) == everything(queue, submitted=1)
 
 
-def test_a_replay_lives_a_life_of_its_own(queue: JobQueue, log: EventLog) -> None:
+def test_a_replay_is_independent_of_its_queue(queue: JobQueue, log: EventLog) -> None:
     """What happens to the copy does not happen to the queue, nor to its log."""
     queue.submit("mail")
     copy = log.replay()
@@ -169,7 +169,7 @@ def live_with_options(queue: JobQueue, clock: ManualClock) -> None:
 
 @pytest.mark.parametrize("options", OPTIONS.values(), ids=OPTIONS.keys())
 @pytest.mark.parametrize("tail", one_in(2, [0, 1, 800, 100_000]))
-def test_a_log_rebuilds_what_is_and_what_comes_next(
+def test_a_replay_has_the_same_state_and_the_same_order(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, options: Any, tail: Any
 ) -> None:
     """Views, histories, figures and audits are equal, and so is whatever the next polls hand out."""

@@ -61,7 +61,7 @@ def test_a_conflict_names_the_key_and_both_hashes_and_no_payload(queue: JobQueue
     assert ([len(found) for found in hashes], len(hashes[0] & hashes[1])) == ([2, 2], 1)
 
 
-def test_now_and_none_are_two_contents(queue: JobQueue) -> None:
+def test_an_explicit_run_at_conflicts_with_none(queue: JobQueue) -> None:
     """What counts is what the caller gave: None stays None, whatever it came to mean."""
     queue.submit_once("k", "mail")
     assert isinstance(outcome(queue.submit_once, "k", "mail", run_at_millis=0), RequestKeyConflictError)
@@ -198,7 +198,7 @@ def test_twenty_threads_with_twenty_contents_make_one_job(
     ("key", "error"),
     [("", ValueError), (" ", ValueError), ("k" * 201, ValueError), ("k\0", ValueError), (7, TypeError)],
 )
-def test_a_key_is_a_name(queue: JobQueue, key: Any, error: Any) -> None:
+def test_a_request_key_is_checked_like_a_name(queue: JobQueue, key: Any, error: Any) -> None:
     """One to 200 characters, not blank, storable."""
     with pytest.raises(error, match="request_key"):
         queue.submit_once(key, "mail")

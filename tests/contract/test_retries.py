@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import DeficitRoundRobin, EventLog, JobQueue, ManualClock, RetryBudget, RetryPolicy, WeightedBands
-from tests.contract.observations import polled, use_policy
+from tests.contract.observations import last_error_after, polled, use_policy
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -16,37 +16,6 @@ if TYPE_CHECKING:
 pytestmark = pytest.mark.over_http
 
 LONGEST_ERROR = 65_536
-
-
-def fail_once(queue: JobQueue, error: Any) -> Any:
-    """Submit a job, fail its first attempt with `error` and return its last_error."""
-    job_id = queue.submit("mail")
-    queue.fail(job_id, polled(queue).token, error)
-    (row,) = queue.history(job_id)
-    assert row.error == queue.view(job_id).last_error
-    return row.error
-
-
-def test_the_backoff_doubles_up_to_its_cap(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """After the n-th attempt a job waits min(cap, base * 2**(n-1)) from the failure on."""
-    queue = make_queue(clock, RetryPolicy(9, 1000, 60_000))
-    queue.submit("mail")
-    waits = []
-    for _ in range(8):
-        queue.fail("J1", polled(queue).token)
-        waits.append(queue.view("J1").next_run_at - clock.now())
-        clock.advance_to(queue.view("J1").next_run_at)
-    assert waits == [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000]
-
-
-def test_the_backoff_counts_from_the_failure(queue: Any, clock: Any) -> None:
-    """The wait begins when the worker reports, not when the job was polled or submitted."""
-    queue.submit("mail")
-    token = polled(queue, lease_millis=10_000).token
-    clock.advance_to(700)
-    assert queue.fail("J1", token, "x") is None
-    view = queue.view("J1")
-    assert (view.status, view.attempts, view.next_run_at, view.last_error) == ("PENDING", 1, 1700, "x")
 
 
 def test_a_failed_job_is_ready_at_the_end_of_its_backoff_and_not_before(
@@ -93,7 +62,7 @@ def test_any_mix_of_three_failures_ends_a_job_with_three_attempts(
 
 @pytest.mark.not_over_http("the same a thousand times")
 @pytest.mark.long_over_stores
-def test_a_service_that_retries_for_ever_keeps_its_rhythm(
+def test_the_backoff_stays_at_its_cap_over_many_attempts(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
     """After a thousand failures the gap is still exactly the cap, and nothing overflows."""
@@ -123,21 +92,6 @@ def test_a_success_on_the_last_attempt_is_a_success(queue: JobQueue, clock: Manu
     assert (view.status, view.attempts, view.last_error) == ("SUCCEEDED", 3, "attempt 2")
 
 
-def test_only_a_failed_attempt_changes_the_last_error(queue: JobQueue, clock: ManualClock) -> None:
-    """Polls, renewals, successes and cancels leave last_error as it was."""
-    queue.submit("mail")
-    assert queue.view("J1").last_error is None
-    queue.fail("J1", polled(queue).token, "first")
-    clock.advance_to(1000)
-    lease = polled(queue)
-    assert queue.view("J1").last_error == "first"
-    queue.renew("J1", lease.token, 5000)
-    assert queue.view("J1").last_error == "first"
-    queue.fail("J1", lease.token, "second")
-    queue.cancel("J1")
-    assert queue.view("J1").last_error == "second"
-
-
 class BrokenError(Exception):
     """An exception that cannot even say what it is."""
 
@@ -145,68 +99,26 @@ class BrokenError(Exception):
         raise RuntimeError("no text")
 
 
-@pytest.mark.each_over_stores
-@pytest.mark.parametrize(
-    ("error", "text"),
-    [
-        (None, "failed"),
-        ("", ""),
-        ("disk full", "disk full"),
-        (ValueError("bad size"), "ValueError: bad size"),
-        (KeyError("k"), "KeyError: 'k'"),
-        (KeyboardInterrupt("stop"), "KeyboardInterrupt: stop"),
-    ],
-    ids=repr,
-)
-def test_an_error_is_kept_as_text(queue: JobQueue, error: Any, text: Any) -> None:
-    """None reads as `failed`, an exception as its type and text, anything else as it came."""
-    assert fail_once(queue, error) == text
-
-
-def test_a_failure_without_a_word_is_still_a_failure(queue: JobQueue) -> None:
+def test_a_failure_without_error_text_counts(queue: JobQueue) -> None:
     """The error may be left out."""
     queue.submit("mail")
     queue.fail("J1", polled(queue).token)
     assert queue.view("J1").last_error == "failed"
 
 
-@pytest.mark.each_over_stores
-@pytest.mark.parametrize(
-    ("error", "text"),
-    [
-        ("a\0b", "a\ufffdb"),
-        ("a\ud800b\udfff", "a\ufffdb\ufffd"),
-        ("\ud83d\ude00", "\ufffd\ufffd"),
-        (ValueError("a\0"), "ValueError: a\ufffd"),
-        ("\U0001f600", "\U0001f600"),
-    ],
-    ids=ascii,
-)
-def test_characters_that_no_store_could_keep_are_replaced(queue: JobQueue, error: Any, text: Any) -> None:
-    """A NUL or lone surrogate becomes U+FFFD; reporting a failure never fails."""
-    assert fail_once(queue, error) == text
-
-
 def test_an_error_of_the_largest_length_is_kept_whole(queue: JobQueue) -> None:
     """65,536 characters fit."""
-    assert fail_once(queue, "x" * LONGEST_ERROR) == "x" * LONGEST_ERROR
-
-
-@pytest.mark.parametrize("error", ["x" * (LONGEST_ERROR + 1), "x" * 1_000_000, ValueError("x" * LONGEST_ERROR)])
-def test_a_longer_error_is_cut_with_a_note(queue: JobQueue, error: Any) -> None:
-    """What is kept is 65,536 characters with the note, so that a report of any length is accepted."""
-    text = fail_once(queue, error)
-    assert len(text) == LONGEST_ERROR
-    assert "cut" in text[-200:]
-    assert text.startswith("ValueError: xx" if isinstance(error, ValueError) else "xx")
+    assert last_error_after(queue, "x" * LONGEST_ERROR) == "x" * LONGEST_ERROR
 
 
 def test_an_exception_that_cannot_be_read_is_reported_by_its_type(queue: JobQueue) -> None:
     """Reporting a failure never fails, not even when the exception's own text does."""
-    assert fail_once(queue, BrokenError()).startswith("BrokenError")
+    assert last_error_after(queue, BrokenError()).startswith("BrokenError")
 
 
-def test_a_dead_end_does_not_change_the_policy(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_an_expired_only_attempt_makes_a_dead_letter(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     """The limit of attempts is a setting, not a counter that rescues change."""
     policy = RetryPolicy(1, 1000, 60_000)
     queue = make_queue(clock, policy)

@@ -28,7 +28,7 @@ def eager_switching() -> Iterator[Any]:
 
 
 @pytest.mark.usefixtures("eager_switching")
-def test_threads_are_told_everything_once_and_in_order(queue: JobQueue, log: EventLog) -> None:
+def test_events_of_many_threads_arrive_once_and_in_order(queue: JobQueue, log: EventLog) -> None:
     """Whatever threads cause the events, a subscriber gets them one at a time, by number, without a gap."""
     heard, inside, overlaps = [], threading.Lock(), []
 
@@ -155,7 +155,7 @@ def test_an_event_is_reported_after_it_took_effect(queue: Any) -> None:
     assert found == [("submitted", "PENDING"), ("leased", "RUNNING"), ("completed", "SUCCEEDED")]
 
 
-def test_a_listener_may_leave_while_it_is_told(queue: JobQueue) -> None:
+def test_a_subscriber_can_unsubscribe_during_a_delivery(queue: JobQueue) -> None:
     """Unsubscribing in the middle of an event takes nothing from the others."""
     heard = []
 
@@ -170,7 +170,7 @@ def test_a_listener_may_leave_while_it_is_told(queue: JobQueue) -> None:
     assert sorted(heard) == [("always", 1), ("always", 2), ("once", 1)]
 
 
-def test_who_subscribes_during_a_delivery_gets_what_comes_after(queue: JobQueue, clock: ManualClock) -> None:
+def test_a_subscriber_added_during_a_delivery_gets_later_events(queue: JobQueue, clock: ManualClock) -> None:
     """A subscriber gets the events of the calls after its own, not the rest of those on their way."""
     late: list[Any] = []
 
@@ -233,7 +233,7 @@ CASES: dict[str, tuple[Callable[[JobQueue], object], Callable[[JobQueue], object
 
 @pytest.mark.each_over_stores
 @pytest.mark.parametrize("case", CASES)
-def test_a_job_that_waits_anew_wakes(queue: JobQueue, case: str) -> None:
+def test_a_newly_pending_job_wakes_a_listener(queue: JobQueue, case: str) -> None:
     """Whatever made it wait: it can be ready, or be due earlier than what was known."""
     before, act = CASES[case]
     queue.submit("mail")
@@ -241,13 +241,13 @@ def test_a_job_that_waits_anew_wakes(queue: JobQueue, case: str) -> None:
     assert is_woken(queue, lambda: act(queue))
 
 
-def test_what_becomes_due_wakes(queue: JobQueue) -> None:
+def test_a_job_that_becomes_due_wakes_a_listener(queue: JobQueue) -> None:
     """Nobody does anything; 300 ms are left until a delay is over."""
     queue.submit("mail", run_at_millis=300)
     assert is_woken(queue, lambda: None)
 
 
-def test_a_lease_that_ends_wakes(queue: JobQueue) -> None:
+def test_an_expiry_wakes_a_listener(queue: JobQueue) -> None:
     """Its job is retried after that."""
     queue.submit("mail")
     queue.poll("w", 300)
@@ -255,7 +255,7 @@ def test_a_lease_that_ends_wakes(queue: JobQueue) -> None:
 
 
 @pytest.mark.one_store("who waits looks by itself whether it is over")
-def test_a_wait_ends_when_it_is_over(make_queue: Any) -> None:
+def test_is_over_ends_a_wait(make_queue: Any) -> None:
     """A worker that has to stop does not wait for work."""
     queue, is_over = make_queue(ManualClock(), RetryPolicy(3, 1000, 60_000)), threading.Event()
     assert is_woken(queue, is_over.set, is_over=is_over.is_set)

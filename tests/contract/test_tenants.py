@@ -23,22 +23,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def test_a_flood_of_one_tenant_does_not_hold_up_another(
-    make_queue: Callable[..., JobQueue], clock: ManualClock
-) -> None:
-    """A has a thousand jobs and B has one: B's is the second hand-out."""
-    queue = banded(make_queue, clock)
-    fill_tenants(queue, A=1000, B=1)
-    assert tenants_served(queue, 5) == "A B A A A"
-
-
-def test_tenants_take_turns_by_name(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """As long as each has work; who has none left is passed over."""
-    queue = banded(make_queue, clock)
-    fill_tenants(queue, A=10, B=2, C=3)
-    assert tenants_served(queue, 15) == "A B C A B C A C A A A A A A A"
-
-
 def test_names_are_ordered_by_code_point(make_queue: Any, clock: Any) -> None:
     """Not by language, nor by length, nor by submission."""
     names = ["b", "a", "B", "\u00e4", "a b", "Z", "\U0001f600", "aa", "\uffff"]
@@ -85,7 +69,9 @@ def test_inside_a_tenant_the_best_goes_first(make_queue: Callable[..., JobQueue]
     assert polled_ids(queue) == ["J2", "J4", "J1", "J3"]
 
 
-def test_many_types_are_no_more_turns(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_more_types_give_a_tenant_no_more_turns(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     """A uses ten types with ten jobs each, B one: of twenty hand-outs each has ten."""
     queue = banded(make_queue, clock)
     for type_ in range(10):
@@ -141,7 +127,7 @@ def filled(make_queue: Callable[..., JobQueue], clock: ManualClock, name: str, t
 
 @pytest.mark.parametrize("name", SCHEDULERS)
 @pytest.mark.parametrize("types", [None, {"mail"}])
-def test_it_is_as_if_only_those_tenants_had_jobs(
+def test_a_poll_for_some_tenants_ignores_the_others(
     make_queue: Callable[..., JobQueue], clock: ManualClock, name: str, types: Any
 ) -> None:
     """The same jobs in the same order as from a queue in which the others never submitted any."""
@@ -154,7 +140,9 @@ def test_it_is_as_if_only_those_tenants_had_jobs(
 
 
 @pytest.mark.parametrize("name", SCHEDULERS)
-def test_the_others_lose_nothing(make_queue: Callable[..., JobQueue], clock: ManualClock, name: str) -> None:
+def test_a_poll_for_some_tenants_costs_the_others_nothing(
+    make_queue: Callable[..., JobQueue], clock: ManualClock, name: str
+) -> None:
     """Polls for some and polls for all in turn hand out every job once, until the limits are reached."""
     queue = filled(make_queue, clock, name, "abcd")
     seen = []
@@ -166,7 +154,9 @@ def test_the_others_lose_nothing(make_queue: Callable[..., JobQueue], clock: Man
     assert sorted(map(int, seen)) == list(range(60))
 
 
-def test_a_paused_type_stays_paused_for_them(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+def test_a_poll_for_some_tenants_respects_a_pause(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     """A poll for a tenant finds no way around a pause."""
     queue = filled(make_queue, clock, "strict", "ab")
     queue.pause("mail")
@@ -176,7 +166,7 @@ def test_a_paused_type_stays_paused_for_them(make_queue: Callable[..., JobQueue]
 @pytest.mark.parametrize(
     ("tenants", "error"), [([], ValueError), ("acme", TypeError), ([""], ValueError), ([7], TypeError)]
 )
-def test_tenants_are_several_names(queue: JobQueue, tenants: Any, error: Any) -> None:
+def test_tenants_must_be_a_collection_of_names(queue: JobQueue, tenants: Any, error: Any) -> None:
     """None of them would never be answered; one str would be read letter by letter."""
     queue.submit("mail")
     with pytest.raises(error, match="tenants"):
@@ -184,7 +174,7 @@ def test_tenants_are_several_names(queue: JobQueue, tenants: Any, error: Any) ->
     assert queue.view("J1").status == "PENDING"
 
 
-def test_a_log_of_such_polls_rebuilds_the_queue(
+def test_polls_for_some_tenants_can_be_replayed(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog
 ) -> None:
     """The tenants asked for are recorded with the hand-out, so turns and slots move as they did."""

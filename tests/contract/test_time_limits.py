@@ -116,7 +116,7 @@ def test_a_retry_waits_for_its_start_and_then_for_its_deadline(queue: JobQueue, 
 
 
 @pytest.mark.parametrize(("now", "expected"), [(3999, "PENDING"), (4000, "DEAD"), (4700, "DEAD")])
-def test_a_release_at_or_after_the_deadline_is_the_end(
+def test_a_release_at_or_after_the_deadline_makes_a_dead_letter(
     queue: JobQueue, clock: ManualClock, now: Any, expected: Any
 ) -> None:
     """There is nothing left to wait for; failed_at is then now, and the outcome is a release all the same."""
@@ -235,7 +235,7 @@ def test_a_hung_handler_with_a_live_heartbeat_expires_at_the_cap(capped: Any, cl
     assert (view.status, view.next_run_at, view.last_error) == ("PENDING", 4000, "lease expired")
 
 
-def test_each_attempt_has_the_whole_time(capped: Any, clock: ManualClock) -> None:
+def test_max_run_millis_starts_over_for_each_attempt(capped: Any, clock: ManualClock) -> None:
     """The cap counts from the attempt's own start, not from the job's first."""
     capped.submit("mail")
     polled(capped, lease_millis=3000)

@@ -317,3 +317,10 @@ def test_no_bytes_are_a_fault(body: Any) -> None:
 def test_an_unreadable_body_is_explained_in_a_sentence(api: Api, body: str, detail: str) -> None:
     answer = api.ask("POST", "/jobs", "producer:default", data=body)
     assert (answer.status_code, answer.json["detail"]) == (400, detail)
+
+
+@pytest.mark.parametrize("number", [0, 2**53, 10**20])
+def test_a_number_out_of_range_is_told_both_bounds_in_order(api, number):
+    answer = api.post("/leases/claim", "worker", {"workerId": "A", "leaseMillis": number})
+    assert answer.status_code == 422
+    assert re.search(r"\b1 (and|to) 9007199254740991", answer.json["detail"])

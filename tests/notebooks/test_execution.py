@@ -73,11 +73,11 @@ def check_outputs(name: str, first: Any) -> None:
         assert "“PENDING”. You made no guess this time." in first["lease-end-reveal"][-1]["data"]["text/plain"]
 
 
-@pytest.mark.parametrize("name", one_in(3, LESSONS))
+@pytest.mark.parametrize("name", LESSONS)
 def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient) -> None:
     """No cell fails or warns, and none needs a name that another notebook has left.
 
-    All lessons run each time below, without a kernel. Lesson 00 has `test_first_lesson.py`.
+    Lesson 00 has `test_first_lesson.py`.
     """
     kernel.nb = read(name)
     kernel.nb.cells.insert(0, new_code_cell("%reset -f", id="forget"))  # type: ignore[no-untyped-call]

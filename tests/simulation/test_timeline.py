@@ -310,3 +310,18 @@ def run_picture(name: str) -> str:
 
 def count(root: ET.Element, cls: str) -> int:
     return sum(cls in e.get("class", "").split() for e in root.iter())
+
+
+@pytest.mark.parametrize(
+    ("begin", "end", "pixels", "seconds"),
+    [
+        (0, 10_000, 290, [0, 2, 4, 6, 8, 10]),
+        (0, 10_000, 289, [0, 5, 10]),
+        (1, 9999, 290, [2, 4, 6, 8]),
+        (30_000, 33_000, 290, [30, 31, 32, 33]),
+    ],
+)
+def test_an_axis_has_round_ticks_from_its_begin_to_its_end(begin, end, pixels, seconds):
+    ticks = TimeAxis([], end, begin)._round_ticks(pixels)
+    assert [tick.at for tick in ticks] == [1000 * second for second in seconds]
+    assert [tick.words[0].split() for tick in ticks] == [[str(second), "s"] for second in seconds]
