@@ -118,6 +118,7 @@ def test_a_quiz_does_not_give_itself_away() -> None:
         for wrong in asked.why:
             assert asked.answer not in asked.guess(wrong).text.replace(wrong, ""), name
         assert asked.guess(asked.answer).text.startswith("✓")
+        assert words["why_right"].replace("**", "") in asked.heard().text, name
 
 
 def test_the_right_answer_is_not_always_at_the_same_place() -> None:

@@ -269,6 +269,7 @@ CASES = [
     ["token", "--role", "worker", "--name", HOSTILE],
     ["token", "--role", "worker", "--name", "w", "--tenants", HOSTILE],
     ["token", "--role", HOSTILE],
+    ["status", "--db", f"sqlite:///{HOSTILE}/none.db"],
     ["postgres", "--data", "file\x1b[2J"],
     ["lab", "file\x1b[2J"],
     ["site", "file\x1b[2J"],
