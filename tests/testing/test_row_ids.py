@@ -1,6 +1,7 @@
 """SQLite hands out the same ids in each run without a fault, and other ones when a fault reorders the jobs."""
 
 import sqlite3
+import uuid
 from collections import Counter
 from dataclasses import replace
 from functools import partial
@@ -43,6 +44,50 @@ def test_an_id_in_another_table_is_no_difference(form):
 
     report = report_of(link)
     assert (report.story, report.warnings) == (None, [])
+
+
+@pytest.mark.parametrize("ignore", [[], ["invoices"]])
+@pytest.mark.parametrize("form", ["INV-{number:04}", "{number} {token}"])
+def test_an_id_can_be_padded_or_beside_a_token_or_of_an_ignored_table(form, ignore):
+    def link(db, name, number):
+        text = form.format(number=number, token=uuid.uuid4())
+        db.execute("UPDATE orders SET invoice = ? WHERE name = ?", [text, name])
+
+    assert report_of(link, ignore=ignore).story is None
+
+
+@pytest.mark.parametrize("form", [int, "/invoices/{}.pdf".format], ids=["number", "text"])
+@pytest.mark.parametrize("verb", ["IGNORE", "REPLACE"])
+def test_an_id_of_no_row_is_a_difference(verb, form):
+    """On a retry, IGNORE leaves `lastrowid` at 0, and REPLACE deletes the row that the order points to."""
+
+    def body(trial):
+        connect = trial.connect(lambda: sqlite3.connect(trial.folder / "shop.db", isolation_level=None))
+        connect().executescript(SCHEMA.replace("number", "id"))  # a column named id is never compared
+
+        def job():
+            db = connect()
+            number = db.execute(f"INSERT OR {verb} INTO invoices (name) VALUES ('ada')").lastrowid
+            db.execute("UPDATE orders SET invoice = ? WHERE invoice IS NULL", [form(number)])
+
+        trial.run(job)
+
+    story = crash_test(body, auto=True, faults=["crash"]).report().story
+    assert {difference.subject for difference in story.differences} == {"orders"}
+
+
+def test_the_id_of_another_row_is_a_difference():
+    def run_with(invoices, links):
+        rows = [Effect("invoices", "", {"name": name}, row_id=str(number)) for name, number in invoices.items()]
+        rows += [Effect("orders", name, {"invoice": number}) for name, number in links.items()]
+        return Outcome(rows, Counter(invoices.values()), started=1.7e9, ended=1.7e9)
+
+    usual = {"ada": 1, "bob": 2}
+    unusual = {"ada": 1000, "bob": 2000}
+    swapped = {"ada": 2, "bob": 1}
+    reference = Reference([run_with(usual, usual)] * 3).with_other_ids(run_with(unusual, unusual))
+    assert reference.differences(run_with(swapped, swapped), fault_count=1) == []
+    assert reference.differences(run_with(usual, swapped), fault_count=1) != []
 
 
 def test_a_count_that_equals_an_id_is_still_compared():

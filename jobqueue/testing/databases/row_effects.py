@@ -57,7 +57,8 @@ class RowEffects:
         table, old, now = change
         for key, row in now.items():
             if key not in old:
-                yield Effect(table.name, "", self._inserted_fields(table, row, inserted))
+                row_id = str(key[0]) if isinstance(key, tuple) and len(key) == 1 else ""
+                yield Effect(table.name, "", self._inserted_fields(table, row, inserted), row_id=row_id)
             elif row.value != old[key].value:
                 yield Effect(table.name, _label(table, key), self._updated_fields(table, old[key], row))
         for key in old.keys() - now.keys():

@@ -26,7 +26,7 @@ _INSERT = re.compile(
 )
 # The end of a definition such as "CREATE TABLE tags (name TEXT PRIMARY KEY) WITHOUT ROWID".
 _WITHOUT_ROWID = re.compile(r"(?i)\)[^)]*WITHOUT\s+ROWID[^)]*$")
-_ID_GAP = 1000
+_ID_GAP = 100_003  # unlike any number that a test is likely to use
 
 
 class SqliteTables(Tables):
@@ -35,7 +35,7 @@ class SqliteTables(Tables):
     def with_unusual_id(self, sql: str) -> str:
         """Return an INSERT of one row with an id far above the last one; any other statement as it is.
 
-        "INSERT INTO t (a) VALUES (?)" becomes "INSERT INTO t (rowid, a) VALUES (<highest rowid + 1000>, ?)".
+        "INSERT INTO t (a) VALUES (?)" becomes "INSERT INTO t (rowid, a) VALUES (<highest rowid + gap>, ?)".
         verdict/judge.py asks for one run like that: the values that change in it are ids.
         """
         insert = _INSERT.fullmatch(sql)
@@ -48,7 +48,8 @@ class SqliteTables(Tables):
         if sets_id or has_several_rows or not table.has_rowid:
             return sql
 
-        new_id = f"(SELECT ifnull(max(rowid), 0) + {_ID_GAP} FROM {table.sql})"
+        gap = _ID_GAP + 1009 * sorted(self.tables).index(insert["table"])  # so an id shows its table too
+        new_id = f"(SELECT ifnull(max(rowid), 0) + {gap} FROM {table.sql})"
         before_columns = sql[: insert.start("columns")]
         return f"{before_columns}rowid, {insert['columns']}) VALUES ({new_id}, {insert['rest']}"
 

@@ -28,12 +28,14 @@ class Effect:
         subject: its table or its kind, such as "shop_invoice", "POST bank.test" or "redis".
         label: what identifies it within its subject, such as a key or a path.
         site: the line that created it, if it could be temporary: a new file, or a key with a timeout.
+        row_id: a new row's id, as text. It isn't compared.
     """
 
     subject: str
     label: str
     fields: Fields
     site: str = ""
+    row_id: str = field(default="", compare=False)
 
     def labelled(self) -> Fields:
         """Return the fields, with the label as one of them."""

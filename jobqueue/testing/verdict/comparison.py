@@ -24,6 +24,7 @@ from jobqueue.testing.story import CrashTestError, Difference
 from jobqueue.testing.verdict.differences import describe
 from jobqueue.testing.verdict.matching import Expected, Unmatched, match
 from jobqueue.testing.verdict.patterns import Patterns
+from jobqueue.testing.verdict.row_ids import UnusualIds
 from jobqueue.testing.verdict.shared_tokens import SharedTokens, unrelated
 
 _SLACK_BYTES = 8  # compressed data that holds a timestamp varies a little in size
@@ -38,6 +39,7 @@ class Reference:
 
     Args:
         runs: those runs. The clock must be set ahead in one of them, but not in the first.
+        unusual_ids: set by `with_other_ids`.
 
     Attributes:
         partly_compared: the fields that are compared only in part, as "table.column".
@@ -46,7 +48,8 @@ class Reference:
         CrashTestError: the runs differ in more than ids, times and tokens.
     """
 
-    def __init__(self, runs: list[Outcome]) -> None:
+    def __init__(self, runs: list[Outcome], unusual_ids: UnusualIds | None = None) -> None:
+        self._unusual_ids = unusual_ids
         self._runs = runs
         self._first_run = runs[0]
         self._patterns = Patterns(runs)
@@ -58,6 +61,13 @@ class Reference:
         # The lines that only make things which are gone when the job ends.
         lasting_sites = {effect.site for effect in self._first_run.effects}
         self._scratch_sites = self._first_run.scratch_sites - lasting_sites - {""}
+
+    def with_other_ids(self, run: Outcome) -> "Reference":
+        """Return a reference where new rows can have any id. `run`, with unusual ids, shows their uses."""
+        ids = {
+            str(row_id) for row_id in run.ids if isinstance(row_id, int) and row_id not in self._first_run.ids
+        }
+        return Reference([run, *self._runs], UnusualIds(ids, set(self._patterns.varying_fields)))
 
     def notes_on_limits(self) -> Iterator[str]:
         """Yield notes for the report on what isn't compared: a key's timeout, or a repeated mail's token."""
@@ -117,7 +127,10 @@ class Reference:
                 yield from self._variants_with_fewer_mails(replace(outcome, effects=others), fault_count - 1)
 
     def _unmatched(self, outcome: Outcome) -> Unmatched:
-        return match(self._expected, outcome, self._patterns)
+        if self._unusual_ids is None:
+            return match(self._expected, outcome, self._patterns)
+        has_matching_ids = self._unusual_ids.test_for(outcome, self._expected, self._patterns)
+        return match(self._expected, outcome, self._patterns, has_matching_ids)
 
     def _too_few_distinct_values(self, outcome: Outcome) -> Iterator[Difference]:
         """Yield a difference for each field that has fewer distinct values than in any run without a fault.

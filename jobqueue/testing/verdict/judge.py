@@ -75,8 +75,8 @@ class Judge:
             producers: the numbers of its jobs that run only once.
         """
         fault_count = len(faults_of(story.plan))
-        differences = self._reference.differences(outcome, fault_count)
-        if not differences or self._differs_only_in_ids(outcome, fault_count):
+        differences = self._differences(outcome, fault_count)
+        if not differences:
             self._warn_of_doubts(story, outcome)
             return
         for reference in self._without_failed_producers(story, producers):
@@ -87,9 +87,24 @@ class Judge:
         if story.failure is None:
             story.failure = AssertionError(_failure_message(differences))
 
-    def _differs_only_in_ids(self, outcome: Outcome, fault_count: int) -> bool:
-        reference = self._with_other_ids
-        return reference is not None and not reference.differences(outcome, fault_count)
+    def _differences(self, outcome: Outcome, fault_count: int) -> list[Difference]:
+        """Return a run's differences. Where a new row has another id, the values that hold it must follow."""
+        differences = self._reference.differences(outcome, fault_count)
+        usual, *others = map(_numbered_rows, self._runs)
+        # Then even a value that is as usual can be wrong: it can point to a row that a retry has replaced.
+        has_other_ids = all(rows == usual for rows in others) and _numbered_rows(outcome) != usual
+        if not (differences or has_other_ids) or self._with_other_ids is None:
+            return differences
+
+        beyond_ids = self._with_other_ids.differences(outcome, fault_count)
+        if not beyond_ids:
+            return []
+        # The words of `beyond_ids` would quote the unusual ids, which the user has never seen.
+        subjects = dict.fromkeys(difference.subject for difference in beyond_ids)
+        return differences or [
+            Difference("different", subject, f"different: {subject} holds an id that isn't the matching row's")
+            for subject in subjects
+        ]
 
     @cached_property
     def _with_other_ids(self) -> Reference | None:
@@ -103,7 +118,7 @@ class Judge:
             return None
         with suppress(CrashTestError):  # more than the ids has changed
             run = self._play_without_fault(RunOptions(uses_unusual_ids=True), shift_seconds=0)
-            return Reference([run, *self._runs])
+            return self._reference.with_other_ids(run)
         return None
 
     def _warn_of_doubts(self, story: Story, outcome: Outcome) -> None:
@@ -160,6 +175,11 @@ class Judge:
             except CrashTestError:
                 self._references_without[left_out] = None
         return self._references_without[left_out]
+
+
+def _numbered_rows(outcome: Outcome) -> set[tuple[str, str]]:
+    """Return the table and the id of each new row whose id is a number."""
+    return {(effect.subject, effect.row_id) for effect in outcome.effects if effect.row_id.isdigit()}
 
 
 def _failure_message(differences: list[Difference]) -> str:

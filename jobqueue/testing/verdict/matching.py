@@ -32,19 +32,30 @@ class Unmatched(NamedTuple):
         return len(self.extra) + len(self.missing)
 
 
-def match(all_expected: list[Expected], outcome: Outcome, patterns: Patterns) -> Unmatched:
+def fits(expected: Expected, found: Effect, outcome: Outcome, patterns: Patterns) -> bool:
+    """Return whether an effect of the run `outcome` fits an expected effect's pattern."""
+    if found.subject != expected.effect.subject:
+        return False
+    fields = found.labelled()
+    return fields.keys() == expected.pattern.keys() and all(
+        patterns.fits(expected.pattern[name], value, outcome) for name, value in fields.items()
+    )
+
+
+def match(
+    all_expected: list[Expected],
+    outcome: Outcome,
+    patterns: Patterns,
+    has_matching_ids: Callable[[Expected, Effect], bool] = lambda *_: True,
+) -> Unmatched:
     """Pair as many of a run's effects as possible with the expected ones, and return the rest."""
     expected, found = _without_equal_pairs(all_expected, outcome.effects)
-    found_fields = [effect.labelled() for effect in found]
 
-    def fits(expected_index: int, found_index: int) -> bool:
-        effect, pattern = expected[expected_index]
-        fields = found_fields[found_index]
-        if found[found_index].subject != effect.subject or fields.keys() != pattern.keys():
-            return False
-        return all(patterns.fits(pattern[name], value, outcome) for name, value in fields.items())
+    def can_pair(expected_index: int, found_index: int) -> bool:
+        pair = expected[expected_index], found[found_index]
+        return fits(*pair, outcome, patterns) and has_matching_ids(*pair)
 
-    pairs = _maximum_matching(len(expected), len(found), fits)
+    pairs = _maximum_matching(len(expected), len(found), can_pair)
     paired = set(pairs.values())
     return Unmatched(
         extra=[effect for index, effect in enumerate(found) if index not in pairs],
