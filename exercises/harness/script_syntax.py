@@ -4,7 +4,7 @@
 
 A line can start with a time, and its steps are separated by semicolons. A step is a method, its arguments, and
 the expected result after `->`. Words are split as in a shell. A word is None, True, False, an integer, a float,
-a list such as [J1, J2], or else a string.
+a list such as [J1, J2], a dict such as {A: 1}, or else a string.
 
 A list can contain spaces, so lists and floats are swapped for placeholders before the line is split. They stay
 strings where the starter's type hints say `str`, so that a version number like 1.10 isn't changed to 1.1.
@@ -36,18 +36,18 @@ _QUOTED_OR_LITERAL = re.compile(
     "(?:\\.|[^"])*" | '[^']*'   # quoted text, matched so that nothing inside it counts as a literal
     | (?<![^\s=])               # or, at the start of a word or after "=":
       (?P<literal>
-          \[                                          # the start of a list
+          [\[{]                                       # the start of a list or a dict
           | -?\d[\d_]*\.\d+ (?:e-?\d+)? (?=[\s;]|$)   # or a float that ends the word
       )
     """,
     re.VERBOSE,
 )
-_LIST_END = re.compile(r"\](?=[\s;]|$)")  # a bracket that ends a word
+_LIST_END = re.compile(r"[\]}](?=[\s;]|$)")  # a bracket that ends a word
 _PLACEHOLDER = "\ue000"  # a character for private use, so no word of a script begins with it
 
 
 class _Literal(NamedTuple):
-    """An unquoted float or list in a script."""
+    """An unquoted float, list or dict in a script."""
 
     value: Any
     text: str
@@ -140,19 +140,23 @@ def _literal_at(match: re.Match[str]) -> _Literal | None:
         return None
     line = match.string
     ends = [match.end()]
-    if match["literal"] == "[":  # lists can nest, so it ends at the first bracket up to which it parses
+    if match["literal"] in "[{":  # they can nest, so it ends at the first bracket up to which it parses
         ends = [bracket.end() for bracket in _LIST_END.finditer(line, match.end())]
     for end in ends:
         text = line[match.start() : end]
-        with suppress(SyntaxError, ValueError):
-            return _Literal(_evaluate(ast.parse(text, mode="eval").body), text)
+        with suppress(SyntaxError, TypeError, ValueError):
+            value = _evaluate(ast.parse(text, mode="eval").body)
+            return None if isinstance(value, set) else _Literal(value, text)  # "{1}" is a word like any other
     return None
 
 
 def _evaluate(node: ast.expr) -> Any:
-    """Read a Python value; in a list, a bare word is text."""
+    """Read a Python value; in a list or a dict, a bare word is text."""
     if isinstance(node, ast.List | ast.Tuple):  # an answer's tuple arrives as a list
         return [_evaluate(item) for item in node.elts]
+    if isinstance(node, ast.Dict):
+        keys = [_evaluate(key) for key in node.keys if key]  # `**` has none, and makes `zip` raise
+        return dict(zip(keys, map(_evaluate, node.values), strict=True))
     return node.id if isinstance(node, ast.Name) else ast.literal_eval(node)
 
 
@@ -175,11 +179,13 @@ def _parse_step(words: list[str], literals: dict[str, _Literal], hints: TypeHint
         given = given[:arrow]
 
     def read(word: str, parameter: int | str) -> Any:
-        """Return a word's value. A float or list stays text where the starter types it as `str`."""
+        """Return a word's value. A literal stays text where the starter types it as `str`."""
         if word not in literals:
             return _value_of(word)
         literal = literals[word]
-        return literal.text if (method, parameter) in hints else literal.value
+        if (method, parameter) not in hints:
+            return literal.value
+        return " ".join(_split(literal.text)) if isinstance(literal.value, dict) else literal.text
 
     named = {}
     for word in given + wanted:

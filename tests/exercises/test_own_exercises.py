@@ -7,11 +7,16 @@ import shutil
 import subprocess
 import sys
 import zipfile
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from exercises.harness.scripts import FLOAT, steps_of
+from exercises.grader.judging import runner
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.check import check
+from exercises.harness.driver import AnswerClass, Driver, Method
+from exercises.harness.scripts import FLOAT, steps_of, take
 from tests.exercises.classes import RIGHT, WRONG, downloaded, jobkit, table_in
 
 OWN = """
@@ -215,3 +220,18 @@ def test_a_float_or_a_list_in_a_story_stays_text_in_quotes_or_where_the_starter_
 def test_a_whole_number_is_expected_as_a_float_where_the_starter_says_so():
     total, count = steps_of("total -> 0; count -> 0", {("total", FLOAT)})
     assert (repr(total.named["gives"]), repr(count.named["gives"])) == ("0.0", "0")
+
+
+@pytest.mark.parametrize(("wanted", "passes"), [("0.3", True), ("0.4", False)])
+def test_a_dict_in_a_script_is_a_dict_as_argument_and_as_result(wanted, passes):
+    declared = AnswerClass("Sums", (Method("add(first, others)", "add", "sums"),))
+    steps = list(steps_of(f'add {{"a b": 0.1}} [{{c: 0.2}}] -> {{sum: {wanted}, rest: {{}}}}'))
+    adds = check(promise="It adds.", task=1, points=1)(lambda case: take(lambda: Driver(declared, case), steps))
+    answer = b"class Sums:\n def add(_, first, others): return dict(rest={}, sum=first['a b'] + others[0]['c'])"
+    exercise = replace(find("ex04"), checks=(adds,), misconceptions=())
+    assert runner.run(exercise, answer, Path("a.py")).passed == passes
+
+
+def test_braces_stay_text_where_the_starter_says_str_or_they_are_no_dict():
+    (step,) = steps_of("send {} {name} {1}", {("send", 0)})
+    assert step.args == ("{}", "{name}", "{1}")
