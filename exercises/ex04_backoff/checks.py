@@ -1,6 +1,7 @@
 """Declares ex04's `Backoff` for the grader, and the checks that need code. The others are in exercise.toml."""
 
 import random
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import count
@@ -16,6 +17,9 @@ from exercises.harness.scripts import checks
 JOBS = 40
 MANY_JOBS = 100  # a right answer that misses one value of a small range has odds of one to ten million
 MOST_ALIKE = 5
+PARTS = 5  # of a range, to count the draws in each
+MOST_CHI_SQUARED = 40  # even draws over five parts exceed it less than once in ten million times
+KINDS = ("full", "equal", "decorrelated")
 BASE, CAP = 1_000, 60_000
 NAME = "Backoff({base:_}, {cap:_})"  # each step shows both, so that it can be tried by hand
 DRAW = '{seed}, "{job}", {generation})'
@@ -172,6 +176,77 @@ def decorrelated_spreads(case: Case) -> None:
 def any_numbers(case: Case) -> None:
     """Call each method with random bases, caps and attempts, and compare with the task's formulas."""
     tell_drawn(case, (1, 2), _draw, _tell)
+    tell_drawn(case, range(8), _draw_calls, _tell_calls)
+    for kind, first, base, cap in (("full", 3, 1, 9), ("equal", 4, 1, 9), ("decorrelated", 2, 2, 9)):
+        _evenly(backoff(case, base, cap), kind, first, jobs=1_000)
+    for kind in KINDS:
+        _evenly(backoff(case, 1_000, 10**9), kind, 10**9, jobs=300)
+    for kind, first in (("full", 1), ("equal", 1), ("decorrelated", None), ("decorrelated", 500)):
+        _evenly(backoff(case, 1_000, 2_000), kind, first, jobs=300)
+
+
+def _range_of(rests: Driver, kind: str, first: int | None) -> tuple[int, int]:
+    """Return a method's shortest and longest wait. `first` is its attempt, or its previous wait."""
+    base, cap = rests.settings.values()
+    if kind == "decorrelated":
+        return base, max(base, min(cap, 3 * (base if first is None else first)))
+    whole = min(cap, base << min(first - 1, cap.bit_length()))
+    return {"rest": whole, "full": 0, "equal": whole // 2}[kind], whole
+
+
+def _evenly(rests: Driver, kind: str, first: int | None, jobs: int) -> None:
+    """Draw waits for many jobs in one step, and require about as many in each fifth of the range."""
+    case = rests.case
+    case.retell(())
+    least, most = _range_of(rests, kind, first)
+    caller = case.make("exercises.harness.interleaving.Caller", rests.object, library=True)
+    words = f"{NAME.format(**rests.settings)}.{kind}({first}, ...) for J1 to J{jobs}"
+    waits = case.call(words, caller, "results", jobs, kind, first, 7, "J{}", 1, tell=lambda _: "done")
+    for wait in waits:
+        if type(wait) is not int:
+            case.broken("a wait that is an int", repr(wait), NOT_INT)
+        check_range(rests, wait, least, most)
+
+    by_part = Counter((wait - least) * PARTS // (most - least + 1) for wait in waits)
+    counts = [by_part[part] for part in range(PARTS)]
+    even = jobs // PARTS
+    if sum((number - even) ** 2 / even for number in counts) > MOST_CHI_SQUARED:
+        case.broken(f"about {even} waits in each fifth of {least} to {most} ms", counts, "uneven")
+    if most - least >= jobs > 2 * len(set(waits)):
+        case.broken(f"any wait from {least} to {most} ms", f"only {len(set(waits))} different ones", "uneven")
+
+
+Call = tuple[int, int, str, int | None, int, int]  # base, cap, method, first argument, seed, generation
+
+
+def _draw_calls(chance: random.Random) -> Iterator[Call]:
+    """Draw calls for one job on one object, with attempts in any order and a cap near the base."""
+    base = chance.choice((3, 77, 1_001))
+    cap = chance.randint(base, base * chance.choice((2, 5, 40)))
+    for kind in 3 * ("rest", *KINDS):
+        firsts = (None, None, 0, base // 2, cap, 2 * cap) if kind == "decorrelated" else (1, 2, 3, 4, 6, 10**9)
+        yield base, cap, kind, chance.choice(firsts), chance.randrange(2), chance.randint(1, 2)
+
+
+def _tell_calls(case: Case, calls: Sequence[Call]) -> None:
+    """Require each wait to be in its range, and the same when a new process asks in reverse order."""
+    if not calls:
+        return
+    waits: dict[Call, int] = {}
+    for in_order in (calls, reversed(calls)):
+        case.make("exercises.harness.new_process.Restart", library=True)
+        case.retell((*case.trace, "a new process creates this Backoff, and then a Backoff(1, 1)"))
+        rests = backoff(case, *calls[0][:2])
+        backoff(case, 1, 1, called="another")
+        for call in in_order:
+            _, _, kind, first, seed, generation = call
+            least, most = _range_of(rests, kind, first)
+            if kind == "rest":
+                rests.rest(first, gives=most)
+                continue
+            got = draws(rests, kind, first, seed=seed, generation=generation)
+            check_range(rests, got, least, most)
+            case.same("wait for J1", waits.setdefault(call, got), got)
 
 
 Numbers = tuple[str, int, int, int, int]
@@ -194,9 +269,8 @@ def _tell(case: Case, numbers: Sequence[Numbers]) -> None:
         rests = backoff(case, base, cap)
         whole = min(cap, base * 2 ** (attempt - 1))
         rests.rest(attempt, gives=whole)
-        most = max(base, min(cap, 3 * attempt))
-        ranges = {"full": (0, whole), "equal": (whole // 2, whole), "decorrelated": (base, most)}
-        for kind, (least, most) in ranges.items():
+        for kind in KINDS:
+            least, most = _range_of(rests, kind, attempt)
             got = draws(rests, kind, attempt, f"J{number}", generation=number, seed=number)
             check_range(rests, got, least, most)
 

@@ -3,6 +3,7 @@
 import random
 from collections.abc import Iterator, Sequence
 from functools import partial
+from math import gcd
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +16,8 @@ BANDS = "HNL"
 PRIORITIES = {"H": 1, "N": 0, "L": -1}
 STEPS = 80
 CROWD = 30
+CYCLES = ("H", "L", "LN", "NHH", "HLLH", "NLHN", "LLNHNLHHNLLH")  # each band lacks a slot in some
+WEIGHTS = (-2, 0, 0, 1, 2, 3, 4, 6, 6, 9, 10, 15, 101)
 
 
 def band_of(priority: int) -> str:
@@ -106,6 +109,8 @@ def any_story(case: Case) -> None:
     """Run random scripts of calls on the answer, and require each poll to follow the task's rules."""
     tell_drawn(case, (1, 2, 3), _draw, _tell)
     tell_drawn(case, (1, 2, 3), _draw_crowd, _tell)
+    for seed, cycle in enumerate(CYCLES):
+        tell_drawn(case, (seed,), partial(_draw_waves, cycle), _tell)
 
 
 def _draw(chance: random.Random) -> Iterator[tuple[str, Any]]:
@@ -120,12 +125,35 @@ def _draw_crowd(chance: random.Random) -> Iterator[tuple[str, Any]]:
         yield from drawn(chance, acts, steps, lambda _: [chance.randint(-6, 6)])
 
 
+def _draw_waves(cycle: str, chance: random.Random) -> Iterator[tuple[str, Any]]:
+    """Fill and empty a queue with this cycle twice. In between, ask it for other cycles."""
+
+    def details(act: str) -> list[Any]:
+        if act == "weights":
+            factor = chance.choice((1, 1, 7, 100))
+            return [[factor * weight for weight in chance.choices(WEIGHTS, k=3)]]
+        return [chance.choice((-1_000, -200, -1, 0, 0, 0, 1, 200, 1_000))]
+
+    yield "cycle", cycle
+    for acts in 2 * ({"submit": 6, "poll": 1}, {"poll": 6, "weights": 3}):
+        yield from drawn(chance, acts, 12, details)
+
+
+def _cycle_of(weights: list[int]) -> str | tuple[str, str]:
+    """Return the result that rule 8 asks for."""
+    if min(weights) < 0 or not any(weights):
+        return "refused", "ValueError"
+    return "".join(band * (weight // gcd(*weights)) for band, weight in zip(BANDS, weights, strict=True))
+
+
 def _tell(case: Case, story: Sequence[tuple[str, Any]]) -> None:
     cycle = dict(story).get("cycle", "HHHNNL")
     queue, slot = Driver(QUEUE, case, cycle), 0
-    for act, priority in story:
+    for act, detail in story:
         if act == "submit":
-            queue.submit(priority)
+            queue.submit(detail)
+        elif act == "weights":
+            queue.cycle_from_weights(*detail, gives=_cycle_of(detail))
         elif act == "poll":
             order = [(slot + one) % len(cycle) for one in range(len(cycle))]
             there = [place for place in order if waiting(queue, cycle[place])]

@@ -15,6 +15,8 @@ from exercises.harness.scripts import checks
 ACTS = {"submit": 8, "poll": 6, "many": 1, "complete": 3}
 STEPS = 60
 CROWD = 24
+SETTINGS = ((1, 1), (2, 2), (3, 1), (4, 0), (7, 3), (12, 2), (0, 1))  # each a quantum and a limit
+NAMES = ("a", "A", "a:b", "O'Neil", "t10", "t2", "N", "a b")
 
 
 def fill(queue: Driver, band: str = "N", cost: int = 1, **jobs: int) -> None:
@@ -26,8 +28,8 @@ def fill(queue: Driver, band: str = "N", cost: int = 1, **jobs: int) -> None:
     queue.case.retell((*before, f"submit {wanted}, cost {cost}, band {band}"))
 
 
-def poll(queue: Driver, band: str = "N", *, gives: str) -> None:
-    """Poll once for each tenant letter in `gives`, and require that tenant's first job, or None for "-"."""
+def poll(queue: Driver, band: str = "N", *, gives: Sequence[str]) -> None:
+    """Poll once for each tenant in `gives`, and require that tenant's first job, or None for "-"."""
     bands, tell = () if band == "N" else (band,), partial(_described, queue)
     for tenant in gives:
         expected = "None" if tenant == "-" else f"a job of {tenant}"
@@ -128,6 +130,13 @@ class TenantOracle:
         self._credit[band, tenant] = self._credit.get((band, tenant), 0) - cost if costs[tenant] else 0
         return tenant
 
+    def is_stuck_in_a_turn(self, band: str) -> bool:
+        """Return whether a poll would get nothing, although the last tenant could pay for its next job."""
+        costs = self._costs.get(band, {})
+        last = self._turn.get(band, "")
+        can_pay = bool(costs.get(last)) and costs[last][0] <= self._credit[band, last]
+        return can_pay and all(self._is_full(name) for name in costs if costs[name])
+
     def _next_turn(self, band: str, names: list[str]) -> str:
         while True:
             last = self._turn.get(band, "")
@@ -148,6 +157,17 @@ def any_story(case: Case) -> None:
     """Run random scripts of calls on the answer, and require each poll to follow the task's rules."""
     tell_drawn(case, (1, 2, 3), _draw, _tell)
     tell_drawn(case, (1, 2, 3), _draw_crowd, partial(_tell, tenants="ABCDEFGHIJKL", bands="N"))
+    for seed, settings in enumerate(SETTINGS):
+        chance = random.Random(seed)  # noqa: S311  a script, no secret
+        tell = partial(_tell, tenants=chance.sample(NAMES, 3), bands=chance.choice(("X", "Z", "Nn", "AL")))
+        tell_drawn(case, (seed,), partial(_draw_backlog, settings), tell)
+
+    # A could pay at once, but is at its limit. The rounds that B needs must still be skipped.
+    case.retell(())
+    queue = tenant_queue(case, quantum=1, max_running=1)
+    queue.fill(A=2)
+    queue.fill(B=1, cost=10**12)
+    queue.poll(gives="AB-")
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:
@@ -163,7 +183,22 @@ def _draw_crowd(chance: random.Random) -> Iterator[Step]:
         yield from drawn(chance, acts, steps, lambda _: (chance.randrange(1_000), chance.randint(1, 9)))
 
 
-def _tell(case: Case, story: Sequence[Step], tenants: str = "ABCD", bands: str = "NH") -> None:
+def _draw_backlog(settings: tuple[int, int], chance: random.Random) -> Iterator[Step]:
+    """Keep a few tenants busy, so that they reach their limits while they have credit and jobs."""
+    yield "settings", *settings
+    for acts, steps in (({"submit": 1}, 14), ({"poll": 5, "many": 1, "complete": 5, "submit": 3}, STEPS)):
+        yield from drawn(chance, acts, steps, lambda _: (chance.randrange(1_000), chance.randint(1, 9)))
+
+
+def _poll_up_to(limit: int, queue: Driver, oracle: TenantOracle, band: str) -> None:
+    """Compare one `poll_many` with the oracle. It ends before a poll whose effect rule 4 leaves open."""
+    served = []
+    while len(served) < limit and not oracle.is_stuck_in_a_turn(band):
+        served.append(oracle.poll(band))
+    queue.poll_many(len(served), band, gives=[tenant for tenant in served if tenant])
+
+
+def _tell(case: Case, story: Sequence[Step], tenants: Sequence[str] = "ABCD", bands: str = "NH") -> None:
     settings = [step[1:] for step in story if step[0] == "settings"]
     quantum, limit = settings[0] if settings else (0, 0)
     queue, oracle = tenant_queue(case, quantum, limit), TenantOracle(quantum, limit)
@@ -175,11 +210,10 @@ def _tell(case: Case, story: Sequence[Step], tenants: str = "ABCD", bands: str =
                 tenant = tenants[number // 2 % len(tenants)]
                 queue.submit(tenant, cost=cost, band=band)
                 oracle.submit(tenant, cost, band)
-            case "poll":
-                queue.poll(band, gives=oracle.poll(band) or "-")
+            case "poll" if not oracle.is_stuck_in_a_turn(band):  # rule 4 lets such a poll end the turn, or not
+                queue.poll(band, gives=[oracle.poll(band) or "-"])
             case "many":
-                served = [oracle.poll(band) for _ in range(3)]
-                queue.poll_many(3, band, gives="".join(tenant for tenant in served if tenant))
+                _poll_up_to(cost, queue, oracle, band)
             case "complete" if running := [one for one in queue.taken if one not in completed]:
                 done = running[number % len(running)]
                 completed.append(done)

@@ -308,11 +308,11 @@ def power_cut_in_a_claim(case: Case) -> None:
 @check(
     task=4,
     points=2,
-    promise="Whenever the power fails in a report: all of it is in the file, or nothing.",
-    needs=("failed", "claimed_is_kept"),
+    promise="Whenever the power fails in a report or a sweep: all of it is in the file, or nothing.",
+    needs=("failed", "claimed_is_kept", "swept"),
 )
 def power_cut_in_a_report(case: Case) -> None:
-    """The power fails while A fails its job. This is tried before each of the call's SQL statements."""
+    """The power fails while A fails its job, or sweeps. This is tried before each SQL statement."""
 
     def story(place: int) -> bool:
         queue, held = leased(case)
@@ -330,7 +330,17 @@ def power_cut_in_a_report(case: Case) -> None:
             queue.claim("B", gives="J1")
         return reached
 
+    def sweeps(place: int) -> bool:
+        queue, _ = leased(case)
+        queue.at(12_000)
+        reached, _ = queue.meets("A", place, lambda: queue.swept("A"), queue.cutting())
+        if reached:
+            queue.power_comes_back()
+            queue.view("J1", status="PENDING", run_at=11_000, last_error="lease expired")
+        return reached
+
     each_place(case, story)
+    each_place(case, sweeps)
 
 
 def _is_to_write(queue: DatabaseDriver) -> bool:

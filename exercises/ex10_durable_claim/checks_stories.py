@@ -90,7 +90,13 @@ class Followed:
         """Look at a job."""
         self._expire_due()
         job = self._oracle.jobs[number]
-        self._queue.view(job.id, self._next(), **{name: getattr(job, name) for name in VIEW})
+        wanted = {name: getattr(job, name) for name in VIEW}
+        by = self._next()
+        if job.status == "SUCCEEDED" and job.last_error is not None:
+            seen = self._case.glance(self._queue.queue(by), "view", job.id)
+            if getattr(seen, "fields", {}).get("last_error") is None:  # rule 5 lets `complete` clear it
+                wanted["last_error"] = None
+        self._queue.view(job.id, by, **wanted)
 
     def _expire_due(self) -> None:
         self._noticed |= self._due()

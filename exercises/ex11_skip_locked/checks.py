@@ -9,6 +9,7 @@ from exercises.grader.judging.check import check
 from exercises.harness.databases.database_driver import HALF
 from exercises.harness.databases.database_steps import Action, each_place, expires_in_its_claim
 from exercises.harness.databases.server_driver import WAITS_FOR_A_ROW, ServerDriver
+from exercises.harness.driver import seconds
 from exercises.harness.interleaving import WAITS
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN
 from exercises.harness.scripts import checks
@@ -33,6 +34,7 @@ DEADLOCK = "deadlock"
 NOT_TAKEN = "not all cancelled"
 SKIPPED = "locked row skipped"
 SHORT = "short lease"
+SLACK_MILLIS = 20  # by which a time in the table can be too late
 
 
 @check(task=2, points=2, promise="Two workers claim at the same time: one gets the job.", needs=("handed_out",))
@@ -67,12 +69,21 @@ def two_jobs_two_claims(case: Case) -> None:
 @check(
     task=3,
     points=1,
-    promise="A job that fails while another worker claims isn't ready yet: that worker gets the next one.",
+    promise="A job that has just failed isn't ready yet, even for a claim that is under way.",
     needs=("two_jobs_two_claims", "failed"),
 )
 def fails_in_between(case: Case) -> None:
-    """Two jobs. Between two statements of A's claim, B claims a job and fails it."""
+    """B fails a job between two statements of A's claim, or just before its lease would have expired."""
     _each_gets_one(case, lambda queue: queue.failing_at_once("B", "disk full"))
+
+    queue = _with_a_job(case)
+    held = queue.claim("B", gives="J1")
+    queue.at(9_500)
+    # Real time passes too, so on a busy machine the lease or the backoff can be over already.
+    if queue.reports(held, "fail"):
+        queue.at(10_000)
+        if queue.claimed("A") is not None and queue.row("J1")["ready_in"] > 0:
+            case.broken("A gets nothing", "A gets J1, which is still backing off", "gets a job")
 
 
 def _each_gets_one(case: Case, theirs: Callable[[ServerDriver], Action]) -> None:
@@ -162,6 +173,56 @@ def whole_lease(case: Case) -> None:
         return reached
 
     each_place(case, story)
+    for millis in (250, 90_000_500):
+        queue = _with_a_job(case)
+        before = queue.server_time()
+        queue.claim("A", millis, gives="J1")
+        _require_time(queue, "lease_until", before, millis)
+
+
+def _with_a_job(case: Case) -> ServerDriver:
+    """Begin a new trace, on a table that has only J1."""
+    case.retell(())
+    queue = ServerDriver(case)
+    queue.submit(gives="J1")
+    return queue
+
+
+def _require_time(queue: ServerDriver, column: str, before: int, millis: int) -> None:
+    """Require a time in J1's row to be `millis` after some instant from `before` to now."""
+    found = queue.row("J1", ("status",))[column] or 0
+    expected = f"{column} {seconds(millis)} s after the call began"
+    if found < before + millis - 1:  # both times are rounded
+        queue.case.broken(expected, "an earlier time", f"early {column}")
+    if found > queue.server_time() + millis + SLACK_MILLIS:
+        queue.case.broken(expected, "a later time", f"late {column}")
+
+
+@check(
+    task=3,
+    points=1,
+    promise="A report waits for a locked row, and then goes by the row and the clock as they are.",
+    needs=("in_every_state",),
+)
+def report_waits(case: Case) -> None:
+    """Z has J1's row when A reports. The wait can end before A's lease does, or after it."""
+    for report in (ServerDriver.complete, ServerDriver.fail):
+        queue = _with_a_job(case)
+        queue.claim("A", 60_000, gives="J1")
+        before = queue.server_time()
+        with queue.waiting_for("J1", "A", 5_000):
+            report(queue, "A")
+        if report is ServerDriver.fail:
+            _require_time(queue, "run_at", before, 6_000)
+        else:
+            queue.view("J1", status="SUCCEEDED")
+
+        for takes in (False, True):
+            queue = _with_a_job(case)
+            queue.claim("A", 60_000, gives="J1")
+            with queue.waiting_for("J1", "A", 60_000, takes=takes):
+                report(queue, "A", gives="refused")
+            queue.view("J1", status="RUNNING", last_error=None)
 
 
 @check(
@@ -186,6 +247,7 @@ def cancelled(case: Case) -> None:
     queue.submit(gives=tuple(f"J{number}" for number in range(4, 12)))
     case.same("cancelled ids", ["J4", "J10", "J11"], queue.cancelled("B", ["J11", "J4", "J10", "J4", "J2"]))
     queue.is_closed("B")
+    queue.view("J5", status="PENDING")
 
 
 @check(task=4, points=1, promise="All jobs are cancelled at the same time.", needs=(cancelled,))
@@ -206,7 +268,7 @@ def all_at_once(case: Case) -> None:
 
 @check(task=4, points=1, promise="A cancel waits for a row that somebody else has locked.", needs=(cancelled,))
 def locked_row_cancelled(case: Case) -> None:
-    """Z locks the PENDING job J1, and releases it during or after A's cancel. A must wait, and not skip J1."""
+    """Z locks the PENDING job J1, and then gives up or claims it. A must wait, and then look at the status."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -225,11 +287,41 @@ def locked_row_cancelled(case: Case) -> None:
         return reached
 
     each_place(case, story)
+    for takes in (False, True):
+        queue = _with_a_job(case)
+        queue.submit(gives="J2")
+        with queue.waiting_for("J1", "A", 1_000, takes=takes):
+            case.same("cancelled ids", ["J2"] if takes else ["J1", "J2"], queue.cancelled("A", ["J1", "J2"]))
+        queue.view("J1", status="RUNNING" if takes else "CANCELLED")
 
 
 @check(
     task=4,
-    points=2,
+    points=1,
+    promise="cancel takes every PENDING job and no other, and a cancelled job never runs.",
+    needs=(cancelled, "in_every_state"),
+)
+def cancelled_in_every_state(case: Case) -> None:
+    """J1 has succeeded, J2's lease has expired, J3 has failed, and J4 is for later."""
+    queue = _with_a_job(case)
+    queue.submit(gives=("J2", "J3"))
+    queue.submit(due=60_000, gives="J4")
+    queue.complete(queue.claim("A", gives="J1"))
+    queue.claim("B", gives="J2")
+    queue.claim("C", 60_000, gives="J3")
+    queue.at(11_000)
+    queue.fail("C")
+    case.same("cancelled ids", ["J3", "J4"], queue.cancelled("A", ["J4", "J3", "J2", "J1"]))
+    queue.complete("C", gives="refused")
+    queue.fail("C", gives="refused")
+    queue.at(100_000)
+    queue.claim("A", gives=("J2", None), again=True)
+    queue.view("J1", status="SUCCEEDED")
+
+
+@check(
+    task=4,
+    points=1,
     promise="Two workers that cancel the same jobs never wait for each other in a circle.",
     needs=(cancelled,),
 )

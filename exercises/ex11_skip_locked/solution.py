@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from psycopg import Connection
+from psycopg import Connection, Cursor
 
 RETRY_MILLIS = 1_000
 
@@ -58,7 +58,8 @@ class ServerQueue:
 
     def complete(self, job_id: str, generation: int) -> None:
         """Mark the job SUCCEEDED, for the worker that holds its current lease."""
-        changed = self._connection.execute(
+        changed = self._lock_and_update(
+            job_id,
             """
             UPDATE jobs SET status = 'SUCCEEDED'
             WHERE number = %s AND generation = %s AND status = 'RUNNING' AND lease_until > clock_timestamp()
@@ -70,7 +71,8 @@ class ServerQueue:
 
     def fail(self, job_id: str, generation: int, error: str) -> None:
         """Fail the attempt if the caller holds the current lease. The job is ready again after a backoff."""
-        changed = self._connection.execute(
+        changed = self._lock_and_update(
+            job_id,
             """
             UPDATE jobs SET status = 'PENDING', last_error = %s,
                 run_at = clock_timestamp() + %s * interval '1 millisecond'
@@ -91,3 +93,9 @@ class ServerQueue:
                 )
                 cancelled += [number] * one.rowcount
         return [f"J{number}" for number in sorted(cancelled)]
+
+    def _lock_and_update(self, job_id: str, update: str, values: tuple[object, ...]) -> Cursor:
+        """Lock a job's row, then run the UPDATE. On its own, an UPDATE reads the clock before it waits."""
+        with self._connection.transaction():
+            self._connection.execute("SELECT FROM jobs WHERE number = %s FOR UPDATE", (int(job_id[1:]),))
+            return self._connection.execute(update, values)

@@ -1,17 +1,40 @@
 """The checks of ex12 that need code: colliding joined strings, and random scripts. See also exercise.toml."""
 
+import ast
 import random
+import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import check
+from exercises.grader.judging.syntax import parse
 from exercises.harness.queues.shop import Shop
 from exercises.harness.random_scripts import drawn, tell_drawn
 from exercises.harness.scripts import checks
 
 SEAMS = ("", ":", "/", "|", "-", " ", ".", ",", "_", "\n")
+RARE_SEAMS = ("::", "||", "#", ";", "\0", "\x1f")
+LONGEST_SEAM = 16
+MOST_OWN_SEAMS = 40
+
+
+def _own_seams(case: Case) -> list[str]:
+    """Return the short texts in the answer's code. If it joins names, it probably does so with one of them."""
+    texts = set()
+    for node in ast.walk(parse("\n".join(case.source))):
+        if isinstance(node, ast.Constant) and isinstance(node.value, str):
+            texts.update(re.split(r"%[sd]|\{\w*\}", node.value))  # the parts of a format
+    short = [text for text in sorted(texts) if len(text) <= LONGEST_SEAM]
+    return sorted(short, key=len)[:MOST_OWN_SEAMS]
+
+
+def _shops_with_seams(case: Case) -> Iterator[tuple[Shop, str]]:
+    """Yield each separator to try, with a new shop and a new trace."""
+    for seam in dict.fromkeys(["", *RARE_SEAMS, *_own_seams(case)]):
+        case.retell(())
+        yield Shop(case), seam
 
 
 def seams(case: Case) -> None:
@@ -22,6 +45,9 @@ def seams(case: Case) -> None:
         shop.submit(f"b{seam}c", tenant="a", gives=f"J{number - 1}")
         shop.submit("c", tenant=f"a{seam}b", gives=f"J{number}")
     shop.waiting(gives=[f"J{one}" for one in range(1, number + 1)])
+    for shop, seam in _shops_with_seams(case):  # these two collide, whichever part comes first
+        shop.submit(f"a{seam}a", tenant="a", gives="J1")
+        shop.submit("a", tenant=f"a{seam}a", gives="J2")
 
 
 def seams_of_the_content(case: Case) -> None:
@@ -30,6 +56,9 @@ def seams_of_the_content(case: Case) -> None:
     for number, seam in enumerate(SEAMS, start=1):
         shop.submit(f"order-{number}", "pay", f"off{seam}Ada", gives=f"J{number}")
         shop.submit(f"order-{number}", f"pay{seam}off" if seam else "payoff", "Ada", gives="refused")
+    for shop, seam in _shops_with_seams(case):
+        shop.submit("order-7", "a", f"a{seam}a", gives="J1")
+        shop.submit("order-7", f"a{seam}a", "a", gives="refused")
 
 
 CHECKS = checks(Path(__file__).parent, Shop, seams, seams_of_the_content)
@@ -152,3 +181,9 @@ def any_requests(case: Case) -> None:
 def any_deliveries(case: Case) -> None:
     """This script of calls is random. Compare each of its steps with the rules of the task."""
     tell_drawn(case, SEEDS, _draw_deliveries, _tell_deliveries)
+    for shop, seam in _shops_with_seams(case):
+        account = f"a{seam}1"
+        shop.handle("J1:1", account, 11, gives=11)
+        shop.handle("J1:2", account, 11, gives=11)
+        for name in (f"{seam}J1", f"J1{seam}", seam or "a"):  # what the store might call the paid job
+            shop.balance(name, gives=0)

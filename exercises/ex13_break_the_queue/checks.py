@@ -43,11 +43,12 @@ def known(flaw: Flaw) -> Check:
 
 
 def hidden(family: str, place: int) -> Check:
-    """Make the check that some test fails on a queue with a randomly drawn hidden flaw of this family."""
+    """Make the check that the tests catch every variant of one hidden flaw of this family."""
 
     def story(case: Case) -> None:
-        drawn = SUBJECTS.drawn(family, case.hide(family, "queue"))
-        Trials(case, SUBJECTS).demands_caught(drawn[place], TASKS[family])
+        case.hide(family, "queue")
+        for variant in SUBJECTS.hidden(family)[place]:
+            Trials(case, SUBJECTS).demands_caught(variant, TASKS[family])
 
     name = f"{family} {place + 1}".replace(" ", "_")
     promise = f"One of your tests fails on a queue that is wrong about {family}."

@@ -2,7 +2,7 @@
 
 import random
 
-from exercises.harness.jobs.checks import CRASHES, ERRORS, ZOMBIES, Inputs, Job
+from exercises.harness.jobs.checks import CRASHES, ERRORS, ZOMBIES, Also, Inputs, Job, outage
 
 
 def vary(orders: Inputs, chance: random.Random) -> Inputs:
@@ -14,6 +14,9 @@ def vary(orders: Inputs, chance: random.Random) -> Inputs:
 JOB = Job("charge_order", "shop", vary)
 ONE = [(17, "ada", 1200)]
 TWO = [(17, "ada", 1200), (18, "ada", 500)]
+# A key that joins, adds or shortens an order's fields is the same for two of these.
+ALIKE = [*ONE, (7, "ada1", 1200), (171, "ada", 200), (18, "ada", 1199), (1_000_017, "ada", 1200)]
+NAMES = [(9, "O'Hara", 1), (8, 'Zoë "Z" ', 1999), (7, "ada", 29), (6, "Ada", 10**10 + 1), (0, "a%", 57)]
 SAFE_CHARGE = ("charged_after_a_crash", "charged_after_an_error")
 
 CHECKS = (
@@ -34,7 +37,8 @@ CHECKS = (
         inputs=[*ONE, (18, "ada", 1200), (19, "bo", 1200)],
         judge="charged_once",
         promise="Each order is charged, even if another one looks the same.",
-        about="ada orders the same thing twice, and bo orders it too.",
+        about="ada orders the same thing twice, and bo orders it too. Then ids and names are alike.",
+        also=(Also(ALIKE),),
     ),
     JOB.check(
         "charged_after_a_crash",
@@ -78,7 +82,8 @@ CHECKS = (
         inputs=[*TWO, (19, "bo", 700)],
         judge="booked_once",
         promise="Each order has a row in payments, and adds to what its customer has spent.",
-        about="Three orders of two customers, and nothing goes wrong.",
+        about="Three orders of two customers, and nothing goes wrong. Then a name can be any text.",
+        also=(Also(NAMES),),
     ),
     JOB.check(
         "booked_after_a_crash",
@@ -100,7 +105,8 @@ CHECKS = (
         judge="booked_once",
         faults=ERRORS,
         promise="The order is booked exactly once, whichever call fails.",
-        about="A statement or a commit raises, with or without its effect.",
+        about="A statement or a commit raises, with or without its effect. The database can stay down.",
+        also=(outage(ONE),),
     ),
     JOB.check(
         "booked_with_a_zombie",
@@ -122,7 +128,8 @@ CHECKS = (
         inputs=TWO,
         judge="one_receipt",
         promise="Each order gets a receipt, after its payment is committed.",
-        about="Two orders, and nothing goes wrong.",
+        about="Two orders, and nothing goes wrong. Then a name can be any text.",
+        also=(Also(NAMES),),
     ),
     JOB.check(
         "receipt_after_a_crash",
@@ -133,7 +140,8 @@ CHECKS = (
         judge="receipt_sent",
         faults=CRASHES,
         promise="The receipt is never lost, wherever the worker crashes.",
-        about="The worker dies, perhaps between the commit and the mail.",
+        about="The worker dies, perhaps between the commit and the mail. Another order can run meanwhile.",
+        also=(Also([*ONE, (18, "ada", 1200)], CRASHES),),
     ),
     JOB.check(
         "receipt_after_an_error",
@@ -144,6 +152,7 @@ CHECKS = (
         judge="receipt_sent",
         faults=ERRORS,
         promise="The receipt is never lost, whichever call fails.",
-        about="A call raises, perhaps the one to the mail server.",
+        about="A call raises, perhaps the one to the mail server. A service can stay down.",
+        also=(outage(ONE),),
     ),
 )

@@ -2,7 +2,7 @@
 
 import random
 
-from exercises.harness.jobs.checks import CRASHES, ERRORS, ZOMBIES, Inputs, Job
+from exercises.harness.jobs.checks import CRASHES, ERRORS, ZOMBIES, Also, Inputs, Job, outage
 
 
 def vary(rows: Inputs, chance: random.Random) -> Inputs:
@@ -15,6 +15,8 @@ def vary(rows: Inputs, chance: random.Random) -> Inputs:
 JOB = Job("import_sales", "import", vary)
 PRODUCTS = ["tea", "jam", "oil", "rye", "egg", "chef's fig", "ham", "nut", "pie", "cod"]
 ROWS = [(product, cents) for cents, product in enumerate(PRODUCTS, 1)]
+LONG = [(f"no. {number}", 50 - number) for number in range(36)]
+ODD = [(' Tea, "green"; 5% ', 0), ("refund", -250), ("007", 10**10 + 1), ("O'Hara's crème", 29)]
 WHOLE = ("short_pages", "equal_rows")
 
 CHECKS = (
@@ -35,7 +37,11 @@ CHECKS = (
         inputs=[*ROWS[:2], "break", *ROWS[2:6]],
         judge="imported",
         promise="Every row is imported, even after a short page.",
-        about="The first page has only two rows, and more follow.",
+        about="The first page has only two rows, and more follow. A file can also be empty, or long.",
+        also=(
+            Also([]),
+            Also([ODD[0], "break", *ODD[1:], *LONG]),
+        ),
     ),
     JOB.check(
         "equal_rows",
@@ -45,7 +51,8 @@ CHECKS = (
         inputs=[ROWS[0], ROWS[0], ROWS[1], ROWS[0]],
         judge="imported",
         promise="Equal rows are separate sales.",
-        about="The same tea is sold three times.",
+        about="The same tea is sold three times. Then whole pages are equal.",
+        also=(Also([ROWS[0]] * 7),),
     ),
     JOB.check(
         "after_a_crash",
@@ -67,7 +74,8 @@ CHECKS = (
         judge="imported",
         faults=ERRORS,
         promise="Each row is imported exactly once, whichever call fails.",
-        about="A read, a statement, a commit or a checkpoint fails, with or without its effect.",
+        about="Any call fails, with or without its effect. The source or the database can stay down.",
+        also=(outage(ROWS[:4]),),
     ),
     JOB.check(
         "with_a_zombie",
@@ -90,7 +98,8 @@ CHECKS = (
         judge="resumed",
         faults=CRASHES,
         promise="A retry goes on from where the last attempt got to.",
-        about="The worker crashes in a file of three pages.",
+        about="The worker crashes in a file of three pages. Then the pages are short.",
+        also=(Also([ROWS[0], "break", ROWS[1], "break", *ROWS[2:4]], CRASHES),),
     ),
     JOB.check(
         "resumes_twice",
@@ -113,7 +122,8 @@ CHECKS = (
         inputs=[*ROWS[:3], "shutdown", *ROWS[3:]],
         judge="stopped_in_time",
         promise="At a shutdown the job stops, and the next attempt finishes the import.",
-        about="context.cancelled turns true while the first of four pages is read.",
+        about="context.cancelled turns true while a page is read, and several more follow.",
+        also=tuple(Also([*LONG[:rows], "shutdown", *LONG[rows : rows + 9]]) for rows in (5, 9, 16)),
     ),
     JOB.check(
         "the_zombie_stops",

@@ -3,7 +3,7 @@
 import random
 from functools import partial
 
-from exercises.harness.jobs.checks import CRASHES, ERRORS, ZOMBIES, Inputs, Job
+from exercises.harness.jobs.checks import CRASHES, ERRORS, ZOMBIES, Also, Inputs, Job, outage
 
 
 def vary(changes: Inputs, chance: random.Random) -> Inputs:
@@ -41,7 +41,8 @@ CHECKS = (
         needs=("happy_path",),
         inputs=[OLD, NEW, ("bo", 2, "bo@home")],
         promise="Each contact ends with its newest change.",
-        about="Two changes of ada with a gap between their versions, then one of bo.",
+        about="Two changes of ada with a gap between their versions, then one of bo. Case and spaces count.",
+        also=(Also([OLD, ("Ada", 2, "Ada@Home"), ("O'Hara ", 3, " o+h@x"), ("ada", 10, "Ada@old")]),),
     ),
     check(
         "out_of_order",
@@ -50,7 +51,8 @@ CHECKS = (
         needs=("in_order",),
         inputs=[NEW, OLD, MID],
         promise="An older change that arrives late changes nothing, and its job completes.",
-        about="The newest of three changes runs first.",
+        about="The newest of three changes runs first. Versions can be large.",
+        also=(Also([OLD, ("ada", 2**60, "ada@mid"), ("ada", 2**60 + 1, "ada@new"), FIRST]),),
     ),
     check(
         "changed_back",
@@ -69,7 +71,8 @@ CHECKS = (
         inputs=[OLD, NEW],
         faults=CRASHES + ERRORS,
         promise="The newest change wins, wherever a worker crashes or a call fails.",
-        about="A job is retried, and its retry goes behind the other job.",
+        about="A job is retried, and its retry goes behind the other job. The CRM can stay down.",
+        also=(outage([NEW]),),
     ),
     check(
         "an_older_zombie",
@@ -104,7 +107,8 @@ CHECKS = (
             ("ada", 18, "ada@late"),
         ],
         promise="The newest change wins, however often its write is refused.",
-        about="Others write fifteen older changes, each right before a write of yours. A late job follows.",
+        about="Others write many older changes, each right before a write of yours. A late job follows.",
+        also=(Also([*(("ada", n, f"ada@{n}") for n in range(1, 33)), "rivals", ("ada", 100, "ada@new"), OLD]),),
     ),
     check(
         "a_writer_after_an_error",
@@ -134,7 +138,12 @@ CHECKS = (
         faults=CRASHES + ERRORS + ZOMBIES,
         max_switches=1,
         promise="A deletion wins over an older change, whichever job runs last.",
-        about="The older job is retried or frozen while the contact is deleted.",
+        about="A job is retried, frozen or refused while the contact is deleted.",
+        also=(
+            outage([OLD, "rivals", DELETION]),
+            Also([FIRST, OLD, "rivals", DELETION, MID]),
+            Also([DELETION, "rivals", OLD]),
+        ),
     ),
     check(
         "deleted_twice",
@@ -144,6 +153,7 @@ CHECKS = (
         inputs=[FIRST, ("ada", 5, "ada@first", True), DELETION, OLD],
         promise="A second deletion wins over the change before it.",
         about="ada is deleted, added and deleted again. The job that adds her runs last.",
+        also=(Also([("ada", 5, "ada@first", True), "rivals", DELETION, MID]),),
     ),
     check(
         "a_late_deletion",
@@ -153,6 +163,10 @@ CHECKS = (
         inputs=[DELETION, NEW],
         faults=CRASHES + ZOMBIES,
         promise="An older deletion never removes a newer change.",
-        about="The deletion is retried or frozen while the contact is added again.",
+        about="A job is retried, frozen or refused while the contact is added again.",
+        also=(
+            Also([DELETION, "rivals", NEW]),
+            Also([FIRST, NEW, "rivals", DELETION]),
+        ),
     ),
 )

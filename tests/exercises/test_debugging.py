@@ -2,6 +2,7 @@
 
 import ast
 import io
+import os
 import pdb  # noqa: T100
 import sys
 from contextlib import redirect_stderr, redirect_stdout
@@ -164,3 +165,9 @@ def test_your_line_is_in_the_method_and_not_in_its_decorator():
     line = named(grade(f"{TRUSTS_ZOMBIES}\n{decorator}"), "zombie_completes").line
     assert line is not None
     assert (line.function, line.text) == ("complete", IN_COMPLETE.strip())
+
+
+def test_the_debugger_sees_the_real_process_id_in_a_job():
+    """Jupyter drops a request for input that seems to come from another process."""
+    answer = "import os\ndef charge_order(order, bank, db, mail):\n    pass\n"
+    assert f"('pid', {os.getpid()})" in debug("ex14", answer, "p 'pid', os.getpid()", "continue")

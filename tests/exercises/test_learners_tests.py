@@ -220,19 +220,18 @@ def test_each_seed_draws_one_flaw_of_each_kind_and_the_same_ones_again() -> None
     assert all(len(variants) > 1 for variants in SUBJECTS.hidden())
 
 
-def test_a_test_file_that_misses_one_variant_is_told_the_family_for_some_seed() -> None:
+def test_a_test_file_that_misses_one_variant_is_told_the_family_for_any_seed() -> None:
     """The late look catches a job that ends ten too early, not one that ends one too early."""
     text = EXERCISE.text("solution.py").replace("clock.advance_to(9_999)", "clock.advance_to(9_995)")
     hard = next(seed for seed in range(50) if "early_by_one" in drawn(seed))
     easy = next(seed for seed in range(50) if "early_by_ten" in drawn(seed))
-    missed, again, lucky = graded(text, hard), graded(text, hard), graded(text, easy)
-    assert missed == again
-    assert lucky.passed
+    missed = graded(text, hard)
+    assert missed == graded(text, easy)
     assert missed.named(Verdict.FAIL) == ["leases_2"]
     check = named(missed, "leases_2")
     reported = (check.how, check.trace, check.expected, check.got, check.line, check.printed)
     assert reported == ("hidden", ("a hidden queue of the family 'leases'",), "", "", None, "")
-    assert (missed.points, lucky.points, missed.possible) == (31, 32, 32)
+    assert (missed.points, missed.possible) == (31, 32)
     grade = from_result.graded(missed, EXERCISE)
     for said in (words(missed), str(grade)):
         assert "family 'leases'" in said.replace("\\'", "'")

@@ -35,10 +35,13 @@ FROM best WHERE jobs.number = best.number
 RETURNING 'J' || jobs.number, generation, type, payload, attempts, worker_id
 """
 END = """
+WITH mine AS MATERIALIZED (SELECT number FROM jobs WHERE 'J' || number = %(job)s FOR UPDATE),
+locked AS MATERIALIZED (SELECT number, clock_timestamp() AS at FROM mine)
 UPDATE jobs SET status = %(status)s, last_error = coalesce(%(error)s, last_error),
-    run_at = CASE WHEN %(status)s = 'PENDING' THEN clock_timestamp() + make_interval(secs => 1) ELSE run_at END
-WHERE 'J' || number = %(job)s AND generation = %(generation)s AND status = 'RUNNING'
-  AND lease_until > clock_timestamp()
+    run_at = CASE WHEN %(status)s = 'PENDING' THEN locked.at + make_interval(secs => 1) ELSE run_at END
+FROM locked
+WHERE jobs.number = locked.number AND generation = %(generation)s AND status = 'RUNNING'
+  AND lease_until > locked.at
 """
 CANCEL = """
 WITH mine AS (

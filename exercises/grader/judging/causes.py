@@ -11,6 +11,18 @@ from exercises.grader.judging.endings import Broken
 from exercises.grader.judging.records import How
 from exercises.grader.judging.syntax import FUNCTIONS, last_name, spans, statements
 
+# By a part of the database's message: what the function did. The rule that the check tests says nothing here.
+SQL_CAUSES = {
+    'OperationalError: near "FOR"': "uses FOR UPDATE, which SQLite lacks. BEGIN IMMEDIATE takes its lock.",
+    "cannot start a transaction within a transaction": (
+        "begins a transaction while one is still open. Look for a return or a raise before COMMIT, "
+        "or for a BEGIN inside another one."
+    ),
+    "no transaction is active": "ends a transaction, but none is open.",
+    "OperationalError: no such column": "names a column that the table doesn't have.",
+    "UndefinedColumn: ": "names a column that the table doesn't have.",
+}
+
 
 def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> str:
     """Return a sentence on a failure's obvious cause, an exception or a forgotten return; else "".
@@ -28,7 +40,7 @@ def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> s
     if broken.gave_none and never_returns(lines, name) and not never_returns(solution, name):
         return f"{name} never returns a value, so it returns None."
     if not broken.how.startswith(How.CRASHED):
-        return ""
+        return next((f"{name} {cause}" for message, cause in SQL_CAUSES.items() if message in broken.got), "")
     if "FrozenInstanceError" in broken.got:
         return (
             f"{name} changes a frozen record. A view or a lease is a copy for the caller, and can't change. "

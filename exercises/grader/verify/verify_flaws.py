@@ -1,7 +1,7 @@
 """Verifies an exercise in which the learner writes tests: its flaws are valid, and its solution catches them.
 
-A flaw is a deliberate bug in the queue under test. A hidden flaw can have variants, of which each run draws
-one. `Subjects` holds the correct and the flawed queues, and `Trials` runs tests on them. verify.py calls
+A flaw is a deliberate bug in the queue under test. A hidden flaw can have variants, which share one
+point. `Subjects` holds the correct and the flawed queues, and `Trials` runs tests on them. verify.py calls
 `flaws` and `unnoticed`.
 
     family          a group of hidden flaws, such as "leases". A report names the family, and never the flaw.
@@ -53,7 +53,7 @@ def flaws(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each problem with the flaws (deliberate queue bugs) of a test-writing exercise.
 
     Each flaw must apply cleanly, pass the worked example and be caught by the solution. A hidden flaw's name
-    must not be shown. A learner gets a random draw of the hidden variants, so all of them are tried here.
+    must not be shown.
     """
     if exercise.kind != "tests":
         return
@@ -85,12 +85,12 @@ def _catching_problems(exercise: Exercise, queues: Subjects, usable: list[Flaw])
         yield from problems
         yield from (f"{path.name} does not catch {flaw.id}" for flaw in usable if flaw.id not in caught)
 
-    drawn: list[Flaw] = []  # the flaws of which a learner gets one variant or another
+    drawn: list[Flaw] = []  # the flaws that have variants
     for variants in queues.hidden():
         if len(variants) > 1:
             drawn += [flaw for flaw in variants if flaw in usable]
 
-    # Tests with a known mistake must catch all variants of a flaw or none. Otherwise luck decides their grade.
+    # Tests with a known mistake must catch all variants of a flaw or none. A teacher's copy can draw just one.
     solution = exercise.text("solution.py")
     for misconception in exercise.misconceptions:
         for form in misconception.forms:

@@ -49,14 +49,50 @@ UPDATE jobs
 SET run_at = run_at - %(by)s * interval '1 millisecond',
     lease_until = lease_until - %(by)s * interval '1 millisecond'
 """
-# `server_driver.FIELDS` names these columns, in this order. Both times are in milliseconds.
+# `server_driver.FIELDS` names these columns, in this order. The times are in milliseconds.
 LOOK = """
 SELECT status, attempts, last_error, worker_id,
     round(extract(epoch FROM run_at - clock_timestamp()) * 1000)::bigint,
-    round(extract(epoch FROM lease_until) * 1000)::bigint
+    round(extract(epoch FROM lease_until) * 1000)::bigint,
+    round(extract(epoch FROM run_at) * 1000)::bigint,
+    generation
 FROM jobs WHERE number = %s
 """
 NOW = "SELECT round(extract(epoch FROM clock_timestamp()) * 1000)::bigint"
+
+# `let_pass` can't shift a locked row. So a client that waits for one gets clocks that jump ahead instead: these
+# functions hide the server's own once the search path has their schema before pg_catalog. The jump is kept in
+# sequences, because a statement that is already running sees those change. `jumped_at` is 0 until the jump.
+JUMPING_CLOCKS = """
+CREATE SEQUENCE jumped_at MINVALUE 0;
+CREATE SEQUENCE jump_millis MINVALUE 0;
+CREATE FUNCTION jump() RETURNS bigint LANGUAGE sql AS $$
+    SELECT setval('jumped_at', (extract(epoch FROM pg_catalog.clock_timestamp()) * 1e6)::bigint) $$;
+CREATE FUNCTION jumped(instant timestamptz) RETURNS timestamptz LANGUAGE sql AS $$
+    SELECT instant + interval '1 millisecond' * CASE
+        WHEN jumped_at.last_value BETWEEN 1 AND extract(epoch FROM instant) * 1e6 THEN jump_millis.last_value
+        ELSE 0 END
+    FROM jumped_at, jump_millis $$;
+CREATE FUNCTION clock_timestamp() RETURNS timestamptz LANGUAGE sql AS $$
+    SELECT jumped(pg_catalog.clock_timestamp()) $$;
+CREATE FUNCTION statement_timestamp() RETURNS timestamptz LANGUAGE sql AS $$
+    SELECT jumped(pg_catalog.statement_timestamp()) $$
+"""
+# The holder keeps its row until the client waits for it. The second is for a client that polls with NOWAIT.
+HOLD_UNTIL_AWAITED = """
+DO $$ BEGIN
+    WHILE pg_backend_pid() <> ALL (pg_blocking_pids({pid})) AND (SELECT last_value FROM jumped_at) = 0
+        AND clock_timestamp() < statement_timestamp() + interval '1 second'
+    LOOP PERFORM pg_sleep(0.001); END LOOP;
+    PERFORM jump();
+END $$;
+COMMIT
+"""
+TAKE = """
+UPDATE jobs SET status = 'RUNNING', attempts = attempts + 1, generation = generation + 1, worker_id = 'Z',
+    lease_until = clock_timestamp() + interval '1 hour'
+WHERE number = %s
+"""
 
 # Connections outlive a `Database`: a check makes a new one for each script, and reuses them.
 _admins: dict[str, psycopg.Connection[Any]] = {}  # by schema
@@ -112,10 +148,41 @@ class Database(Interleaving):
     def linger(self) -> int:
         """Sleep for a moment of real time. Return the server's time afterwards, in milliseconds."""
         self._run("SELECT pg_sleep(%s)", (LINGER_SECONDS,))
+        return self.now()
+
+    def now(self) -> int:
+        """Return the server's time, in milliseconds."""
         return int(self._run(NOW)[0][0])
 
+    def tie(self) -> None:
+        """Give all jobs the earliest run_at, last job first, so that the rows aren't stored by number."""
+        for (number,) in self._run("SELECT number FROM jobs ORDER BY number DESC"):
+            self._run("UPDATE jobs SET run_at = (SELECT min(run_at) FROM jobs) WHERE number = %s", (number,))
+
+    def begin_wait(self, name: str, job_id: str, millis: int, *, takes: bool) -> None:
+        """Lock a row until the named client waits for it, and let that wait seem to last `millis`.
+
+        With `takes`, the holder claims the job. Otherwise it leaves the row unchanged.
+        """
+        self._run("SELECT setval('jumped_at', 0), setval('jump_millis', %s)", (millis,))
+        client = _opened[name]
+        client.execute(f"SET search_path TO {self._schema}, pg_catalog; SET lock_timeout = 0")
+        self.lock_row(job_id)
+        if takes:
+            _opened[HOLDER].execute(TAKE, (_number_of(job_id),))
+        # Sent without waiting for the result, so the server runs it during the client's call.
+        _opened[HOLDER].pgconn.send_query(HOLD_UNTIL_AWAITED.format(pid=client.info.backend_pid).encode())
+
+    def end_wait(self, name: str) -> None:
+        """Undo `begin_wait`, even if the client never waited."""
+        self._run("SELECT jump()")
+        while _opened[HOLDER].pgconn.get_result() is not None:
+            continue
+        _opened[name].rollback()
+        _opened[name].execute(f"SET search_path TO {self._schema}; SET lock_timeout = {LOCK_MILLIS}")
+
     def look(self, job_id: str) -> list[Any]:
-        """Return a job's committed row: status, attempts, error, worker, run_at from now, lease expiry."""
+        """Return a job's committed row, with the columns of `LOOK`."""
         rows = self._run(LOOK, (_number_of(job_id),))
         return list(rows[0]) if rows else []
 
@@ -204,6 +271,7 @@ class Database(Interleaving):
         self._admin.execute(sql.SQL("DROP SCHEMA IF EXISTS {} CASCADE").format(name))
         self._admin.execute(sql.SQL("CREATE SCHEMA {}").format(name))
         self._run(TABLE)
+        self._run(JUMPING_CLOCKS)
         return self._admin
 
     def _connect(self, kind: type[Any], lock_millis: int = LOCK_MILLIS) -> Any:

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from exercises import postgres_server
-from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.case import Broken, Case, Hole
 from exercises.harness.databases.database_driver import LOCKED, LOST, DatabaseDriver
 from exercises.harness.databases.database_steps import Action
 from exercises.harness.driver import AnswerClass, seconds
@@ -20,7 +20,7 @@ from exercises.harness.queues.queue_words import several
 WAITS_FOR_A_ROW = "waits for a row"
 LEFT_OPEN = "left open"
 # The columns of `postgres_database.LOOK`, in its order.
-FIELDS = ("status", "attempts", "last_error", "worker_id", "ready_in", "lease_until")
+FIELDS = ("status", "attempts", "last_error", "worker_id", "ready_in", "lease_until", "run_at", "generation")
 MODULE = "exercises.harness.databases.postgres_database"
 
 
@@ -95,6 +95,29 @@ class ServerDriver(DatabaseDriver):
         self._call_database(
             f"Z, in the middle of its claim, has locked {job_id}", "lock_row", job_id, tell=lambda _: "locked"
         )
+
+    @contextmanager
+    def waiting_for(self, job_id: str, by: str, millis: int, *, takes: bool = False) -> Iterator[None]:
+        """Make the client's call in the `with` block wait `millis` for a row. With `takes`, Z claims it."""
+        self.queue(by)
+        words = f"Z locks {job_id} for {seconds(millis)} s, and {'claims it' if takes else 'changes nothing'}"
+        self.call(words, "begin_wait", by, job_id, millis, takes=takes, tell=lambda _: "locked")
+        # No `finally`: after any other exception the answer's process is gone, and so are its connections.
+        try:
+            yield
+            self.is_closed(by)
+        except (Broken, Hole):
+            self.case.glance(self.object, "end_wait", by)
+            raise
+        self.case.glance(self.object, "end_wait", by)
+
+    def server_time(self) -> int:
+        """Return the server's time in milliseconds, without a step in the trace."""
+        return int(self.case.glance(self.object, "now"))
+
+    def tie(self) -> None:
+        """Give all jobs the same run_at."""
+        self._call_database("all jobs get the same run_at", "tie", tell=lambda _: "done")
 
     def lets_go(self) -> None:
         """Release the row lock that `somebody_locks` took, without changing the row."""

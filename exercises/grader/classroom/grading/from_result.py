@@ -28,7 +28,8 @@ def graded(result: Result, exercise: Exercise) -> Grade:
         passed=result.passed,
         misconception=visible.diagnosis.title if visible.diagnosis and not visible.diagnosis.rivals else "",
         checks=tuple(_mark(check, result.path) for check in visible.checks),
-        report=tuple((line.text, line.tone) for line in lines),
+        # The teacher's folder means nothing on a learner's machine.
+        report=tuple((line.text.replace(exercise.option, ""), line.tone) for line in lines),
     )
 
 
