@@ -3,13 +3,17 @@
 This module has pytest's hooks and one fixture. The tests themselves are in `pytest_parts/nodes.py`.
 """
 
+import os
+import re
 import sys
 from collections.abc import Callable, Generator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from exercises import OWN_EXERCISES
 from exercises.escaping import plain_text
 from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
@@ -18,7 +22,23 @@ from exercises.grader.judging.queues_under_test import subjects
 from webui.pytest_parts.nodes import CHECKED_ANSWERS, Answer, CheckItem
 
 # Learners' conftest.py files import *, so a hook that is added here reaches them too.
-__all__ = ["make_queue", "pytest_collect_file", "pytest_runtest_setup", "pytest_terminal_summary"]
+__all__ = [
+    "make_queue",
+    "pytest_addoption",
+    "pytest_collect_file",
+    "pytest_runtest_setup",
+    "pytest_terminal_summary",
+]
+
+_UNMATCHED = pytest.StashKey[set[Path]]()  # the Python files in answers/ that are neither answers nor tests
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Add `--exercises`, as jobkit's commands have it."""
+    with suppress(ValueError):  # another answers/ folder of this run has added it
+        parser.getgroup("jobkit").addoption(
+            "--exercises", dest=OWN_EXERCISES, metavar="DIR", help="A folder with your own exercises."
+        )
 
 
 @pytest.hookimpl(wrapper=True)
@@ -32,24 +52,36 @@ def pytest_collect_file(
     # For the learner's own tests. It comes last, so that their queue.py doesn't hide Python's.
     if str(file_path.parent) not in sys.path:
         sys.path.append(str(file_path.parent))
-    if file_path.suffix != ".py" or not catalogue.FOLDER_NAME.fullmatch(file_path.stem):
+    if file_path.suffix != ".py" or file_path.stem.startswith(("conftest", "test_", "_")):
         return usual
+    if own := parent.config.getoption(OWN_EXERCISES, default=None):
+        os.environ[OWN_EXERCISES] = str(Path(own).expanduser().resolve())
     try:
         known = [folder.name for folder in catalogue.folders()]
     except ExerciseError as problem:
         raise pytest.UsageError(str(problem)) from None
-    return [Answer.from_parent(parent, path=file_path)] if file_path.stem in known else usual
+    if file_path.stem in known:
+        return [Answer.from_parent(parent, path=file_path)]
+    if ".backup-" not in file_path.stem:  # `jobkit reset` makes those
+        parent.config.stash.setdefault(_UNMATCHED, set()).add(file_path)
+    return usual
 
 
 @pytest.hookimpl(tryfirst=True)  # before pytest looks for skip marks
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Skip a check if it should be. With a mark, unlike `pytest.skip`, pytest names the answer's file."""
-    if isinstance(item, CheckItem) and item.should_skip:
-        item.add_marker(pytest.mark.skip(reason=item.result.reason))
+    if isinstance(item, CheckItem) and (reason := item.reason_to_skip):
+        item.add_marker(pytest.mark.skip(reason=reason))
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Print each checked answer's points, its clock, and what went wrong with the progress file."""
+    """Name the files that match no exercise. Print each checked answer's points, clock and warnings."""
+    unmatched: set[Path] = config.stash.get(_UNMATCHED, set())
+    for path in sorted(unmatched):
+        # Beside a checked answer, a file with any other name is probably its helper module.
+        if CHECKED_ANSWERS not in config.stash or re.match(r"(?i)ex\d", path.name):
+            advice = "Use the name that `jobkit start` gives it; for a teacher's exercise, add --exercises=DIR."
+            terminalreporter.line(plain_text(f"{FOLDER}/{path.name} matches no exercise. {advice}"))
     if CHECKED_ANSWERS not in config.stash:
         return
     terminalreporter.section("jobkit")
@@ -58,7 +90,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         result = checked.result
         score = f"{exercise.short} {exercise.title}: {result.points} of {result.possible} points."
         if result.passed:
-            score += f" Why it works, and what comes next: jobkit check {exercise.short}"
+            score += f" Why it works, and what comes next: jobkit check {exercise.as_argument}"
         for text in filter(None, [score, *checked.notes]):
             terminalreporter.line(plain_text(text))
 

@@ -1,6 +1,7 @@
 """`pytest answers`, run as a learner runs it: in a process of its own, after `jobkit start`."""
 
 import os
+import shlex
 import shutil
 import subprocess
 import sys
@@ -211,3 +212,56 @@ def test_a_learners_queue_py_doesnt_hide_pythons():
     start(OWN_ANSWER)
     Path("answers/queue.py").write_text("MINE = 1\n", encoding="utf-8")
     assert run_pytest("answers").returncode == 0
+
+
+def test_a_run_whose_chosen_checks_all_wait_fails_and_names_what_they_wait_for():
+    jobkit("start", "ex04")
+    done = run_pytest("answers", "-k", "task4")
+    assert done.returncode == 1
+    assert "decorrelated_at_first can't be judged until the check happy_path passes." in done.stdout
+
+
+def test_a_waiting_check_fails_the_run_beside_one_that_passes():
+    start(TRUSTS_ZOMBIES)
+    found = outcomes(f"{ANSWER}::happy_path", f"{ANSWER}::any_story")
+    assert found == {"happy_path": "passed", "any_story": "failure"}
+
+
+def test_x_stops_at_the_report_of_jobkit_check_if_that_check_is_chosen():
+    start(TRUSTS_ZOMBIES)
+    assert jobkit("check", "ex03") in run_pytest("answers", "-x").stdout
+    assert outcomes(f"{ANSWER}::made_up_token", "-x") == {"made_up_token": "failure"}
+
+
+@pytest.mark.parametrize(
+    ("short", "answer"),
+    [
+        ("ex04", "class Backoff:\n def __init__(*_): pass\n def rest(*_): return print(6 * 7, 'ms') or 5"),
+        ("ex16", "def sync_contact(new, crm): print(6 * 7, 'ms'); crm.put(new.contact, new.email, 1)"),
+    ],
+    ids=["class", "job"],
+)
+def test_s_shows_what_a_passing_answer_prints(short: str, answer: str):
+    jobkit("start", short)
+    Path("answers", f"{catalogue.find(short).id}.py").write_text(answer, encoding="utf-8")
+    done = run_pytest("answers", "-s", "-k", "happy_path")
+    assert (done.returncode, done.stdout.count("42 ms")) == (0, 1)
+
+
+def test_a_file_that_matches_no_exercise_is_named_but_not_a_backup():
+    start(OWN_ANSWER)
+    jobkit("reset", "ex03")
+    ANSWER.rename("answers/tokens.py")
+    said = run_pytest("answers").stdout
+    assert "answers/tokens.py matches no exercise." in said
+    assert said.count("matches no exercise") == 1
+
+
+def test_the_commands_that_are_printed_for_a_teachers_exercise_work():
+    jobkit("new-exercise", "gate", "--exercises", "my own")
+    *_, with_pytest, with_jobkit = jobkit("start", "ex51", "--exercises", "my own").splitlines()
+    report = jobkit(*shlex.split(with_jobkit.partition("then: jobkit ")[2]))
+    assert "0 of 4 points" in report
+    assert report.endswith(with_jobkit.partition("then: ")[2] + "\n")
+    words = shlex.split(with_pytest.rpartition("pytest ")[2].replace(os.sep, "/"))
+    assert "0 of 4 points" in run_pytest(*words).stdout

@@ -23,6 +23,7 @@ from jobqueue.stores.fast_path import leased
 from jobqueue.stores.postgres.sql import claim
 from jobqueue.transitions import TRANSITIONS
 from tests.project import reference
+from webui.cli.pytest_setup import write_conftest
 from webui.compare.recorded import recorded_runs, table
 from webui.compare.systems import STORIES, SYSTEMS
 
@@ -83,15 +84,18 @@ def with_failing_check(readme: str) -> str:
     right, wrong = "job.status is not Status.RUNNING or token != job.token", "job.status is not Status.RUNNING"
     with TemporaryDirectory() as folder:
         Path(folder, "answers").mkdir()
+        write_conftest(Path(folder, "answers"))
         answer = find("ex03").text("solution.py").replace(right, wrong)
         Path(folder, "answers", "ex03_tokens.py").write_text(answer, encoding="utf-8")
-        command = [sys.executable, "-m", "webui.cli", "check", "ex03"]
+        typed = next(line for line in readme.splitlines() if line.startswith("    pytest answers"))
+        command = [sys.executable, "-m", *typed.split(), "--disable-plugin-autoload"]
         environment = os.environ | {"PYTHONPATH": str(ROOT), "COLUMNS": "100", "NO_COLOR": "1"}
         report = subprocess.run(
             command, cwd=folder, env=environment, capture_output=True, text=True, check=False
         )
     assert report.returncode == 1, report.stderr
-    shown = _indented("\n\n".join(report.stdout.replace("\\", "/").split("\n\n")[1:4]))
+    _, _, failure = report.stdout.partition("= FAILURES =")
+    shown = _indented("\n\n".join(failure.replace("\\", "/").split("\n\n")[1:4]))
     before, _, rest = readme.partition("<!-- check -->")
     return f"{before}<!-- check -->\n\n{shown}\n{rest[rest.index('<!-- /check -->') :]}"
 

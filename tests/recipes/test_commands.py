@@ -186,7 +186,7 @@ def test_under_pytest_the_readmes_exercise_shows_the_readmes_report(shell):
     (shell.folder / "answers/ex03_tokens.py").write_text(trusts_the_zombie)
     said = shell.run(f"! {check}")
     assert "1 failed" in said
-    assert "-> accepted   <-- here" in said
+    assert "13.0 s  A completes J1 with token J1:1 -> accepted   <-- here" in said
 
 
 def test_an_exercise_is_checked_with_pytest(shell):

@@ -39,8 +39,8 @@ def write_conftest(answers: Path) -> None:
         write_new(answers / "conftest.py", CONFTEST)
 
 
-def pytest_advice(answer: Path) -> str:
-    """Return one line on how to check this answer with pytest."""
+def pytest_advice(answer: Path, option: str = "") -> str:
+    """Return one line on how to check this answer with pytest. `option` is its `Exercise.option`."""
     conftest = answer.with_name("conftest.py")
     try:
         loads_plugin = PLUGIN.encode() in conftest.read_bytes()
@@ -48,7 +48,7 @@ def pytest_advice(answer: Path) -> str:
         loads_plugin = False
     if not loads_plugin:
         return f"To check it with pytest, add this line to {conftest}: {IMPORT}"
-    return f"To check it with pytest: {_pytest_command()} {answer}"
+    return f"To check it with pytest: {_pytest_command()} {answer}{option}"
 
 
 def _pytest_command() -> str:

@@ -22,6 +22,7 @@ from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.lines import Line
 from exercises.grader.reports.problem import broken_promise
 from webui.cli.checking import Checked, check_answer
+from webui.cli.terminal import say_lines
 from webui.pytest_parts.debugger import can_step_through, debug, wants_debugger
 from webui.pytest_parts.failure import failure_report
 
@@ -51,9 +52,32 @@ class Answer(pytest.Module):
         """The grader's run, made when the first check needs it."""
         answer = AnswerFile.of(self.exercise, self._work_folder())
         # `pytest answers` checks them all, but `jobkit hint` should stay with the one that's being edited.
-        checked = check_answer(self.exercise, answer, answer.read(self.exercise), only_changes_count=True)
+        checked = check_answer(
+            self.exercise, answer, answer.read(self.exercise), only_changes_count=True, printed=self.printed
+        )
         self.config.stash.setdefault(CHECKED_ANSWERS, []).append(checked)
         return checked
+
+    @cached_property
+    def printed(self) -> dict[str, str]:
+        """What the answer has printed in each check. The grader's run fills it."""
+        return {}
+
+    @cached_property
+    def chosen_failures(self) -> set[str]:
+        """The names of the checks that this run of pytest includes, and that neither pass nor wait."""
+        chosen = [item for item in self.session.items if isinstance(item, CheckItem) and item.path == self.path]
+        names = {item.name for item in chosen}
+        return names - {*self.checked.result.named(Verdict.PASS), *self.checked.result.named(Verdict.SKIPPED)}
+
+    def awaited_by(self, waiting: CheckResult) -> CheckResult:
+        """Return the check that holds up a skipped one, directly or through other skipped checks."""
+        results = {result.name: result for result in self.checked.result.checks}
+        needs = next(check.needs for check in self.exercise.checks if check.name == waiting.name)
+        for need in (results[name] for name in needs):
+            if need.verdict is not Verdict.PASS:
+                return self.awaited_by(need) if need.verdict is Verdict.SKIPPED else need
+        return self.checked.result.reported_check or waiting  # it waits for a task that isn't begun
 
     def _work_folder(self) -> Path:
         """Return the folder that has `answers/`, as a report shows it."""
@@ -100,17 +124,36 @@ class CheckItem(pytest.Item):
         return next(result for result in results if result.name == self.name)
 
     @property
-    def should_skip(self) -> bool:
-        """Whether this check waits for an earlier one, or would only repeat why the answer can't be loaded."""
-        if self.parent.has_failed_check and _cannot_load(self.parent.checked.result):
-            return True
-        return self.result.verdict is Verdict.SKIPPED
+    def reason_to_skip(self) -> str:
+        """Why this check is skipped; empty if it isn't. It's skipped only if another one fails the run."""
+        result = self.result
+        answer = self.parent
+        if answer.has_failed_check and _cannot_load(answer.checked.result):
+            return result.reason
+        if result.verdict is Verdict.SKIPPED:
+            return result.reason if answer.chosen_failures or answer.has_failed_check else ""
+
+        # With -x only one failure is shown, so it should be the one that `jobkit check` explains.
+        reported = answer.checked.result.reported_check
+        would_stop = result.verdict is not Verdict.PASS and self.config.getoption("maxfail") == 1
+        if would_stop and reported and reported.name in answer.chosen_failures - {self.name}:
+            return f"It fails too. Start with {reported.name}."
+        return ""
 
     def runtest(self) -> None:
         """Fail with the report, unless the check has passed. If a debugger was asked for, run that first."""
         result = self.result
+        printed = self.parent.printed.get(self.name)
+        if printed and (self.config.getoption("capture") == "no" or not result.printed):  # or the report has it
+            say_lines(printed)
+
+        lines = []
+        if result.verdict is Verdict.SKIPPED:
+            result = self.parent.awaited_by(result)
+            lines += [Line(f"{self.name} can't be judged until the check {result.name} passes."), Line()]
         has_passed = result.verdict is Verdict.PASS
-        lines = [] if has_passed else failure_report(self.parent.checked, result)
+        if not has_passed:
+            lines += failure_report(self.parent.checked, result)
         if wants_debugger(self.config, has_passed=has_passed):
             debug(self, self.parent.checked, result, lines)
         elif can_step_through(self.parent.exercise, result):
