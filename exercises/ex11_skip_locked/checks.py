@@ -223,6 +223,26 @@ def report_waits(case: Case) -> None:
             with queue.waiting_for("J1", "A", 60_000, takes=takes):
                 report(queue, "A", gives="refused")
             queue.view("J1", status="RUNNING", last_error=None)
+    for method in ("complete", "fail"):
+        _waits_at_its_second_statement(case, method)
+
+
+def _waits_at_its_second_statement(case: Case, method: str) -> None:
+    """A lock outside a transaction ends with its statement, so Z can take the row before the UPDATE."""
+    queue = _with_a_job(case)
+    held = queue.claim("A", 60_000, gives="J1")
+    locking = Action(
+        "Z locks J1 for 60.0 s", queue.object, "begin_wait", ("A", "J1", 60_000), lambda got: got or ""
+    )
+    accepted: list[bool] = []
+    try:
+        reached, others = queue.meets("A", 2, lambda: accepted.append(queue.reports(held, method)), locking)
+    except Broken:
+        case.glance(queue.object, "end_wait", "A")
+        raise
+    case.glance(queue.object, "end_wait", "A")
+    if reached and others[0] != WAITS and accepted[0] and queue.writes_after():
+        case.broken("refused with StaleLeaseError", "accepted", "accepted without the lock")
 
 
 @check(

@@ -159,7 +159,7 @@ class Database(Interleaving):
         for (number,) in self._run("SELECT number FROM jobs ORDER BY number DESC"):
             self._run("UPDATE jobs SET run_at = (SELECT min(run_at) FROM jobs) WHERE number = %s", (number,))
 
-    def begin_wait(self, name: str, job_id: str, millis: int, *, takes: bool) -> None:
+    def begin_wait(self, name: str, job_id: str, millis: int, *, takes: bool = False) -> None:
         """Lock a row until the named client waits for it, and let that wait seem to last `millis`.
 
         With `takes`, the holder claims the job. Otherwise it leaves the row unchanged.
