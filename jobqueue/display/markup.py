@@ -28,8 +28,20 @@ COLOURS = {
 READ_CHARACTERS = 2000
 """How much of a user's text is searched for passwords. No display shows more."""
 
-# A field of a JSON payload or a dict, and all that follows it.
-_PASSWORD_FIELD = re.compile(r"""((?:password|passwd|pwd)\\?["']\s*:).*""", re.IGNORECASE | re.DOTALL)
+# A password's name, also as a key in JSON, and all that follows it.
+_NAMED_PASSWORD = re.compile(r"""((?:password|passwd|pwd)\\?["']?\s*[:=]\s*).*""", re.IGNORECASE | re.DOTALL)
+# Before a later @, as in https://shop:8443/users/ada@example.org, a port would pass for a password.
+_WEB_HOST_AND_PORT = re.compile(r"(https?://[\w.-]+:\d+/)")
+
+
+def without_passwords(text: str) -> str:
+    """Return the start of a user's text, without what looks like a password.
+
+    >>> without_passwords("https://shop:8443/ada@example.org refused password: secret")
+    'https://shop:8443/ada@example.org refused password: ***'
+    """
+    parts = _WEB_HOST_AND_PORT.split(text[:READ_CHARACTERS])
+    return _NAMED_PASSWORD.sub(r"\1***", "".join(map(masked, parts)))
 
 
 def excerpt(text: str, most: int) -> str:
@@ -39,7 +51,7 @@ def excerpt(text: str, most: int) -> str:
     'no route to postgresql://ada:***@d…'
     """
     # Masked before the cut, which could take the @ that gives a password away.
-    safe = _PASSWORD_FIELD.sub(r"\1 ***", masked(text[:READ_CHARACTERS]))
+    safe = without_passwords(text)
     line = "".join(char if char.isprintable() else ascii(char)[1:-1] for char in " ".join(safe.split()))
     return line if len(line) <= most else line[: most - 1] + "…"
 

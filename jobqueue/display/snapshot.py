@@ -40,21 +40,21 @@ def time_to_show(time: TimeSource, last_call: int) -> int:
     return last_call
 
 
-def columns_of(jobs: Iterable[Job], now: int) -> dict[JobStatus, list[Job]]:
+def columns_of(jobs: Iterable[Job], now: int, paused: Collection[str]) -> dict[JobStatus, list[Job]]:
     """Return copies of each column's first jobs. Cancelled jobs share the column of those that succeeded."""
     columns: dict[JobStatus, list[Job]] = {PENDING: [], RUNNING: [], DEAD: [], SUCCEEDED: []}
     for job in jobs:
         status = job.status  # once: another thread can change it
         columns[SUCCEEDED if status is CANCELLED else status].append(job)
     for column in columns.values():
-        column[:] = map(copy, nsmallest(MOST_JOBS, column, key=lambda job: _place(job, now)))
+        column[:] = map(copy, nsmallest(MOST_JOBS, column, key=lambda job: _place(job, now, paused)))
     return columns
 
 
-def _place(job: Job, now: int) -> tuple[int, ...]:
+def _place(job: Job, now: int, paused: Collection[str]) -> tuple[int, ...]:
     """Return a job's sort key: first the best ready job, the lease that ends next, the job that ended last."""
     if job.status is PENDING:
-        return max(job.run_at, now), -job.priority, job.run_at, job.number
+        return job.type in paused, max(job.run_at, now), -job.priority, job.run_at, job.number
     if job.status is RUNNING:
         return job.lease_until or 0, job.number
     return -(job.finished_at or job.failed_at or 0), -job.number

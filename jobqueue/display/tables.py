@@ -5,11 +5,12 @@ from dataclasses import fields
 from itertools import islice
 from typing import Any
 
-from jobqueue.display.markup import READ_CHARACTERS, escaped, excerpt, panel, tag
+from jobqueue.display.markup import escaped, excerpt, panel, tag, without_passwords
 
 _MOST_ITEMS = 8
 """How many items of a mapping or a tuple are shown."""
 
+_LONGEST_VALUE = 200
 _CELL = "padding:2px 14px 2px 0;border:0;text-align:left;vertical-align:top;font-size:13px;white-space:nowrap"
 
 
@@ -23,9 +24,10 @@ class ShownAsTable:
         rows = [(name, text) for name, text in values.items() if text]
         return panel(type(self).__name__, table(("field", "value"), rows))
 
-    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
+    def _repr_mimebundle_(self: Any, **_: object) -> dict[str, str]:
         """Return the text that a notebook saves beside the table: `repr` can be huge, or have a password."""
-        return {"text/plain": excerpt(repr(self), READ_CHARACTERS // 2)}
+        values = (f"{field.name}={_short_repr(getattr(self, field.name))}" for field in fields(self))
+        return {"text/plain": f"{type(self).__name__}({', '.join(values)})"}
 
 
 def table(headings: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
@@ -50,7 +52,12 @@ def _value_text(value: object) -> str:
         return _first_of(map(_value_text, value), len(value))
     if isinstance(value, float):
         return f"{value:.2f}"
-    return excerpt(str(value), 200)
+    return excerpt(str(value), _LONGEST_VALUE)
+
+
+def _short_repr(value: object) -> str:
+    text = without_passwords(repr(value))
+    return text if len(text) <= _LONGEST_VALUE else text[: _LONGEST_VALUE - 1] + "…"
 
 
 def _first_of(items: Iterable[str], count: int) -> str:

@@ -5,7 +5,8 @@ state, which is in `active_limits.py`.
 """
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
+from itertools import zip_longest
 from types import MappingProxyType
 
 from jobqueue.arguments import check_instance, check_integer
@@ -31,6 +32,11 @@ class Limits:
     max_running_per_tenant: int | None = None
     max_running_per_band: Mapping[str, int] | None = None
     max_queued_per_band: Mapping[str, int] | None = None
+
+    def __setstate__(self, values: list[object]) -> None:
+        """Unpickle it. A pickle of release 0.4.0 lacks the last field."""
+        for field, value in zip_longest(fields(self), values):
+            object.__setattr__(self, field.name, value)
 
     def __post_init__(self) -> None:
         """Refuse limits that aren't numbers, and unknown bands."""
