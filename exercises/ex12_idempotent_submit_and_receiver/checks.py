@@ -185,5 +185,8 @@ def any_deliveries(case: Case) -> None:
         account = f"a{seam}1"
         shop.handle("J1:1", account, 11, gives=11)
         shop.handle("J1:2", account, 11, gives=11)
-        for name in (f"{seam}J1", f"J1{seam}", seam or "a"):  # what the store might call the paid job
-            shop.balance(name, gives=0)
+        shop.balance(seam or "a", gives=0)
+        # What the store might call the paid job. No account is called "done J1": the task leaves that out.
+        if not any(character.isalpha() for character in seam):
+            shop.balance(f"{seam}J1", gives=0)
+            shop.balance(f"J1{seam}", gives=0)

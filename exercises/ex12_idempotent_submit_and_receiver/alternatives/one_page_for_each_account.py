@@ -115,10 +115,8 @@ class Receiver:
         if after < 0:
             raise RefusedError(f"{page['balance']} is not enough")
         jobs = {**page["jobs"], job_id: (amount, after)}
-        self._store.commit(
-            {f"owner of {job_id}": account, f"page of {account}": {"balance": after, "jobs": jobs}}
-        )
+        self._store.commit({f"owner of {job_id}": account, account: {"balance": after, "jobs": jobs}})
         return int(after)
 
     def _page(self, account: str) -> dict[str, Any]:
-        return self._store.get(f"page of {account}") or {"balance": 0, "jobs": {}}
+        return self._store.get(account) or {"balance": 0, "jobs": {}}
