@@ -170,10 +170,10 @@ def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
 def test_the_sites_map_shows_what_was_done_beyond_the_path(page, publish):
     page.goto(f"{publish('/course')}/course.html")
     expect(page.get_by_text("Beyond this path")).to_be_hidden()
-    progress = '{"version": 1, "done": ["scenarios/backoff", "scenarios/zombie"]}'
+    progress = '{"version": 1, "done": ["scenarios/aging", "scenarios/zombie"]}'
     page.evaluate("text => localStorage.setItem('progress /a/b/', text)", progress)
     page.reload()
-    expect(page.locator("#beyond a:visible")).to_have_text(["✓ Backoff"])
+    expect(page.locator("#beyond a:visible")).to_have_text(["✓ Aging"])
 
 
 def test_without_python_the_presets_are_there_and_each_link_to_a_mission_is_marked(page, publish):

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.classroom.record import Record
+from exercises.grader.classroom.grading.record import Record
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.progress.progress_file import Progress

@@ -33,7 +33,10 @@ class ProducerReport(Report):
         return super()._headline().replace("a worker", "it")
 
     def _coverage(self) -> str:
-        return "A story is one run. Whichever step crashed, froze or failed, each order got one job."
+        return (
+            "A story is one run. Whichever step crashed, froze or failed, each order got one job. "
+            "This only counts them: it doesn't look at a job's payload, or at what is left in the outbox."
+        )
 
     def _paragraphs_after_failure(self, story: Story) -> list[str]:  # noqa: ARG002 - as in `Report`
         return []

@@ -27,6 +27,7 @@ class _Machines:
     count: int
     capacity: float
     load: float
+    lacks_connections: bool = False
 
     @property
     def name(self) -> str:
@@ -39,12 +40,16 @@ class _Machines:
     def box(self, x: int, y: int, other: "_Machines") -> Part:
         if self.busy > 1:
             state = "can't keep up"
+        elif self.lacks_connections:
+            state = "out of connections"
         elif other.busy > 1:  # the whole load doesn't get here, so a percentage would be wrong
             state = "enough"
         else:
             state = f"{self.busy:.0%} busy"
         lines = (f"can do {round(self.capacity, 2):,.10g} jobs/s", state)
-        return Part(f"{self.count:,} {self.name}", lines, x, y, is_overloaded=self.busy > 1)
+        return Part(
+            f"{self.count:,} {self.name}", lines, x, y, is_overloaded=self.busy > 1 or self.lacks_connections
+        )
 
 
 class Design(Shown):
@@ -71,7 +76,10 @@ def design(
             raise LessonError(f"A design needs numbers above 0, and you gave {number!r}.")
 
     staff = _Machines("worker", workers, workers / seconds_per_job, jobs_per_second)
-    store = _Machines("database", databases, databases * DATABASE_JOBS_PER_SECOND, jobs_per_second)
+    lacks_connections = not api and workers > databases * DATABASE_CONNECTIONS
+    store = _Machines(
+        "database", databases, databases * DATABASE_JOBS_PER_SECOND, jobs_per_second, lacks_connections
+    )
     done = min(jobs_per_second, staff.capacity, store.capacity)
     overloaded = [f"the {machines.name}" for machines in (staff, store) if machines.busy > 1]
 
@@ -80,7 +88,7 @@ def design(
         problems.append(f"The backlog grows by {round(jobs_per_second - done, 2):,.10g} every second.")
     elif max(staff.busy, store.busy) > _BUSY_AT_MOST:
         problems.append(f"A part is more than {_BUSY_AT_MOST:.0%} busy, so too little is spare.")
-    if not api and workers > databases * DATABASE_CONNECTIONS:
+    if lacks_connections:
         problems.append(f"Each worker needs a connection, and a database takes only {DATABASE_CONNECTIONS}.")
     verdict = " ".join(problems) or "This design keeps up, with capacity to spare."
 
