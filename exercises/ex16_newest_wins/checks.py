@@ -167,6 +167,7 @@ CHECKS = (
         also=(
             Also([DELETION, "rivals", NEW]),
             Also([FIRST, NEW, "rivals", DELETION]),
+            Also([("ada", 5, "ada@first", True), NEW, "rivals", MID]),  # two writers meet at a deleted contact
         ),
     ),
 )

@@ -84,6 +84,7 @@ SLIPS = [
     ("ex16", "after_a_fault", SYNCS, gives_up(1, "pass") + "\n    return True"),
     ("ex16", "stays_deleted", SYNCS, "@ or change.deleted"),
     ("ex16", "a_late_deletion", SYNCS, "@ or crm.get(change.contact).email is None"),
+    ("ex16", "a_late_deletion", "if_match=record.etag", "@ if record.email or not record.version else None"),
 ]
 
 
