@@ -28,8 +28,14 @@ COLOURS = {
 READ_CHARACTERS = 2000
 """How much of a user's text is searched for passwords. No display shows more."""
 
-# A password's name, also as a key in JSON, and all that follows it.
-_NAMED_PASSWORD = re.compile(r"""((?:password|passwd|pwd)\\?["']?\s*[:=]\s*).*""", re.IGNORECASE | re.DOTALL)
+_NAMED_PASSWORD = re.compile(
+    r"""
+    ( (?:password|passwd|pwd) \\*["']? \s*[:=]\s*   # a setting, or a key in JSON
+    | --password [\\"',\s]+                         # a flag, also in a list of arguments
+    ) .*                                            # there's no telling where the password ends
+    """,
+    re.IGNORECASE | re.DOTALL | re.VERBOSE,
+)
 # Before a later @, as in https://shop:8443/users/ada@example.org, a port would pass for a password.
 _WEB_HOST_AND_PORT = re.compile(r"(https?://[\w.-]+:\d+/)")
 

@@ -35,7 +35,7 @@ class ProducerReport(Report):
     def _coverage(self) -> str:
         return (
             "A story is one run. Whichever step crashed, froze or failed, each order got one job. "
-            "This only counts them: it doesn't look at a job's payload, or at what is left in the outbox."
+            "This only counts them, for one request. It doesn't check payloads, or a crash with more notes."
         )
 
     def _paragraphs_after_failure(self, story: Story) -> list[str]:  # noqa: ARG002 - as in `Report`
