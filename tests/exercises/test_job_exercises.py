@@ -92,7 +92,7 @@ def test_a_class_is_graded_by_the_functions_that_its_files_define(tmp_path):
         (tmp_path / "class" / learner).mkdir()
         (tmp_path / "class" / learner / "homework.py").write_text(ANSWERS[name], encoding="utf-8")
     jobkit("grade", tmp_path / "class", "--only", "ex16", "--out", tmp_path / "out")
-    assert [row["points"] for row in table_in(tmp_path / "out" / "grades.csv")] == ["20", "14"]
+    assert [row["points"] for row in table_in(tmp_path / "out" / "grades.csv")] == ["20", "12"]
 
 
 def test_the_obvious_first_try_is_like_nobodys_work():

@@ -123,9 +123,9 @@ def test_a_job_that_ages_at_its_hand_out_has_its_new_band():
     ("name", "following"),
     [
         ("late_poll", "/scenarios/zombie"),  # on the path, which leaves out the heartbeat
-        ("flawed_by_id", "/scenarios/effect_then_crash"),
+        ("flawed_by_id", "/scenarios/backoff"),
         ("effect_then_crash", "/course"),
-        ("backoff", "/scenarios/jitter"),  # off the path
+        ("backoff", "/scenarios/jitter"),
         ("backoff_cap_4_s", "/scenarios/jitter"),
         ("flawed_no_cap", "/scenarios/jitter"),
         ("retry_storm_budget", "/course"),
