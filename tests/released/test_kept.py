@@ -53,6 +53,7 @@ COPIES = [(release, name) for release in RELEASES for name in lessons(release)]
 WITH_A_WORKER = {
     ("232a99b3", "00_start_here"): "Ready: Ada.txt",
     ("bb3a49b7", "00_start_here"): "Ready: report-J1.txt",
+    ("be4e273b", "00_start_here"): "Ready: report-J1.txt",
 }
 
 
