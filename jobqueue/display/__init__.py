@@ -4,6 +4,7 @@
     cards.py      the words for each of these jobs
     picture.py    the four columns, as HTML and as text
     tables.py     a lease, a view, statistics and events, as tables
+    past.py       a job's events, rebuilt from its records, for a queue without a log
     markup.py     colours, and users' text
     times.py      instants and lengths of time
 
