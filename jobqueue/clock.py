@@ -7,6 +7,7 @@ a lesson controls every instant.
 import logging
 import threading
 import time
+from inspect import isfunction, signature
 from typing import Protocol
 
 from jobqueue.arguments import check_integer
@@ -92,6 +93,20 @@ class MonotonicClock:
 
     def __repr__(self) -> str:
         return "MonotonicClock()"
+
+
+def check_clock(clock: object) -> None:
+    """Refuse a queue's `time` argument if it isn't a clock."""
+    now = getattr(clock, "now", None)
+    if not callable(now):
+        found = clock.__name__ if isinstance(clock, type) else type(clock).__name__
+        raise TypeError(
+            f"time: expected a clock, such as ManualClock(), found {found}; "
+            "to leave the clock out, name the other arguments, as in policy=RetryPolicy()"
+        )
+    # A class whose `now` is a static method or a class method is a clock as it is.
+    if isinstance(clock, type) and isfunction(now) and "self" in signature(now).parameters:
+        raise TypeError(f"time: expected a clock, found the class {clock.__name__}; write {clock.__name__}()")
 
 
 def let_others_run() -> None:

@@ -12,6 +12,9 @@ from jobqueue.retry import RetryRule
 from jobqueue.tokens import stale_token
 from jobqueue.transitions import TRANSITIONS, Changes
 
+DEFAULT_LEASE_MILLIS = 30_000
+"""How long a lease lasts if the poll doesn't say."""
+
 LEASE_EXPIRED = "lease expired"
 """The error of an attempt whose worker did not report or renew in time."""
 

@@ -20,9 +20,9 @@ class RetryPolicy:
         max_backoff_millis: the backoff never exceeds this cap; at least the base.
     """
 
-    max_attempts: int
-    base_backoff_millis: int
-    max_backoff_millis: int
+    max_attempts: int = 5
+    base_backoff_millis: int = 1000
+    max_backoff_millis: int = 60_000
 
     def __post_init__(self) -> None:
         """Refuse a policy that makes no sense, before any job depends on it."""

@@ -169,3 +169,9 @@ def test_a_lease_that_ends_at_the_instant_zero_ends_there(make_queue: Any, log: 
 def test_a_lease_needs_only_its_first_six_fields():
     lease = Lease("J1", "J1:1", "mail", "", 1, 5000)
     assert (lease.generation, lease.worker_id, lease.tenant, lease.checkpoint) == (0, "", "default", None)
+
+
+def test_a_lease_lasts_30_seconds_by_default(queue: JobQueue, clock: ManualClock) -> None:
+    queue.submit("mail")
+    clock.advance_to(500)
+    assert queue.poll("A").lease_until == 30_500

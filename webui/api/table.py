@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from jobqueue import JobStatus
 from jobqueue.arguments import HIGHEST_COST
+from jobqueue.lifecycle import DEFAULT_LEASE_MILLIS
 from webui.api import batches, claims, operators, producers, workers
 from webui.api.calls import ANYBODY, Route
 from webui.api.fields import Field, Item
@@ -157,7 +158,7 @@ ROUTES = (
         responses={200: Claimed},
         body=(
             Field("workerId", Name(), "who asks; left out, the API token's name"),
-            replace(_LEASE, required=False, default=30_000),
+            replace(_LEASE, required=False, default=DEFAULT_LEASE_MILLIS),
             Field("capabilities", Several(Name(), MOST_TYPES), "only these types; left out, all"),
             Field("limit", Integer(1, MOST_CLAIMED), "how many at most", default=1),
             Field(

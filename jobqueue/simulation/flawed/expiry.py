@@ -9,7 +9,7 @@ and missions refer to these classes in a `Flaw`.
 
 from typing import Any
 
-from jobqueue.lifecycle import LEASE_EXPIRED, Lifecycle
+from jobqueue.lifecycle import DEFAULT_LEASE_MILLIS, LEASE_EXPIRED, Lifecycle
 from jobqueue.model import PENDING, RUNNING, Job, Lease, Outcome
 from jobqueue.simulation.scenario import FlawedQueue
 from jobqueue.transitions import Changes
@@ -38,7 +38,7 @@ class SweepsOnlyInPoll(FlawedQueue):
     lifecycle = Lifecycle
     _polls = False
 
-    def poll(self, worker_id: str, lease_millis: int, **options: Any) -> Lease | None:
+    def poll(self, worker_id: str, lease_millis: int = DEFAULT_LEASE_MILLIS, **options: Any) -> Lease | None:
         """Expire what is due, then hand out."""
         self._polls = True
         try:
