@@ -15,6 +15,7 @@ PRE = "font:13px/1.45 ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre-
 GO_ON = "click this cell, choose *Run, Run All Above Selected Cell*, and then run this cell"
 """The instruction, used in messages, for restoring a lesson's state up to the current cell."""
 
+NO_JOBS = "Nothing to draw: the queue has no jobs. Submit one."
 
 _EDGE_COLOURS = {None: PALETTE["ready"], True: PALETTE["ok"], False: PALETTE["run"]}
 _COLOURS = {

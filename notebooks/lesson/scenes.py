@@ -14,14 +14,15 @@ one `Attempt` for each hand-out.
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from jobqueue import EventLog
+from jobqueue import JobQueue
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.timeline import Bar as Attempt
-from jobqueue.simulation.timeline import Timeline, timeline
-from lesson.display import Shown, empty_log_card
+from jobqueue.simulation.timeline import Timeline
+from lesson.display import NO_JOBS, Shown, empty_log_card, message_card
 from lesson.job_lanes import job_lanes
 from lesson.lanes import Lane, draw_lanes
 from lesson.scene_parts import WORKER_STATES, actor_row, halves, icon_html
+from lesson.sources import Source, past_of
 
 _JOBLESS_STATES = {"idle", "polls"}
 
@@ -33,23 +34,20 @@ class Claim(NamedTuple):
     remark: str = ""
 
 
-def scene(
-    log: EventLog, now: int | None = None, *, leases: bool = False, **others: str | Sequence[str]
-) -> Shown:
+def scene(log: Source, now: int | None = None, *, leases: bool = False, **others: str | Sequence[str]) -> Shown:
     """Draw each job's life so far, in the order of arrival, beside the workers.
 
     Args:
-        log: the queue's events. Where a lease has ended and the log doesn't say so yet, the picture asks "?".
-        now: the instant to draw; by default that of the last event.
+        log: a queue or its log. Where a lease has ended and the log doesn't say so yet, the picture asks "?".
+        now: the instant to draw; by default a queue's own time, or that of a log's last event.
         leases: also draw ids, tokens, and where the current lease or backoff ends.
         others: what each worker is doing, alone or with a remark: `A="polls"`, `B=("frozen", "since 1 s")`.
             The log has the last word: see `_true_state`. For a receiver it's an icon and a remark:
             `The_bank=("bank", "1 charge")`.
     """
-    if now is None:
-        now = log.events[-1].at if log.events else 0
-    events = [event for event in log if event.at <= now]
-    history = timeline(events, (), now)
+    past = past_of(log, now)
+    events = [event for event in past.events if event.at <= past.now]
+    history = past._replace(events=events).timeline()
     lanes_by_job = job_lanes(events, history, leases=leases)
 
     actors = []
@@ -58,9 +56,9 @@ def scene(
             actors.append(_worker_row(name, claim, history, lanes_by_job, shows_token=leases))
         else:
             actors.append(actor_row(claim.state, name.replace("_", " "), claim.remark))
-    if not log.events:
-        return halves(empty_log_card(), actors)
-    return halves(draw_lanes(list(lanes_by_job.values()), now), actors)
+    if not past.events:
+        return halves(message_card([NO_JOBS]) if isinstance(log, JobQueue) else empty_log_card(), actors)
+    return halves(draw_lanes(list(lanes_by_job.values()), past.now), actors)
 
 
 def _claims_by_name(others: Mapping[str, str | Sequence[str]], history: Timeline) -> dict[str, Claim]:

@@ -1,0 +1,104 @@
+"""Gets the events that a helper shows from a log, a simulated world or a queue. It never changes the queue."""
+
+# ruff: noqa: SLF001 - a queue's public calls, even `view`, first expire what is due
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from jobqueue import Event, EventKind, EventLog, JobQueue, ManualClock
+from jobqueue.display.past import stored_events
+from jobqueue.display.snapshot import time_to_show
+from jobqueue.memory import MemoryStore
+from jobqueue.simulation import World
+from jobqueue.simulation.timeline import Timeline, timeline
+from jobqueue.store import READING
+
+Source = JobQueue | EventLog | World
+
+_INSTANTS = {"run_at", "run_at_millis", "lease_until", "deadline", "deadline_millis", "ended_at"}
+"""The keys of an event's detail that hold an instant."""
+
+
+class Past(NamedTuple):
+    """What has happened up to `now`. If it `is_rebuilt`, the events come from the jobs' records."""
+
+    events: Sequence[Event]
+    now: int
+    is_rebuilt: bool = False
+
+    def timeline(self, zombies: Iterable[str] = ()) -> Timeline:
+        """Return the timeline. A wait stays blank if the events don't say what the job waited for."""
+        workers = dict.fromkeys(event.worker_id for event in self.events if event.worker_id)
+        history = timeline(self.events, workers, self.now, zombies)
+        if not self.is_rebuilt:
+            return history
+
+        unknown = {(event.job_id, event.at) for event in self.events if event.detail.get("run_at", 0) is None}
+        deaths = {(event.job_id, event.at) for event in self.events if event.kind is EventKind.DEAD_LETTERED}
+        jobs = []
+        for job in history.jobs:
+            gaps = []
+            for gap in job.gaps:
+                start = job.job_id, gap.start
+                if gap.kind == "dead":
+                    if start not in deaths:
+                        continue
+                    deaths.remove(start)  # a later redrive follows a later death
+                if gap.kind != "ready" or start not in unknown:
+                    gaps.append(gap)
+            jobs.append(replace(job, gaps=tuple(gaps)))
+        return replace(history, jobs=tuple(jobs))
+
+
+def log_of(source: Source) -> EventLog:
+    """Return the log of a queue or a world, or say how to give a queue one."""
+    if isinstance(source, World):
+        return source.log
+    if not isinstance(source, JobQueue):
+        return source
+    log = source._dispatcher._log
+    if log is None:
+        maker = "JobQueue" if isinstance(source._store, MemoryStore) else "open_queue"
+        raise TypeError(
+            f"this needs the queue's log, but it has none. Make it with {maker}(..., log=EventLog())"
+        )
+    return log
+
+
+def past_of(source: Source, now: int | None = None) -> Past:
+    """Return what has happened. `now` defaults to a queue's own time, or to that of a log's last event.
+
+    Unless a queue's clock is a manual one, the result counts time from its first event.
+    """
+    if not isinstance(source, JobQueue):
+        events = log_of(source).events
+        latest = events[-1].at if events else 0
+        return Past(events, latest if now is None else now)
+
+    store = source._store
+    if source._dispatcher._log is None and isinstance(store, MemoryStore):
+        with source._lock, store.transaction(READING):
+            events = _rebuilt_events(store)
+    else:
+        events = log_of(source).events
+    if now is None:
+        now = time_to_show(source._time, events[-1].at if events else source._now)
+
+    start = 0
+    if not isinstance(source._time, ManualClock):
+        start = events[0].at if events else now
+    shown = [_counted_from(start, event) for event in events if event.at <= now]
+    return Past(shown, now - start, is_rebuilt=source._dispatcher._log is None)
+
+
+def _rebuilt_events(store: MemoryStore) -> tuple[Event, ...]:
+    events: list[Event] = []
+    for job in store.peek_jobs():
+        events += stored_events(job, store.attempts(job), store.redrives(job))
+    return tuple(sorted(events, key=lambda event: event.at))
+
+
+def _counted_from(start: int, event: Event) -> Event:
+    instants = {key: at - start for key, at in event.detail.items() if key in _INSTANTS and at is not None}
+    return replace(event, at=event.at - start, detail={**event.detail, **instants})
