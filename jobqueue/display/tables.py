@@ -1,4 +1,4 @@
-"""Records as tables in a notebook. A field has the name and the value that it has in code."""
+"""Records as tables in a notebook, and as lines in a list. A table has the names and values of the code."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import fields
@@ -11,6 +11,7 @@ _MOST_ITEMS = 8
 """How many items of a mapping or a tuple are shown."""
 
 _LONGEST_VALUE = 200
+_LONGEST_FACT = 60
 _CELL = "padding:2px 14px 2px 0;border:0;text-align:left;vertical-align:top;font-size:13px;white-space:nowrap"
 
 
@@ -63,3 +64,12 @@ def _short_repr(value: object) -> str:
 def _first_of(items: Iterable[str], count: int) -> str:
     shown = ", ".join(islice(items, _MOST_ITEMS))
     return shown if count <= _MOST_ITEMS else f"{shown}, and {count - _MOST_ITEMS:,} more"
+
+
+def record_line(record: object, subject: str, *facts: str | None) -> str:
+    """Return the line that stands for a record in a notebook's list. Empty facts are left out.
+
+    IPython asks `_repr_pretty_` for it, but only if the dataclass itself defines that, and not a base class.
+    """
+    shown = ", ".join(excerpt(fact, _LONGEST_FACT) for fact in facts if fact)
+    return f"<{type(record).__name__} {excerpt(subject, _LONGEST_FACT)}: {shown}>"
