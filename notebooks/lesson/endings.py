@@ -89,9 +89,12 @@ def _explain_refusal(error: BaseException) -> str | None:
         return " ".join([f"The assertion failed: {str(error) or 'it has no message'}.", *error.__notes__])
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
     package = frames[-1].f_globals.get("__name__", "").partition(".")[0] if frames else ""
-    if package in {"jobqueue", "lesson"} and isinstance(error, JobQueueError | ValueError | TypeError):
+    is_unknown_name = type(error) is LookupError  # a KeyError has no sentence
+    has_sentence = is_unknown_name or isinstance(error, JobQueueError | ValueError | TypeError)
+    if package in {"jobqueue", "lesson"} and has_sentence:
         who = "The queue" if isinstance(error, JobQueueError) else "The kit"
-        return f"{who} raised `{type(error).__name__}`: {str(error).rstrip('.')}."
+        words = str(error).rstrip(".")
+        return f"{who} raised `{type(error).__name__}`: {words}{'' if words.endswith('?') else '.'}"
     return None
 
 

@@ -124,7 +124,9 @@ def path_done(ahead: Outlook) -> Shown:
 
 def exercise_link(name: str) -> Shown:
     """Return a link to an exercise's notebook. Only `jobkit lab` writes those; elsewhere say how to begin."""
-    folder = next(path for path in folders() if name in {path.name, _short_name(path.name)})
+    folder = next((path for path in folders() if name in {path.name, _short_name(path.name)}), None)
+    if folder is None:
+        raise LookupError(f'there is no exercise {name!r}. A name looks like "ex03"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if Path(f"{folder.name}.ipynb").exists():
         return _link(title, folder.name)

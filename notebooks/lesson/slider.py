@@ -34,6 +34,8 @@ class Drag:
         words: Callable[[Any], str] = str,
         start: Any = None,
     ) -> None:
+        if not callable(draw):  # or it would fail only when it's shown
+            raise TypeError(f"draw: expected a function, found {type(draw).__name__}")
         self.draw = draw
         self.label = label
         self.values = list(values)

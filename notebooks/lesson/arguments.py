@@ -1,0 +1,99 @@
+"""Turns the failure of a helper that got a wrong argument into a sentence about that argument.
+
+The helper's type hints say what is right. They're read only after it has failed, so a call that works with
+something else, such as a list of events for a log, is never refused.
+"""
+
+import inspect
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from functools import wraps
+from importlib import import_module
+from types import NoneType, UnionType
+from typing import Any, get_args, get_origin
+
+from jobqueue import JobQueue, JobView, Lease, ManualClock
+from lesson.cell_errors import LessonError
+
+_NOUNS: dict[object, str] = {
+    NoneType: "None",
+    int: "a number",
+    float: "a number",
+    str: "a string",
+    type: "a class",
+    Callable: "a function",
+    Mapping: "a dict",
+    Sequence: "a list",
+    Collection: "a list",
+    Iterable: "a list",
+    JobQueue: "a queue",
+}
+
+
+def with_explanation(helper: Callable[..., Any]) -> Callable[..., Any]:
+    """Wrap a helper. If it fails with an argument of a wrong type, it raises a `TypeError` that says so."""
+
+    @wraps(helper)
+    def call(*args: object, **kwargs: object) -> object:
+        try:
+            return helper(*args, **kwargs)
+        except Exception as error:
+            mistake = None if isinstance(error, LessonError) else _mistake(helper, args, kwargs)
+            if mistake is None:
+                raise
+            raise TypeError(f"lesson.{helper.__name__}: {mistake}") from error
+
+    return call
+
+
+def _mistake(helper: Callable[..., Any], args: Sequence[object], kwargs: Mapping[str, object]) -> str | None:
+    """Return a sentence on the first wrong argument; None if all look right."""
+    signature = inspect.signature(helper)
+    try:
+        arguments = signature.bind(*args, **kwargs).arguments
+    except TypeError as error:
+        return f"{error}. It takes {', '.join(signature.parameters) or 'no arguments'}"
+
+    for name, given in arguments.items():
+        parameter = signature.parameters[name]
+        kinds = _classes_of(parameter.annotation)
+        values = [given]
+        if parameter.kind is parameter.VAR_POSITIONAL:
+            values = given
+        elif parameter.kind is parameter.VAR_KEYWORD:
+            values = given.values()
+
+        for value in values:
+            if not isinstance(value, kinds):
+                wanted = " or ".join(dict.fromkeys(_noun(kind) for kind in kinds if kind is not NoneType))
+                found = _noun(Callable if inspect.isroutine(value) else type(value))
+                return f"`{name}` must be {wanted}, but it's {found}{_advice(value, kinds)}"
+    return None
+
+
+def _classes_of(hint: Any) -> tuple[type, ...]:
+    """Return the classes that a type hint allows."""
+    if isinstance(hint, str):  # a class of the crash test, which the lessons import only when they need it
+        return (getattr(import_module("jobqueue.testing"), hint, object),)
+    if hint is Any:
+        return (object,)
+    choices = get_args(hint) if isinstance(hint, UnionType) else (hint,)
+    kinds = tuple(get_origin(choice) or choice for choice in choices)
+    return (*kinds, int, float) if int in kinds or float in kinds else kinds
+
+
+def _noun(kind: Any) -> str:
+    article = "an" if kind.__name__[0] in "AEIOUaeiou" else "a"
+    return _NOUNS.get(kind, f"{article} {kind.__name__}")
+
+
+def _advice(value: object, kinds: Collection[object]) -> str:
+    """Return a second sentence for a common slip; an empty one for any other."""
+    if Callable in kinds or type in kinds:
+        return ". Give its name alone, without quotes or parentheses"
+    if callable(value):
+        return ". To call it, add parentheses"
+    if isinstance(value, ManualClock) and int in kinds:
+        return ". Give clock.now()"
+    if isinstance(value, Lease | JobView) and str in kinds:
+        return '. A job\'s id looks like "J1"'
+    return ""
