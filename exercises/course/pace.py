@@ -19,7 +19,13 @@ _MINUTES_A_LINE_WRITTEN = 1.5
 _MINUTES_A_CELL = 0.1
 _MINUTES_A_QUESTION = 0.25  # to think about it, on top of the time to read it
 # The calls that show something interactive, each with the time to play with it.
-_MINUTES_TO_TRY = {"lesson.drag(": 1, "lesson.board(": 2, "lesson.own(": 5, "lesson.mission(": 5}
+_MINUTES_TO_TRY = {
+    "lesson.drag(": 1,
+    "lesson.board(": 2,
+    "lesson.story_link(": 2,
+    "lesson.own(": 5,
+    "lesson.mission(": 5,
+}
 _MINUTES_A_TASK = 3  # for an optional task, on top of the time for its cells
 _ROUNDED_TO_MINUTES = 5
 _QUESTION = re.compile(r'"\d\d\w?/(\w+)"')  # finds lease_end in lesson.predict("03/lease_end")

@@ -105,3 +105,13 @@ def test_names_get_buttons_and_no_slider(page, with_outputs):
     page.goto(f"{with_outputs}/lessons/12_the_queue_you_use_at_work#at-drag-intro")
     expect(page.get_by_role("radio", name="huey")).to_be_visible()
     expect(page.get_by_role("slider")).to_have_count(0)
+
+
+@pytest.mark.pages("playground.html")
+def test_the_lessons_lead_to_the_playground(page, with_outputs):
+    page.goto(f"{with_outputs}/lessons")
+    page.get_by_role("link", name="the playground").click()
+    expect(page.locator("pre").first).to_contain_text("lesson.board(queue)")
+    page.get_by_text("Tried it? Compare.").click()
+    expect(page.get_by_text("It still runs twice")).to_be_visible()
+    check_access(page)

@@ -10,7 +10,7 @@ import pytest
 
 ROOT = Path(__file__).parents[2]
 NOTEBOOKS = ROOT / "notebooks"
-NAMES = sorted(path.stem for path in NOTEBOOKS.glob("*.ipynb"))
+NAMES = sorted(path.stem for path in NOTEBOOKS.glob("[0-9]*.ipynb"))
 LESSONS = [name for name in NAMES if not name.startswith("00")]
 IDEAS = [name for name in LESSONS if name < "12" and not name.startswith(("01b", "08c"))]
 """The lessons that each teach one idea; the others put ideas together."""

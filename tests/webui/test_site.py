@@ -141,6 +141,17 @@ def test_a_lesson_links_to_lite_only_if_it_runs_there(tmp_path, monkeypatch):
         writer.write("/manual/none")
 
 
+@pytest.mark.parametrize("has_lite", [False, True])
+def test_the_site_links_to_the_playground_which_needs_the_kit(tmp_path, monkeypatch, has_lite):
+    monkeypatch.setenv(LESSONS_VARIABLE, "http://127.0.0.1:8888/private/")
+    monkeypatch.setattr("webui.site.preview.can_draw", lambda: False)
+    site = Site(has_lite=has_lite)
+    writer = Writer(static_board(site, NO_OUTPUTS), site, tmp_path)
+    assert "/lessons/playground" in writer.write("/lessons")
+    assert "/get" in writer.write("/lessons/playground")
+    assert "8888" not in (tmp_path / "lessons/playground.html").read_text(encoding="utf-8")
+
+
 def test_a_recorded_lesson_names_no_folder_of_this_machine(tmp_path, monkeypatch):
     """Without PostgreSQL, lesson 09 shows an install command."""
     (tmp_path / "psycopg.py").write_text("raise ImportError")

@@ -1,4 +1,4 @@
-"""The routes of a lesson's page and of an exercise's task.
+"""The routes of a lesson's page, of the playground's, and of an exercise's task.
 
 A lesson's page shows the lesson's notebook with its outputs, and guesses that can be clicked. The first request
 runs the notebook in the background (`outputs.py`); until it has ended, the page has only the text, and reloads
@@ -29,6 +29,7 @@ from webui.security import content_policy
 texts = Blueprint("texts", __name__)
 
 _LESSONS = {idea.lesson: idea for idea in IDEAS.values()}
+_PLAYGROUND = "playground"
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,6 +108,21 @@ def _run_of(name: str) -> LessonRun:
     return LessonRun(finished[0]) if finished else LessonRun({}, is_running=True)
 
 
+@texts.get("/lessons/playground")
+def playground() -> str:
+    """Show the playground's text and code. It has no outputs here, since its board needs a kernel."""
+    title_cell, *body = json.loads((NOTEBOOKS / f"{_PLAYGROUND}.ipynb").read_text(encoding="utf-8"))["cells"]
+    title, opening = split_title(without_jupyter("".join(title_cell["source"])))
+    every_line: Outputs = {cell["id"]: [("whole", None)] for cell in body}
+    return render_template(
+        "playground.html",
+        title=title,
+        opening=opening.strip(),
+        blocks=list(blocks_of_lesson(body, every_line, resolve_link)),
+        jupyter=running_lesson(_PLAYGROUND),
+    )
+
+
 @texts.get("/exercises/<name>")
 def exercise(name: str) -> str:
     """Show the task of an exercise."""
@@ -133,6 +149,8 @@ def resolve_link(address: str) -> str | None:
         return address
     if name.startswith("glossary.md#"):
         return url_for("manual.page", name="docs/glossary", _anchor=name.partition("#")[2])
+    if name == _PLAYGROUND:
+        return url_for("texts.playground")
     if name in _LESSONS:
         return url_for("texts.lesson", name=name)
     return url_for("texts.exercise", name=name) if name in _task_files() else None

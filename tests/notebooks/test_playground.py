@@ -1,0 +1,99 @@
+"""The buttons do what the playground and the lessons' "Play with it" cells say."""
+
+import re
+
+import lesson
+import pytest
+from lesson.cell_errors import _names_defined_by, disorder
+
+from tests.notebooks.conftest import code_cells, prose, read, run
+from webui import create_app
+from webui.jupyter.proxy import LESSONS_VARIABLE
+from webui.own.watch import Watch
+
+LEASES, ZOMBIES, BACKOFF = LESSONS = "02_leases_and_expiry", "03_zombies_and_fencing", "04_backoff_and_jitter"
+ZOMBIE = ["step", "freeze A", *["step"] * 10, "wake A", *["step"] * 3]
+
+
+@pytest.fixture
+def press(monkeypatch):
+    """Return a function that presses buttons on the latest board of a cell."""
+    watches = []
+
+    def board(queue, workers=0, handler=None, lease_millis=5000):
+        watches.append(Watch(queue))
+        watches[-1].staff(workers, handler, lease_millis)
+
+    def press(moves):
+        for move in moves:
+            watches[-1].play(move)
+
+    monkeypatch.setattr(lesson, "board", board)
+    return press
+
+
+def attempts(session):
+    return [(attempt.worker_id, attempt.outcome) for attempt in session.names["play_queue"].history("J1")]
+
+
+def test_the_playground_runs_and_folds_nothing():
+    assert run("playground").failed == {}
+    assert not any(cell.metadata for cell in read("playground").cells)
+
+
+def test_its_page_opens_it_in_jupyter(monkeypatch):
+    monkeypatch.setenv(LESSONS_VARIABLE, "/lab/tree/")
+    assert 'href="/lab/tree/playground.ipynb"' in create_app().test_client().get("/lessons/playground").text
+
+
+def test_a_zombie_charges_twice_until_the_function_is_fixed(press):
+    session = run("playground")
+    press(ZOMBIE)
+    assert session.names["charges"] == [1071, 1071]
+
+    (fixed,) = re.findall(r"```python\n(.*?)```", prose("playground"), re.DOTALL)
+    session.run("shop", re.sub(r"def charge.*\n( .*\n)+", fixed, code_cells("playground")["shop"]))
+    press(ZOMBIE)
+    assert session.names["charges"] == [1071]
+
+
+def test_b_gets_the_job_of_a_crashed_worker_and_a_short_lease_never_suffices(press):
+    session = run(LEASES, ["imports", "play"])
+    press(["step", "crash A", *["step"] * 10])
+    assert attempts(session) == [("A", "expired"), ("B", "succeeded")]
+
+    session.run("play", code_cells(LEASES)["play"].replace("5000", "2000"))
+    press(["step"] * 40)
+    assert {outcome for _, outcome in attempts(session)} == {"expired"}
+
+
+def test_a_zombie_sends_a_second_invoice(press):
+    session = run(ZOMBIES, ["imports", "play"])
+    press(ZOMBIE)
+    assert session.names["sent"] == ["order 1071"] * 2
+
+
+def test_the_invoice_waits_out_its_backoff_after_the_bank_is_back(press):
+    session = run(BACKOFF, ["imports", "play"])
+    press(["step"] * 18)
+    session.run("mine", "bank_is_down = False")
+    press(["step"] * 3)
+    assert attempts(session) == [("A", "failed")] * 4
+    press(["step"] * 10)
+    assert attempts(session)[4:] == [("A", "succeeded")]
+
+
+@pytest.mark.parametrize("name", LESSONS)
+def test_playing_disturbs_no_other_cell(name):
+    cells = code_cells(name)
+    play = cells.pop("play")
+    others = list(cells.values())
+    assert not any(_names_defined_by(play) & _names_defined_by(source) for source in others)
+    assert disorder(others) is None
+    assert disorder([*others[:4], play, play, *others[4:]]) is None
+
+
+def test_a_lessons_page_shows_the_story_that_its_notebook_links_to():
+    shown = lesson.story_link("zombie")
+    assert shown.html.startswith('<a href="http://127.0.0.1:8000/scenarios/zombie"')
+    assert shown.essay == lesson.board("zombie").html
