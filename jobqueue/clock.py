@@ -11,6 +11,7 @@ from inspect import isfunction, signature
 from typing import Protocol
 
 from jobqueue.arguments import check_integer
+from jobqueue.locks import release_all
 
 _logger = logging.getLogger("jobqueue.queue")
 
@@ -47,7 +48,7 @@ class ManualClock:
     def __init__(self, start: int = 0) -> None:
         self._now = check_integer("start", start)
         # Two threads that advance at once must both count: read-add-write is three steps.
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
 
     def now(self) -> int:
         """Return the instant at which the clock stands, in milliseconds."""
@@ -58,16 +59,24 @@ class ManualClock:
         step = check_integer("millis", millis)
         if step < 0:
             raise ValueError(f"millis: expected 0 or more, found {step}; the clock can't go back")
-        with self._lock:
-            self._now = check_integer("instant", self._now + step)
+        try:
+            with self._lock:
+                self._now = check_integer("instant", self._now + step)
+        except KeyboardInterrupt:  # it can leave the lock held: see `locks.py`
+            release_all(self._lock)
+            raise
 
     def advance_to(self, instant: int) -> None:
         """Move the clock forward to `instant`; an earlier one is a `ValueError`."""
         target = check_integer("instant", instant)
-        with self._lock:
-            if target < self._now:
-                raise ValueError(f"instant: the clock is at {self._now} and can't go back to {target}")
-            self._now = target
+        try:
+            with self._lock:
+                if target < self._now:
+                    raise ValueError(f"instant: the clock is at {self._now} and can't go back to {target}")
+                self._now = target
+        except KeyboardInterrupt:
+            release_all(self._lock)
+            raise
 
     def __repr__(self) -> str:
         return f"ManualClock({self._now})"
@@ -107,11 +116,6 @@ def check_clock(clock: object) -> None:
     # A class whose `now` is a static method or a class method is a clock as it is.
     if isinstance(clock, type) and isfunction(now) and "self" in signature(now).parameters:
         raise TypeError(f"time: expected a clock, found the class {clock.__name__}; write {clock.__name__}()")
-
-
-def let_others_run() -> None:
-    """Let other threads run, if any want to."""
-    time.sleep(0)
 
 
 def after_going_back(clock: TimeSource, latest: int, reading: int) -> int:

@@ -1,8 +1,8 @@
 """Keeps locks usable after Ctrl-C and after a fork. You can skip this file on a first reading.
 
 Ctrl-C raises between any two steps of Python code, also between a lock's `acquire` and the `try` that would
-release it. So the queue's locks are reentrant: the interrupted thread can get in again, and then releases every
-hold that it has.
+release it. `with lock:` has no such gap, except on Python 3.14. So the queue's locks are `RLock`s, which know
+their holder: an interrupted thread can ask whether it holds one, and release it.
 
 Importing this module registers hooks that run at every fork: see `FORKED`.
 """
@@ -12,11 +12,6 @@ from functools import partial
 from threading import RLock
 from typing import Protocol
 from weakref import WeakSet
-
-from jobqueue.clock import let_others_run
-
-_TRIES_BEFORE_SLEEPING = 30
-"""How often `make_way` yields before the thread blocks on the lock; yielding forever could starve it."""
 
 
 def is_held(lock: RLock) -> bool:
@@ -30,39 +25,12 @@ def release_all(lock: RLock) -> None:
         lock._release_save()  # type: ignore[attr-defined]  # noqa: SLF001 - as `threading.Condition` does
 
 
-def is_available(lock: RLock) -> bool:
-    """Return whether this thread could take the lock without waiting."""
-    if not lock.acquire(blocking=False):
-        return False
-    release_all(lock)
-    return True
-
-
-def make_way(lock: RLock) -> None:
-    """Let other threads run until the lock is free, a limited number of times. Call it before locking.
-
-    A thread that sleeps on a lock wakes up holding it, but still has to wait for the interpreter. Every thread
-    that runs meanwhile finds the lock taken and sleeps, too. So a thread first only yields, and asks again.
-    It also releases any hold on the lock that Ctrl-C left this thread with.
-    """
-    for _ in range(_TRIES_BEFORE_SLEEPING):
-        if is_available(lock):
-            return
-        let_others_run()
-
-
-def is_cut_short(error: BaseException, lock: RLock, *, was_taken_since: bool) -> bool:
-    """Return whether an error, such as Ctrl-C, may have interrupted a change. Call it inside `with lock`.
-
-    `was_taken_since` says whether a later block has taken the lock.
-    """
-    if isinstance(error, GeneratorExit):
-        # Ctrl-C abandoned the `with` block, and the garbage collector is ending it now. The block is about to
-        # release the lock, but `make_way` may have done that already. Only then acquire it once more.
-        if was_taken_since or not is_held(lock):
-            lock.acquire()
-        return True
-    return not isinstance(error, Exception) or isinstance(error, RecursionError)
+def free_in_child(lock: RLock) -> None:
+    """After a fork, free a lock whose holder exists only in the parent."""
+    if lock.acquire(blocking=False):
+        lock.release()
+    else:
+        lock._at_fork_reinit()  # type: ignore[attr-defined]  # noqa: SLF001 - as `logging` does
 
 
 class ForkAware(Protocol):

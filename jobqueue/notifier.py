@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from jobqueue.clock import MonotonicClock
-from jobqueue.locks import FORKED
+from jobqueue.locks import FORKED, release_all
 
 WaitForChange = Callable[[int], bool]
 """A function that waits up to the given milliseconds for a change, and returns whether there was one."""
@@ -35,24 +35,29 @@ class Notifier:
         self.listeners = 0  # threads inside `listening`
         self._waiting = 0  # those of them that wait right now
         self._changes = 0
-        self._condition = threading.Condition()
+        self._lock = threading.RLock()  # taken directly: Ctrl-C can stop a `Condition.__enter__` halfway
+        self._condition = threading.Condition(self._lock)
 
     def notify(self) -> None:
         """Wake all waiting threads; a thread that is listening but not waiting yet won't wait."""
-        with self._condition:
-            self._changes += 1
-            self._condition.notify_all()
+        try:
+            with self._lock:
+                self._changes += 1
+                self._condition.notify_all()
+        except BaseException:  # if Ctrl-C left it held, another thread's submit would hang in the queue's lock
+            release_all(self._lock)
+            raise
 
     @contextmanager
     def listening(self) -> Iterator[WaitForChange]:
         """Yield a function that waits for a `notify`, including any since the block began or the last wait."""
-        with self._condition:
+        with self._lock:
             self.listeners += 1
             seen = self._changes
 
         def wait(millis: int) -> bool:
             nonlocal seen
-            with self._condition:
+            with self._lock:
                 self._waiting += 1
                 has_changed = self._condition.wait_for(lambda: self._changes != seen, millis / 1000)
                 self._waiting -= 1
@@ -62,7 +67,7 @@ class Notifier:
         try:
             yield wait
         finally:
-            with self._condition:
+            with self._lock:
                 self.listeners -= 1
 
     def close(self) -> None:

@@ -18,17 +18,12 @@ _PLAN = ContextVar("plan", default=CHANGING)
 """What this thread's operation will touch."""
 
 
-class PlannedTransaction:
-    """Stands in for the queue's lock."""
-
-    def __init__(self, transaction: Transactions) -> None:
-        self._transaction = transaction
-
-    def held(self) -> AbstractContextManager[object]:
-        """Return the transaction that this thread's operation has planned."""
+def planned_transaction(begin: Transactions, access: Access | None = None) -> AbstractContextManager[object]:
+    """Return a transaction for `access`; by default, for what this thread's operation has planned."""
+    if access is None:
         access = _PLAN.get()
         _PLAN.set(CHANGING)  # a plan is for one transaction
-        return self._transaction(access)
+    return begin(access)
 
 
 def _job(job_id: str, operation: str, *, reads: bool = False) -> Access:

@@ -1,0 +1,154 @@
+"""Wherever Ctrl-C strikes a call of the queue in memory, other threads go on, and their events arrive."""
+
+import multiprocessing
+import random
+import signal
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from inspect import getmembers, isfunction
+from itertools import count
+from types import SimpleNamespace
+
+import pytest
+
+from jobqueue import Event, JobQueue, ManualClock, RetryPolicy
+from jobqueue.locks import is_held
+from tests.cases import one_in
+from tests.contract.observations import outcome
+from tests.contract.together import is_struck, run_together
+
+pytestmark = pytest.mark.one_store("the lock of the queue in memory")
+
+Call = Callable[[JobQueue], object]
+
+CALLS: dict[str, Call] = {
+    "submit": lambda queue: queue.submit("mail"),
+    "submit_once": lambda queue: queue.submit_once("key", "mail"),
+    "submit_many": lambda queue: queue.submit_many(["mail", "fax"]),
+    "poll": lambda queue: queue.poll("B"),
+    "poll_many": lambda queue: queue.poll_many("B", 50, 2),
+    "complete": lambda queue: queue.complete("J2", "J2:1"),
+    "complete_many": lambda queue: queue.complete_many([("J2", "J2:1"), ("J1", "J1:1")]),
+    "fail": lambda queue: queue.fail("J2", "J2:1"),
+    "fail_many": lambda queue: queue.fail_many([("J2", "J2:1")]),
+    "renew": lambda queue: queue.renew("J2", "J2:1", 50_000),
+    "renew_many": lambda queue: queue.renew_many([("J2", "J2:1")], 50_000),
+    "release": lambda queue: queue.release("J2", "J2:1"),
+    "cancel": lambda queue: queue.cancel("J4"),
+    "retry_dead": lambda queue: queue.retry_dead("J1"),
+    "redrive": lambda queue: queue.redrive("J1", actor="ann", note="fixed"),
+    "redrive_many": lambda queue: queue.redrive_many(["J1"], actor="ann", note="fixed"),
+    "redrivable": lambda queue: queue.redrivable(["J1"]),
+    "redrives": lambda queue: queue.redrives("J1"),
+    "view": lambda queue: queue.view("J1"),
+    "payload": lambda queue: queue.payload("J1"),
+    "traceback": lambda queue: queue.traceback("J1"),
+    "history": lambda queue: queue.history("J1"),
+    "next_up": lambda queue: queue.next_up(2),
+    "waiting_until": lambda queue: queue.waiting_until(2),
+    "why_not": lambda queue: queue.why_not("J4"),
+    "pause": lambda queue: queue.pause("fax"),
+    "resume": lambda queue: queue.resume("fax"),
+    "prune": lambda queue: queue.prune(keep=0, dead=True),
+    "dead_letters": JobQueue.dead_letters,
+    "list_jobs": JobQueue.list_jobs,
+    "paused": JobQueue.paused,
+    "stats": JobQueue.stats,
+    "sweep": JobQueue.sweep,
+}
+OTHER_CALLS: dict[str, Call] = {
+    "refused": lambda queue: outcome(queue.complete, "J1", "J1:1"),
+    "subscribe": lambda queue: queue.subscribe(id)(),
+    "advance": lambda queue: queue._time.advance(1),
+    "advance_to": lambda queue: queue._time.advance_to(10),
+}
+ALL_CALLS = CALLS | OTHER_CALLS
+APART = 29
+"""Every 29th step is struck each time, all of them in the heavy runs."""
+
+
+@contextmanager
+def queue_that_must_go_on() -> Iterator[JobQueue]:
+    """Yield a queue with J1 dead, J2 running, J3 overdue and J4 ready; then let another thread use it."""
+    clock = ManualClock()
+    queue = JobQueue(clock, RetryPolicy(max_attempts=1))
+    queue.submit_many(["mail"] * 4)
+    queue.poll_many("A", 30_000, 2)
+    queue.fail("J1", "J1:1")
+    queue.poll("A", 10)
+    clock.advance(10)
+    events: list[Event] = []
+    queue.subscribe(events.append)
+
+    def go_on(_number: int) -> str:
+        clock.advance(1)
+        queue.subscribe(id)
+        return queue.submit("later")
+
+    with queue.listening():  # as an idle worker does
+        yield queue
+        (job_id,) = run_together(1, go_on)
+
+    assert (events[-1].kind, events[-1].job_id) == ("submitted", job_id)
+    assert set(queue.next_up(1000)) == {view.id for view in queue.list_jobs(status="PENDING", limit=1000)}
+
+
+def test_every_call_holds_the_lock() -> None:
+    public = {name for name, _ in getmembers(JobQueue, isfunction) if not name.startswith("_")}
+    queue = JobQueue(ManualClock())
+    holds = []
+
+    def now() -> int:
+        holds.append(is_held(queue._lock))
+        return 0
+
+    queue._time = SimpleNamespace(now=now)
+    for name in sorted(public - {"close", "listening", "subscribe"}):
+        holds.clear()
+        outcome(CALLS[name], queue)
+        assert holds == [True], name
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first", one_in(APART, range(1, APART + 1)))
+@pytest.mark.parametrize("name", ALL_CALLS)
+def test_other_threads_go_on_after_ctrl_c_at_any_step(name: str, first: int) -> None:
+    def strike(_number: int) -> None:
+        for step in count(first, APART):
+            with queue_that_must_go_on() as queue:
+                if not is_struck(step, partial(ALL_CALLS[name], queue)):
+                    return
+
+    run_together(1, strike)  # a strike at the end of an `except` leaves its error in the thread's `exc_info`
+
+
+def interrupt_each_call(times: int) -> None:
+    """Send real signals. The timer only chooses where they strike, and every place has to pass."""
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    sys.unraisablehook = lambda _: None  # a signal can strike in a finalizer
+    delays = random.Random(1)  # noqa: S311 - no secret
+
+    def repeat(call: Call, queue: JobQueue) -> None:
+        signal.setitimer(signal.ITIMER_REAL, delays.uniform(1e-5, 3e-4))
+        for _ in range(300):
+            outcome(call, queue)
+        signal.setitimer(signal.ITIMER_REAL, 0)
+
+    for call in [*ALL_CALLS.values()] * times:
+        with queue_that_must_go_on() as queue:
+            try:
+                repeat(call, queue)
+            except KeyboardInterrupt as error:
+                sys.last_value = error  # as a notebook does, which keeps the call's frames alive
+
+
+@pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="there is no timer that sends signals")
+@pytest.mark.parametrize("times", [20, pytest.param(1000, marks=pytest.mark.long)])
+def test_other_threads_go_on_after_real_signals(times: int) -> None:
+    """Each Python handles signals at other places. It needs its own process, since pytest uses the timer."""
+    child = multiprocessing.get_context("spawn").Process(target=interrupt_each_call, args=(times,), daemon=True)
+    child.start()
+    child.join()
+    assert child.exitcode == 0
