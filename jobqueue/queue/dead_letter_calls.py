@@ -148,7 +148,8 @@ class DeadLetterCalls(CoreQueue):
             missing_ids = set(ids) - {job.id for job in jobs}
             locked_ids = [job.id for job in store.find(missing_ids)] if missing_ids and skips_locked else []
             skipped_ids = set(locked_ids)
-            free_ids = [job_id for job_id in ids if job_id not in skipped_ids]
+            # On Python 3.12 to 3.14, Ctrl-C in a list comprehension with an `if` can leave the lock held.
+            free_ids = tuple(filter(lambda job_id: job_id not in skipped_ids, ids))
 
             if done:  # go on with the same batch, where it stopped
                 batch = done[0].batch

@@ -1,5 +1,6 @@
 """Wherever Ctrl-C strikes a call of the queue in memory, other threads go on, and their events arrive."""
 
+import dis
 import multiprocessing
 import random
 import signal
@@ -8,7 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from inspect import getmembers, isfunction
-from itertools import count
+from itertools import count, pairwise
 from types import SimpleNamespace
 
 import pytest
@@ -109,6 +110,19 @@ def test_every_call_holds_the_lock() -> None:
         holds.clear()
         outcome(CALLS[name], queue)
         assert holds == [True], name
+
+
+def test_no_loop_can_skip_the_end_of_the_with() -> None:
+    """Signals are handled where a loop jumps back. Python 3.12 to 3.14 give some such jumps no handler."""
+    for name, method in getmembers(JobQueue, isfunction):
+        if "_lock" not in method.__code__.co_names:
+            continue
+        code = dis.Bytecode(method)
+        handled = [range(entry.start, entry.end) for entry in code.exception_entries]
+        for before, step in pairwise(code):
+            # After POP_TOP, it's the jump from a `with` that has ended to the code below it.
+            if step.opname == "JUMP_BACKWARD" and before.opname != "POP_TOP":
+                assert any(step.offset in offsets for offsets in handled), (name, step.positions)
 
 
 @pytest.mark.slow

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dis
 import sys
 import threading
 from typing import TYPE_CHECKING, Any
@@ -103,6 +104,8 @@ def is_struck(step: int, work: Callable[[], Any]) -> bool:
         if not frame.f_globals.get("__name__", "").startswith("jobqueue"):
             return None
         frame.f_trace_opcodes, frame.f_trace_lines = True, False
+        if what == "opcode" and dis.opname[frame.f_code.co_code[frame.f_lasti]] in {"NOP", "NOT_TAKEN"}:
+            return trace  # no signal is handled at these, so the compiler can leave them outside of a `with`
         steps_left -= what == "opcode"
         if not steps_left:
             sys.settrace(None)
