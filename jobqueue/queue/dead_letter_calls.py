@@ -62,7 +62,7 @@ class DeadLetterCalls(CoreQueue):
             payload = check_document("payload", payload)
         if deadline_millis is not None:
             deadline_millis = check_integer("deadline_millis", deadline_millis)
-        with self._delivery, self._lock, self._transaction(Access(job_id, "redrive")):
+        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "redrive")):
             now = self._read_clock_and_expire()
             job = self._find(job_id)
             if deadline_millis is not None and job.status is DEAD:
@@ -108,7 +108,7 @@ class DeadLetterCalls(CoreQueue):
         """
         asked = each_once(ids)
         spread_millis = check_integer("spread_millis", spread_millis, low=0)
-        with self._delivery, self._lock, self._transaction(Access(operation="redrivable", reads=True)):
+        with self._delivery, self._queue_lock, self._transaction(Access(operation="redrivable", reads=True)):
             self._read_clock_and_expire()
             plan = planned(asked, self._store.find(asked), self._now, spread_millis)
             return [Redrivable(step.job_id, step.skip_reason) for step in plan]
@@ -116,7 +116,7 @@ class DeadLetterCalls(CoreQueue):
     def redrives(self, job_id: str) -> list[Redrive]:
         """Return the job's redrives, oldest first."""
         job_id = check_string("job_id", job_id)
-        with self._delivery, self._lock, self._transaction(Access(job_id, "redrives", reads=True)):
+        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "redrives", reads=True)):
             self._read_clock_and_expire()
             return self._store.redrives(self._find(job_id))
 
@@ -136,7 +136,7 @@ class DeadLetterCalls(CoreQueue):
         """
         with (
             self._delivery,
-            self._lock,
+            self._queue_lock,
             self._transaction(Access(operation="redrive", job_ids=set(ids), redrives=skips_locked)),
         ):
             self._read_clock_and_expire()

@@ -42,14 +42,14 @@ class OperatorCalls(CoreQueue):
     def payload(self, job_id: str) -> str:
         """Return the job's payload."""
         job_id = check_string("job_id", job_id)
-        with self._delivery, self._lock, self._transaction(Access(job_id, "payload", reads=True)):
+        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "payload", reads=True)):
             self._read_clock_and_expire()
             return self._find(job_id).payload
 
     def traceback(self, job_id: str) -> str | None:
         """Return the traceback of the job's last reported failure; None if that report had none."""
         job_id = check_string("job_id", job_id)
-        with self._delivery, self._lock, self._transaction(Access(job_id, "traceback", reads=True)):
+        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "traceback", reads=True)):
             self._read_clock_and_expire()
             return self._find(job_id).traceback
 
@@ -61,7 +61,7 @@ class OperatorCalls(CoreQueue):
     def history(self, job_id: str) -> list[Attempt]:
         """Return one record for each time the job was handed out, oldest first."""
         job_id = check_string("job_id", job_id)
-        with self._delivery, self._lock, self._transaction(Access(job_id, "history", reads=True)):
+        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "history", reads=True)):
             self._read_clock_and_expire()
             return self._store.attempts(self._find(job_id))
 
@@ -95,20 +95,20 @@ class OperatorCalls(CoreQueue):
             before=None if after is None else check_job_id("after", after),
             limit=check_integer("limit", limit, low=1, high=1000),
         )
-        with self._delivery, self._lock, self._transaction(LISTING):
+        with self._delivery, self._queue_lock, self._transaction(LISTING):
             self._read_clock_and_expire()
             return [view_of(job, self._store.blocked_by(job, self._now)) for job in self._store.search(wanted)]
 
     def stats(self) -> Stats:
         """Return statistics, all from the same instant. In memory it looks at every job."""
-        with self._delivery, self._lock, self._transaction(COUNTING):
+        with self._delivery, self._queue_lock, self._transaction(COUNTING):
             self._read_clock_and_expire()
             return self._store.stats(self._recorder.counts, self._now)
 
     def next_up(self, n: int) -> list[str]:
         """Return the ids that n polls of all types at this instant would hand out; it changes nothing."""
         n = check_integer("n", n, low=0)
-        with self._delivery, self._lock, self._transaction(READING):
+        with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()
             return [id_of(number) for number in self._store.next_up(n, self.max_attempts)]
 
@@ -118,7 +118,7 @@ class OperatorCalls(CoreQueue):
         A database looks only at the next 2000 instants at which time changes something.
         """
         n = check_integer("n", n, low=0)
-        with self._delivery, self._lock, self._transaction(READING):
+        with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()
             return self._store.waiting_until(n, self._now)
 
@@ -127,7 +127,7 @@ class OperatorCalls(CoreQueue):
         job_id = check_string("job_id", job_id)
         with (
             self._delivery,
-            self._lock,
+            self._queue_lock,
             self._transaction(Access(job_id, "why_not", reads=True, needs="types")),
         ):
             now = self._read_clock_and_expire()
@@ -154,13 +154,13 @@ class OperatorCalls(CoreQueue):
 
     def paused(self) -> list[str]:
         """Return the names of the paused job types, sorted."""
-        with self._delivery, self._lock, self._transaction(READING):
+        with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()
             return self._store.paused()
 
     def sweep(self) -> int:
         """Expire what is due and do nothing else; return how many leases and deadlines expired."""
-        with self._delivery, self._lock, self._transaction(CHANGING):
+        with self._delivery, self._queue_lock, self._transaction(CHANGING):
             self._read_clock()
             return self._expire_due()
 
@@ -173,7 +173,7 @@ class OperatorCalls(CoreQueue):
         """
         keep = check_integer("keep", keep, low=0)
         check_flag("dead", dead)
-        with self._delivery, self._lock, self._transaction(Access(operation="prune", needs="finished")):
+        with self._delivery, self._queue_lock, self._transaction(Access(operation="prune", needs="finished")):
             self._read_clock_and_expire()
             removed = 0
             for job in self._store.prunable(keep, self._now, dead=dead):
@@ -183,7 +183,7 @@ class OperatorCalls(CoreQueue):
 
     def _set_paused(self, type_: str, *, paused: bool) -> None:
         type_ = check_name("type", type_)
-        with self._delivery, self._lock, self._transaction(Access(needs="types")):
+        with self._delivery, self._queue_lock, self._transaction(Access(needs="types")):
             self._read_clock_and_expire()
             if self._store.set_paused(type_, paused=paused):
                 self._recorder.paused(type_, self._now, EventKind.PAUSED if paused else EventKind.RESUMED)

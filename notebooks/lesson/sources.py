@@ -78,7 +78,7 @@ def past_of(source: Source, now: int | None = None) -> Past:
 
     store = source._store
     if source._dispatcher._log is None and isinstance(store, MemoryStore):
-        with source._lock, store.transaction(READING):
+        with source._delivery, source._queue_lock, store.transaction(READING):
             events = _rebuilt_events(store)
     else:
         events = log_of(source).events

@@ -102,7 +102,7 @@ def test_every_call_holds_the_lock() -> None:
     holds = []
 
     def now() -> int:
-        holds.append(is_held(queue._lock))
+        holds.append(is_held(queue._queue_lock))
         return 0
 
     queue._time = SimpleNamespace(now=now)
@@ -115,7 +115,7 @@ def test_every_call_holds_the_lock() -> None:
 def test_no_loop_can_skip_the_end_of_the_with() -> None:
     """Signals are handled where a loop jumps back. Python 3.12 to 3.14 give some such jumps no handler."""
     for name, method in getmembers(JobQueue, isfunction):
-        if "_lock" not in method.__code__.co_names:
+        if "_queue_lock" not in method.__code__.co_names:
             continue
         code = dis.Bytecode(method)
         handled = [range(entry.start, entry.end) for entry in code.exception_entries]

@@ -117,3 +117,19 @@ def test_the_context_of_decimal_stays_with_the_thread(prepare):
     ids = queue.submit_many(["mail"] * 3)
     worker_for(queue, price, batch=3).run_once()
     assert [queue.view(job_id).result for job_id in ids] == ["2.66", "2.67", "2.67"]
+
+
+# -- as with be4e273b --------------------------------------------------------------------------------------
+
+
+def test_a_subclass_can_have_a_lock_of_its_own():
+    class Counting(JobQueue):
+        def __init__(self):
+            super().__init__(ManualClock(), RetryPolicy(5, 0, 0))
+            self._lock = asyncio.Lock()  # with a `threading.Lock`, a clash would hang this test
+
+        async def submit_mail(self):
+            async with self._lock:
+                return self.submit("mail")
+
+    assert asyncio.run(Counting().submit_mail()) == "J1"
