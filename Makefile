@@ -5,6 +5,7 @@ BIN := $(VENV)/bin
 FOR_LEARNERS := $(VENV)/for-learners
 READY := $(VENV)/ready
 OTHER_QUEUES := $(VENV)/other-queues
+ESLINT := $(VENV)/eslint/node_modules
 # Plugins are named: in a plugin that it finds by itself, pytest rewrites every module, once in each process.
 PYTEST := $(BIN)/python -m pytest --disable-plugin-autoload -p xdist -p timeout
 ALL_PLUGINS := -p playwright -p hypothesispytest
@@ -12,7 +13,7 @@ ALL_PLUGINS := -p playwright -p hypothesispytest
 # in their own order: by the number of tests, those with few and long ones would come last, and one process alone be busy.
 SIDE_BY_SIDE := -n auto --dist loadfile --no-loadscope-reorder
 
-STYLE_SHEETS := $(wildcard webui/static/*.css) exercises/grader/classroom/formats/page.css
+STYLE_SHEETS := $(wildcard webui/static/*.css) exercises/grader/classroom/formats/page.css webui/own/frame.css
 CSS_BEAUTIFY := $(BIN)/css-beautify --indent-size 2 --end-with-newline
 
 # Lessons, boards and answers run in hundreds of Pythons: without this each would compile all of it again.
@@ -63,13 +64,14 @@ format: $(READY) ## put the code in its usual form
 	@$(BIN)/djlint --reformat --quiet --warn webui/templates
 	@$(CSS_BEAUTIFY) --replace $(STYLE_SHEETS) >/dev/null
 
-lint: $(READY)
+lint: $(READY) $(ESLINT)
 	@$(BIN)/ruff format --check --quiet . || { echo "Not in its usual form: run 'make format'."; exit 1; }
 	@$(BIN)/ruff check --quiet .
 	@$(BIN)/djlint --check webui/templates || { echo "Not in its usual form: run 'make format'."; exit 1; }
 	@for file in $(STYLE_SHEETS); do \
 	  $(CSS_BEAUTIFY) $$file | cmp -s - $$file || { echo "$$file is not in its usual form: run 'make format'."; exit 1; }; \
 	done
+	@NODE_PATH=$(abspath $(ESLINT)) $(ESLINT)/.bin/eslint --no-error-on-unmatched-pattern jobqueue webui notebooks exercises tests
 	@$(BIN)/codespell
 
 types: $(READY)
@@ -94,6 +96,7 @@ bench: $(READY) ## measure what is promised about cost, as ratios
 	@$(BIN)/python tests/benchmarks/class_cost.py
 	@$(BIN)/python tests/benchmarks/crash_test_cost.py
 	@$(BIN)/python tests/benchmarks/front_page.py
+	@$(BIN)/python tests/benchmarks/own_board.py
 
 constraints: $(READY) ## choose new versions for constraints.txt
 	@$(BIN)/python -m pip install --quiet uv
@@ -108,6 +111,11 @@ clean: ## remove the virtual environment and what tools left behind
 $(OTHER_QUEUES): $(READY)
 	@$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -e '.[compare,django]' --group libraries -c constraints.txt
 	@touch $@
+
+# Version 9 still runs on Debian 12's Node.js.
+$(ESLINT): | $(READY)
+	@command -v npm >/dev/null || { echo "ESLint needs Node.js and npm, and found no npm. Install them."; exit 1; }
+	@npm install --loglevel=error --no-audit --no-fund --prefix $(VENV)/eslint eslint@9.39.1 @eslint/js@9.39.1 globals@16.5.0
 
 # All that the tests and the linters need.
 $(READY): pyproject.toml constraints.txt

@@ -34,6 +34,10 @@ class Retention:
     def __len__(self) -> int:
         return len(self._place_of)
 
+    def newest(self) -> Iterator[int]:
+        """Yield the numbers of the finished jobs, newest first."""
+        return reversed(self._place_of)
+
     def may_forget(self, job: Job, now: int) -> bool:
         """Return whether a job can be deleted: it has no request key, or the key's life has ended."""
         return job.request_key is None or self._protected_until(job) <= now

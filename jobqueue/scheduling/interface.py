@@ -5,7 +5,7 @@ when a job becomes ready, and for a poll `pick`, `remove` and `started`, in this
 `PlainSchedule` in `strict.py` and `LaneSchedule` in `schedule.py`.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Protocol
 
 from jobqueue.model import Job, Outcome
@@ -66,6 +66,10 @@ class Schedule(Protocol):
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
         """Called when a job stops running."""
+        ...
+
+    def ready(self) -> Iterable[int]:
+        """Return the numbers of all ready jobs, eligible or not, in no order."""
         ...
 
     def next_up(self, most: int, is_exhausted: IsExhausted) -> list[int]:

@@ -134,6 +134,10 @@ class LaneSchedule:
 
     # -- questions, which change nothing -----------------------------------------------------------------
 
+    def ready(self) -> Iterable[int]:
+        """Return the numbers of all ready jobs, eligible or not, in no order."""
+        return self._lanes.tickets
+
     def next_up(self, most: int, is_exhausted: IsExhausted) -> list[int]:
         """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
         turns_at_start = self._turns.save()

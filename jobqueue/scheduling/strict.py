@@ -152,6 +152,10 @@ class PlainSchedule:
         """Return each band's share of the hand-outs so far."""
         return shares(self.handed_out)
 
+    def ready(self) -> Iterable[int]:
+        """Return the numbers of all ready jobs, eligible or not, in no order."""
+        return self._ready.keys
+
     def next_up(self, most: int, is_exhausted: IsExhausted) -> list[int]:
         """Return the numbers of the next `most` jobs that polls would get, in order."""
         best = self._lines_by_type().best(self.paused)

@@ -8,4 +8,22 @@ exercise_notebooks.py  a notebook for each exercise, beside those copies
 embed.py    finds a board for a notebook, or starts one
 proxy.py    the board below Jupyter's own address
 lite.py     the lessons as a site whose Python runs in the browser; with lite_python.py and lite_tools.py
+
+`board(queue)` shows a notebook's own queue; its code is in `webui/own/`. It's imported at its first use,
+because Jupyter's server imports this package too, and needs no Flask.
 """
+
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from webui.own.notebook import board
+else:
+
+    def __getattr__(name: str) -> object:
+        if name not in __all__:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(import_module("webui.own.notebook"), name)
+
+
+__all__ = ["board"]

@@ -1,0 +1,168 @@
+"""A learner's own queue beside the cells of a real JupyterLab, which runs below a base URL."""
+
+import re
+
+import nbformat
+import pytest
+from playwright.sync_api import expect
+
+from jobqueue import JobQueue, ManualClock
+from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
+from tests.browser.test_jupyterlab import TOKEN, jupyter  # noqa: F401 - a fixture
+from tests.webui.test_own_board import Notebook, Page
+from webui.server import listen, serving
+
+ACCESS = {"Authorization": f"token {TOKEN}"}
+NEW_QUEUE = """
+from jobqueue import JobQueue, ManualClock
+from webui.jupyter import board
+queue = JobQueue(ManualClock())
+queue.submit("parcel")
+"""
+
+
+class Lab:
+    def __init__(self, page, base, name):
+        self.page = page
+        self.base = base
+        self.name = name
+        self.file = f"{base}api/contents/{name}"
+        self.inline = page.frame_locator(".jp-Notebook .jobkit-own[data-state=live] iframe")
+        self.pinned = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
+
+    def write(self, *cells):
+        kernel = {"kernelspec": {"name": "python3", "display_name": "Python 3"}}
+        content = nbformat.v4.new_notebook(cells=list(map(nbformat.v4.new_code_cell, cells)), metadata=kernel)
+        assert self.page.request.put(
+            self.file, headers=ACCESS, data={"type": "notebook", "content": content}
+        ).ok
+        self.open()
+
+    def open(self):
+        self.page.goto(f"{self.base}doc/tree/{self.name}?token={TOKEN}&reset")
+        self.page.get_by_text("(ipykernel) | Idle").wait_for()
+
+    def run(self, number):
+        cell = self.page.locator(f'.jp-Cell[data-windowed-list-index="{number}"]')
+        cell.locator(".cm-content").click()
+        self.page.keyboard.press("Shift+Enter")
+        expect(cell.locator(".jp-InputPrompt")).to_have_text(re.compile(r"\d"))
+        return cell.locator(".jp-OutputArea")
+
+    def end_kernels(self):
+        self.page.goto("about:blank")
+        for session in self.page.request.get(f"{self.base}api/sessions", headers=ACCESS).json():
+            self.page.request.delete(f"{self.base}api/sessions/{session['id']}", headers=ACCESS)
+
+
+@pytest.fixture
+def lab(browser, jupyter, tmp_path):  # noqa: F811 - the fixture
+    # Not the shared page, which must log no errors: here, frames lose their kernels.
+    with browser.new_page(viewport={"width": 1366, "height": 1100}) as page:
+        page.set_default_timeout(60_000)
+        lab = Lab(page, jupyter, f"{tmp_path.name}.ipynb")
+        yield lab
+        lab.end_kernels()
+
+
+def wake_a_zombie(board):
+    board.get_by_text("Press +1 s or Play.").wait_for()
+    board.get_by_role("button", name="+1 s").click()
+    board.get_by_role("button", name="Freeze").first.click()
+    board.get_by_role("button", name="Play").click()
+    board.get_by_text("Now wake A.").wait_for()
+    board.get_by_role("button", name="Wake").click()
+    board.get_by_text("A is refused").wait_for()
+
+
+def test_a_zombie_charges_twice_and_after_the_fix_once(lab):
+    show = f"{NEW_QUEUE}lesson.board(queue, workers=3, handler=charge)"
+    lab.write(
+        f"import lesson\npaid = []\ndef charge(context): paid.append(context.lease.job_id){show}",
+        "paid",
+        f"paid = set()\ndef charge(context): paid.add(context.lease.job_id){show}",
+        "queue.submit('mail'); queue.poll('Zora'); paid",
+    )
+    lab.run(0)
+    lab.page.get_by_role("button", name="Pin beside the cells").click()
+    wake_a_zombie(lab.pinned)
+    expect(lab.run(1)).to_contain_text("['J1', 'J1']")
+
+    lab.run(2)  # the new board takes the pinned place
+    wake_a_zombie(lab.pinned)
+    expect(lab.run(3)).to_contain_text("{'J1'}")
+    lab.pinned.get_by_text("Zora is working").wait_for()
+    address = lab.page.locator(".jobkit-pinned iframe").get_attribute("src")
+    assert address.startswith("/user/ada/proxy/absolute/")
+
+    lab.page.locator(".jobkit-pinned").get_by_role("button", name="Unpin the board").click()
+    expect(lab.page.locator(".jobkit-pinned")).to_have_count(0)
+
+
+def test_interrupt_stops_a_hanging_handler_and_its_fix_can_use_a_cells_connection(lab):
+    lab.write(
+        f"def work(context):\n    while True: print('still here'){NEW_QUEUE}board(queue, handler=work)",
+        "import sqlite3\ndb = sqlite3.connect(':memory:')\n"
+        "async def work(context): return db.execute('SELECT 6 * 7').fetchone()[0]",
+        "import asyncio\nawait asyncio.to_thread(lambda: queue.view('J1').result)",
+    )
+    lab.run(0)
+    lab.page.get_by_role("button", name="Pin beside the cells").click()
+    lab.pinned.get_by_role("button", name="Play").click()
+    lab.pinned.get_by_text("work() is still running for J1").wait_for()
+    lab.page.get_by_role("button", name="Interrupt the kernel").first.click()
+    lab.pinned.get_by_text("You interrupted the workers.").wait_for()
+    lab.run(1)
+    lab.pinned.get_by_role("button", name="Play").click()
+    expect(lab.pinned.locator("[data-count=done]")).to_have_text("1")
+    expect(lab.run(2)).to_contain_text("'42'")
+
+
+def test_a_saved_notebook_has_a_still_picture_and_no_secret(lab):
+    lab.write(f"{NEW_QUEUE}board(queue)")
+    lab.run(0)
+    lab.inline.get_by_text("This is your queue, live.").wait_for()
+    still = lab.page.get_by_text("the live board needs a running kernel")
+    expect(still).to_be_hidden()
+    secret = lab.page.locator(".jobkit-own iframe").get_attribute("src").rpartition("/")[2]
+    with lab.page.expect_response(lambda answer: answer.request.method == "PUT" and lab.file in answer.url):
+        lab.page.keyboard.press("ControlOrMeta+s")
+    assert secret not in lab.page.request.get(lab.file, headers=ACCESS).text()
+
+    lab.end_kernels()
+    lab.open()
+    expect(still).to_be_visible()
+    expect(lab.page.get_by_text("J1 parcel")).to_be_visible()
+
+
+def test_without_the_proxy_the_frame_tries_the_kernels_port_and_then_says_why_it_is_still(lab):
+    lab.write(f"{NEW_QUEUE}board(queue)", "board(queue)")
+    lab.page.route(f"{lab.base}proxy/**", lambda route: route.fulfill(status=404, body="No proxy here"))
+    lab.run(0)
+    lab.inline.get_by_role("button", name="+1 s").click()
+    expect(lab.inline.locator("time")).to_have_text("1.0 s")
+
+    lab.page.route("**/proxy/absolute/**", lambda route: route.abort())
+    output = lab.run(1)
+    expect(output.get_by_text("your browser can't reach the board")).to_be_visible()
+    expect(output.get_by_text("J1 parcel").last).to_be_visible()
+    expect(output.locator("iframe")).to_be_hidden()
+
+
+@pytest.mark.pages("own/page.html")
+def test_a_full_board_is_accessible_and_covers_no_button(page):
+    notebook, queue = Notebook(), JobQueue(ManualClock())
+    queue.submit_many(["a long type " * 16] * 40)
+    queue.poll("a long name " * 16)
+    shown = Page(notebook, queue, 6, lambda _: "a long result " * 40)
+    shown.press("step", "step", "step", "show J1")
+    with listen("127.0.0.1", 0) as sock, serving(notebook.boards.create_app(), sock):
+        page.goto(f"http://127.0.0.1:{sock.getsockname()[1]}/{shown.secret}")
+        page.locator("#freeze-F").click()
+        page.get_by_text("F is frozen").wait_for()
+        check_access(page, ALL_LOOKS)
+        for width in (390, 700, 1280):
+            page.set_viewport_size({"width": width, "height": 1400})
+            for selector in ("#pause", "#step", "#freeze-A", "#crash-F", "#close", "#ledger", "#caption"):
+                assert is_uncovered(page, selector), (width, selector)
+        page.goto("about:blank")

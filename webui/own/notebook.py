@@ -1,0 +1,178 @@
+"""`board(queue)`: checks its arguments, and returns what the notebook shows.
+
+A live board is two outputs: a still picture, which is saved with the notebook, and a widget with the frame.
+CSS shows whichever of them works. Only the widget has the secret address.
+"""
+
+import asyncio
+import inspect
+import json
+import shlex
+import sys
+from functools import cache
+from importlib.util import find_spec
+from pathlib import Path
+from secrets import token_hex
+from typing import Any
+
+from jobqueue import EventLog, JobQueue, SystemClock
+from jobqueue.arguments import check_integer
+from jobqueue.clock import MonotonicClock
+from jobqueue.display.markup import escaped
+from jobqueue.handlers import NEVER_RUNS, Handler
+from jobqueue.locks import release_all
+from jobqueue.simulation.drawing.svg import tag
+from jobqueue.stores.durable_queue import DurableQueue
+from webui.own.kernel import Kernel
+from webui.own.server import OwnBoards
+from webui.own.watch import MOST_WORKERS
+
+_NO_KERNEL = "This is a still picture: the live board needs a running notebook, with the package ipywidgets."
+_SAVED = (
+    "This is a still picture from when the cell ran: the live board needs a running kernel and its widgets. "
+    "Run the cells again in Jupyter."
+)
+_UNREACHABLE = (
+    "This is a still picture: your browser can't reach the board in this kernel. Run this cell again. "
+    "If Jupyter runs on another machine, install jupyter-server-proxy there, and restart Jupyter."
+)
+_NO_WORKERS = "No workers: they need a clock that the board can move, as in JobQueue(ManualClock())."
+
+
+class StillBoard:
+    """A queue's still picture, and a line that says why it doesn't move."""
+
+    def __init__(self, queue: JobQueue, reason: str) -> None:
+        self.html = (queue._repr_html_() or "") + tag("p", raw=escaped(reason))
+        self.text = f"{queue!r}\n{reason}"
+
+    def __repr__(self) -> str:
+        return self.text
+
+    def _repr_html_(self) -> str:
+        return self.html
+
+
+class LiveBoard(StillBoard):
+    """A frame while the kernel runs, and a still picture afterwards."""
+
+    def __init__(self, queue: JobQueue, addresses: list[str], note: str) -> None:
+        super().__init__(queue, _SAVED)
+        self._frame = _frame(addresses, StillBoard(queue, _UNREACHABLE).html, note)
+
+    def _ipython_display_(self) -> None:
+        import ipywidgets  # noqa: PLC0415 - only a notebook has these
+        from IPython.display import display  # noqa: PLC0415
+
+        name = f"jobkit-{token_hex(4)}"  # it pairs this widget with its own still picture
+        live = f".{name}-live:not(.jupyter-widgets-disconnected)"
+        # Hide the still picture, or else the error that JupyterLab shows for a widget whose kernel has ended.
+        css = f"body:has({live}) .{name}, .jp-OutputArea-child:has(.{name})+:not(:has({live})) {{display:none}}"
+        still = tag("style", raw=css) + tag("div", raw=self.html, cls=name)
+        widget = ipywidgets.HTML(self._frame).add_class(f"{name}-live")
+        display({"text/html": still, "text/plain": self.text}, raw=True)
+        display({**widget._repr_mimebundle_(), "text/plain": ""}, raw=True)
+
+
+def board(
+    queue: JobQueue, *, workers: int | None = None, handler: Handler | None = None, lease_millis: int = 5000
+) -> StillBoard:
+    """Show your queue live in a notebook: end a cell with this call. Watching doesn't change the queue.
+
+    Args:
+        queue: a `JobQueue`. On a `ManualClock` it gets Play and +1 s. One in a database gets a still picture.
+        workers: how many simulated workers poll it while the board moves its clock, up to 6; 3 with a handler.
+        handler: the function that they call with each job's `Context`, as `jobkit worker` does.
+        lease_millis: the lease that they ask for. A job takes them 2.8 s.
+    """
+    _check_queue(queue)
+    if handler is not None:
+        _check_handler(handler)
+    if workers is None:
+        workers = 0 if handler is None else 3
+    workers = check_integer("workers", workers, low=0, high=MOST_WORKERS)
+    lease_millis = check_integer("lease_millis", lease_millis, low=1)
+
+    if isinstance(queue, DurableQueue):
+        return StillBoard(queue, _how_to_serve(queue))
+    loop = _kernel_loop()
+    if loop is None or find_spec("ipywidgets") is None:
+        return StillBoard(queue, _NO_KERNEL)
+
+    boards = _boards_of(loop)
+    try:
+        secret, watch = boards.watch(queue)
+        watch.staff(workers, handler, lease_millis)
+    except KeyboardInterrupt:  # both take the queue's lock; `jobqueue/locks.py` says why it can stay held
+        release_all(queue._queue_lock)  # noqa: SLF001
+        raise
+    note = _NO_WORKERS if workers and not watch.clock else ""
+    return LiveBoard(queue, boards.addresses(secret), note)
+
+
+def _check_queue(queue: object) -> None:
+    if isinstance(queue, EventLog):
+        raise TypeError("board: expected a queue, found its log. Pass the queue, or call lesson.timeline(log).")
+    if not isinstance(queue, JobQueue):
+        found = f"the class {queue.__name__}" if isinstance(queue, type) else type(queue).__name__
+        raise TypeError(f"board: expected a queue such as JobQueue(ManualClock()), found {found}.")
+
+
+def _check_handler(handler: object) -> None:
+    if not callable(handler):
+        found = type(handler).__name__
+        raise TypeError(
+            f"handler: expected one function, found {found}. Pass it uncalled, as in handler=charge."
+        )
+    if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+        raise TypeError(f"handler: it's a generator, {NEVER_RUNS}.")
+    try:
+        inspect.signature(handler, follow_wrapped=False).bind("context")
+    except ValueError:  # a built-in function can hide its signature
+        return
+    except TypeError:
+        raise TypeError("handler: it must take one argument, as in def charge(context).") from None
+
+
+def _how_to_serve(queue: DurableQueue) -> str:
+    """Return the line with the command that serves a store. A server's URL can have a password."""
+    path = getattr(queue._database, "_real_path", None)  # noqa: SLF001 - only SQLite has one
+    url = shlex.quote(f"sqlite:///{path}") if path else "YOUR_POSTGRESQL_URL"
+    return (
+        "This is a still picture: the queue is in a database. "
+        f"To serve it live, on the system clock, run in a terminal: jobkit board --db {url}"
+    )
+
+
+def _kernel_loop() -> asyncio.AbstractEventLoop | None:
+    """Return the event loop that runs the notebook's cells; None outside a Jupyter kernel."""
+    shell: Any = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
+    try:
+        loop: asyncio.AbstractEventLoop = shell.kernel.io_loop.asyncio_loop
+    except AttributeError:
+        return None
+    return loop
+
+
+@cache
+def _boards_of(loop: asyncio.AbstractEventLoop) -> OwnBoards:
+    return OwnBoards(Kernel(loop).submit, MonotonicClock())
+
+
+def _frame(addresses: list[str], still: str, note: str) -> str:
+    """Return the widget's HTML. It shows the still picture unless frame.js reaches one of the addresses."""
+    css = Path(__file__).with_name("frame.css").read_text(encoding="utf-8")
+    script = Path(__file__).with_name("frame.js").read_text(encoding="utf-8")
+    tools = tag("button", "Pin beside the cells") + tag(
+        "a", "Open in a new tab", target="_blank", rel="noopener"
+    )
+    parts = [
+        tag("style", raw=css, onload=script),  # a script tag in a widget doesn't run
+        tag("p", note) if note else "",
+        tag("p", "Connecting to the board…", cls="jobkit-connecting"),
+        tag("p", raw=tools, cls="jobkit-tools"),
+        tag("iframe", title="Your queue"),
+        tag("div", raw=still, cls="jobkit-fallback"),
+    ]
+    data = {"data-addresses": json.dumps(addresses), "data-made-at": str(SystemClock().now())}
+    return tag("div", raw="".join(parts), cls="jobkit-own", **data)

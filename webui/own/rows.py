@@ -1,0 +1,91 @@
+"""The workers' rows in the picture of a learner's queue.
+
+A simulated worker knows what it holds. A worker that a cell has polled for is only a name. Its row comes from
+the queue's running jobs, or else from the latest event with that name.
+"""
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from jobqueue import Event, EventKind, Lease
+from jobqueue.ids import token_of
+from jobqueue.model import RUNNING, Job, lease_of, view_of
+from webui.front.picture import Row
+from webui.front.workers import WorkerState
+from webui.own.peek import MOST_ROWS, Peek
+from webui.own.workers import OwnWorker
+
+_CONSEQUENCES = {EventKind.RETRY_SCHEDULED, EventKind.DEAD_LETTERED}  # they repeat the failed attempt's worker
+_REPORTS = {"complete": "“Done.”", "fail": "“Failed.”", "renew": "“Renew.”", "release": "“Release.”"}
+
+
+class OwnRow(Row):
+    """A row with what differs from job to job here: the lease's length, and the words of a refused call."""
+
+    def __init__(self, worker: WorkerState, job: Job | None, peek: Peek, event: Event | None = None) -> None:
+        lost = worker.lease or worker.refused
+        super().__init__(worker, view_of(job) if job else None, peek.view(lost.job_id) if lost else None)
+        self.lease_millis = (job.lease_until or 0) - (job.started_at or 0) if job else 0
+        self.report = _REPORTS.get(event.detail.get("operation", ""), "") if event else ""
+
+
+def last_events(events: list[Event]) -> dict[str, Event]:
+    """Return the last event of each of the latest workers, by name, newest first."""
+    found: dict[str, Event] = {}
+    for event in reversed(events):
+        if event.worker_id and event.worker_id not in found and event.kind not in _CONSEQUENCES:
+            found[event.worker_id] = event
+            if len(found) == 2 * MOST_ROWS:
+                break
+    return found
+
+
+def rows_of(simulated: Iterable[OwnWorker], peek: Peek, last: dict[str, Event], ours: set[str]) -> list[OwnRow]:
+    """Return the rows of the simulated workers, and then as many others as there is room for.
+
+    Args:
+        simulated: the simulated workers.
+        peek: has their jobs, and those of the events.
+        last: from `last_events`.
+        ours: the names that simulated workers have or had.
+    """
+    rows = [OwnRow(worker, _job_of(worker.given, peek), peek, last.get(worker.name)) for worker in simulated]
+    shown = {row.record.id for row in rows if row.record}
+
+    # A worker with two leases gets two rows.
+    others = [
+        OwnRow(WorkerState(job.worker_id or "", lease=lease_of(job)), job, peek)
+        for job in peek.running
+        if job.id not in shown
+    ]
+    holders = {row.worker.name for row in others}
+    for name, event in last.items():
+        if name not in holders and name not in ours:
+            others.append(OwnRow(_worker_after(event, peek), None, peek, event))
+    return rows + sorted(others[: MOST_ROWS - len(rows)], key=lambda row: row.worker.name)
+
+
+def _job_of(lease: Lease | None, peek: Peek) -> Job | None:
+    """Return a lease's job, if the queue still has it running under that lease."""
+    job = peek.jobs.get(lease.job_id) if lease else None
+    if lease and job and job.status is RUNNING and job.generation == lease.generation:
+        return job
+    return None
+
+
+def _worker_after(event: Event, peek: Peek) -> WorkerState:
+    """Return a worker that has no running job. An expiry takes nothing out of its hand: it's a zombie."""
+    worker = WorkerState(event.worker_id or "")
+    job = peek.jobs.get(event.job_id or "")
+    if job is None:
+        return worker
+    token = token_of(job.id, event.generation)
+    lease = Lease(job.id, token, job.type, job.payload, event.attempt, lease_until=event.at)
+    match event.kind:
+        case EventKind.LEASE_EXPIRED:
+            return replace(worker, lease=lease)
+        case EventKind.REFUSED:
+            return replace(worker, refused=lease, mood="refused")
+        case EventKind.FAILED:
+            return replace(worker, mood="failed")
+    return worker
