@@ -118,6 +118,20 @@ def test_interrupt_stops_a_hanging_handler_and_its_fix_can_use_a_cells_connectio
     expect(lab.run(2)).to_contain_text("'42'")
 
 
+def test_a_handlers_displays_stay_out_of_the_cell_and_a_second_look_keeps_the_workers(lab):
+    lab.write(
+        "import lesson, logging\nfrom IPython.display import clear_output\n"
+        f"def work(context): clear_output(); display(6 * 7); logging.warning('low'){NEW_QUEUE}"
+        "lesson.board(queue, 1, work)\nlesson.board(queue=queue)",
+        "logging.warning('later')",
+    )
+    lab.run(0)
+    lab.inline.get_by_role("button", name="Play").click()
+    expect(lab.inline.locator("[data-count=done]")).to_have_text("1")
+    expect(lab.inline.locator("#ledger")).to_contain_text("42 WARNING:root:low")
+    expect(lab.run(1)).to_contain_text("WARNING:root:later")
+
+
 def test_a_saved_notebook_has_a_still_picture_and_no_secret(lab):
     lab.write(f"{NEW_QUEUE}board(queue)")
     lab.run(0)

@@ -3,6 +3,7 @@
 import asyncio
 import gc
 import html
+import logging
 import random
 import re
 import shlex
@@ -299,7 +300,7 @@ def test_while_a_cell_runs_the_clock_stands_still_and_a_click_waits(queue, clock
     notebook.is_running_cell = True
     for _ in range(8):
         notebook.real_time.advance(200)
-        page.press()
+        page.press("tick", "step")
     assert "The kernel is busy" in page.press("freeze A")
     assert clock.now() == 200
     notebook.end_cell()
@@ -379,6 +380,57 @@ def test_a_function_that_is_defined_again_takes_over_and_its_prints_are_on_the_b
     queue.submit("charge")
     assert "A: J1 hello → new" in page.press("step", "step", "step")
     assert capsys.readouterr().out == ""
+
+
+def test_a_wrapper_is_found_by_the_name_of_its_variable(notebook, queue):
+    cells = {}
+    exec("_ = charge = lambda context: 'old'", cells)  # noqa: S102
+    page = Page(notebook, queue, 1, cells["charge"])
+    cells["charge"] = lambda context: context.payload
+    queue.submit("charge")
+    text = page.press("step", "step", "step")
+    assert "Runs of charge()" in text
+    assert "as in context.lease.payload" in text
+
+
+def test_a_logger_that_a_handler_sets_up_keeps_working_and_other_threads_keep_their_output(
+    notebook, queue, capsys
+):
+    logger = logging.Logger("shop")
+
+    def work(context):
+        if not logger.handlers:
+            logger.addHandler(logging.StreamHandler())
+        logger.warning("at %s", context.lease.job_id)
+        other = threading.Thread(target=print, args=["elsewhere"])
+        other.start()
+        other.join()
+
+    queue.submit_many(["mail"] * 2)
+    assert "B: J2 at J2 A: J1 at J1" in Page(notebook, queue, 2, work).press("step", "step", "step")
+    logger.warning("in a cell")
+    assert capsys.readouterr() == ("elsewhere\n" * 2, "in a cell\n")
+
+
+def test_a_removed_worker_has_crashed_and_comes_back_in_its_own_row(notebook, queue):
+    queue.submit_many(["mail"] * 2)
+    page = Page(notebook, queue, 2)
+    page.press("step")
+    page.watch.staff(1, None, 5000)
+    assert "B crashed" in page.press()
+    page.watch.staff(2, None, 5000)
+    assert "B has stopped working on J2" in page.press()
+    assert page.html.count('aria-label="Worker B"') == 1
+    assert "0 pending" in page.play_until("2 done")
+
+
+def test_a_dead_letter_is_news_until_its_redrive(notebook, queue):
+    queue.submit("mail")
+    page = Page(notebook, queue, 1, raising(PermanentError()))
+    assert "J1 became a dead letter" in page.press("step", "step", "step")
+    queue.redrive("J1", actor="me", note="again", unchanged=True)
+    assert "dead letter" not in page.press()
+    assert "J1 became a dead letter" in page.press(*["step"] * 10)
 
 
 def test_an_interrupt_stops_all_workers_and_costs_no_attempt(notebook, queue):

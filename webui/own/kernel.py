@@ -1,7 +1,7 @@
-"""Runs the page's moves in the thread that runs the notebook's cells, while no cell is running.
+"""Runs the page's moves in the thread that runs the notebook's cells, whenever that thread is free.
 
-So no move comes between two lines of a cell, a handler can use a cell's SQLite connection, and Jupyter's
-Interrupt button stops a handler that hangs.
+So no move comes between two lines of a cell, except at an `await`. A handler can use a cell's SQLite
+connection, and Jupyter's Interrupt button stops a handler that hangs.
 """
 
 import asyncio

@@ -8,12 +8,10 @@ import asyncio
 import inspect
 import json
 import shlex
-import sys
 from functools import cache
 from importlib.util import find_spec
 from pathlib import Path
 from secrets import token_hex
-from typing import Any
 
 from jobqueue import EventLog, JobQueue, SystemClock
 from jobqueue.arguments import check_integer
@@ -24,6 +22,7 @@ from jobqueue.locks import release_all
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.stores.durable_queue import DurableQueue
 from webui.own.kernel import Kernel
+from webui.own.printed import shell
 from webui.own.server import OwnBoards
 from webui.own.watch import MOST_WORKERS
 
@@ -33,10 +32,10 @@ _SAVED = (
     "Run the cells again in Jupyter."
 )
 _UNREACHABLE = (
-    "This is a still picture: your browser can't reach the board in this kernel. Run this cell again. "
+    "This is a still picture: your browser can't reach the board, or the board has ended. Run this cell again. "
     "If Jupyter runs on another machine, install jupyter-server-proxy there, and restart Jupyter."
 )
-_NO_WORKERS = "No workers: they need a clock that the board can move, as in JobQueue(ManualClock())."
+_NO_WORKERS = "Simulated workers need a clock that the board can move, as in JobQueue(ManualClock())."
 
 
 class StillBoard:
@@ -75,7 +74,7 @@ class LiveBoard(StillBoard):
 
 
 def board(
-    queue: JobQueue, *, workers: int | None = None, handler: Handler | None = None, lease_millis: int = 5000
+    queue: JobQueue, workers: int | None = None, handler: Handler | None = None, *, lease_millis: int = 5000
 ) -> StillBoard:
     """Show your queue live in a notebook: end a cell with this call. Watching doesn't change the queue.
 
@@ -88,6 +87,7 @@ def board(
     _check_queue(queue)
     if handler is not None:
         _check_handler(handler)
+    only_looks = workers is None and handler is None  # so the workers of an earlier call stay
     if workers is None:
         workers = 0 if handler is None else 3
     workers = check_integer("workers", workers, low=0, high=MOST_WORKERS)
@@ -102,7 +102,8 @@ def board(
     boards = _boards_of(loop)
     try:
         secret, watch = boards.watch(queue)
-        watch.staff(workers, handler, lease_millis)
+        if not only_looks:
+            watch.staff(workers, handler, lease_millis)
     except KeyboardInterrupt:  # both take the queue's lock; `jobqueue/locks.py` says why it can stay held
         release_all(queue._queue_lock)  # noqa: SLF001
         raise
@@ -146,9 +147,8 @@ def _how_to_serve(queue: DurableQueue) -> str:
 
 def _kernel_loop() -> asyncio.AbstractEventLoop | None:
     """Return the event loop that runs the notebook's cells; None outside a Jupyter kernel."""
-    shell: Any = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
     try:
-        loop: asyncio.AbstractEventLoop = shell.kernel.io_loop.asyncio_loop
+        loop: asyncio.AbstractEventLoop = shell().kernel.io_loop.asyncio_loop
     except AttributeError:
         return None
     return loop

@@ -40,27 +40,34 @@ def last_events(events: list[Event]) -> dict[str, Event]:
     return found
 
 
-def rows_of(simulated: Iterable[OwnWorker], peek: Peek, last: dict[str, Event], ours: set[str]) -> list[OwnRow]:
+def rows_of(
+    simulated: Iterable[OwnWorker], peek: Peek, last: dict[str, Event], ours: list[OwnWorker]
+) -> list[OwnRow]:
     """Return the rows of the simulated workers, and then as many others as there is room for.
 
     Args:
         simulated: the simulated workers.
         peek: has their jobs, and those of the events.
         last: from `last_events`.
-        ours: the names that simulated workers have or had.
+        ours: all simulated workers, also those that were removed.
     """
     rows = [OwnRow(worker, _job_of(worker.given, peek), peek, last.get(worker.name)) for worker in simulated]
     shown = {row.record.id for row in rows if row.record}
+    our_tokens = {worker.given.token for worker in ours if worker.given}
 
-    # A worker with two leases gets two rows.
-    others = [
-        OwnRow(WorkerState(job.worker_id or "", lease=lease_of(job)), job, peek)
-        for job in peek.running
-        if job.id not in shown
-    ]
-    holders = {row.worker.name for row in others}
+    others = []
+    for job in peek.running:  # a worker with two leases gets two rows
+        if job.id in shown:
+            continue
+        if job.token in our_tokens:
+            holder = WorkerState(job.worker_id or "", state="crashed")
+        else:
+            holder = WorkerState(job.worker_id or "", lease=lease_of(job))
+        others.append(OwnRow(holder, job, peek))
+
+    known_names = {row.worker.name for row in others} | {worker.name for worker in ours}
     for name, event in last.items():
-        if name not in holders and name not in ours:
+        if name not in known_names:
             others.append(OwnRow(_worker_after(event, peek), None, peek, event))
     return rows + sorted(others[: MOST_ROWS - len(rows)], key=lambda row: row.worker.name)
 

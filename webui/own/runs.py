@@ -1,15 +1,13 @@
 """Calls the learner's handler as `jobkit worker` would, and remembers its latest runs."""
 
-import inspect
 from collections import deque
-from contextlib import redirect_stderr, redirect_stdout
-from io import StringIO
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from jobqueue import Context
-from jobqueue.display.markup import READ_CHARACTERS, excerpt
+from jobqueue.display.markup import excerpt
 from jobqueue.handlers import Handler
 from jobqueue.worker.handler_calls import Ending, run_handler
+from webui.own.printed import Printed, shell
 
 MOST_RUNS = 1000
 _LONGEST_TEXT = 300
@@ -39,8 +37,15 @@ class Runs:
         """Call this handler from now on."""
         self._handler = handler
         self.name: str = getattr(handler, "__name__", "handler")
-        namespace = {} if handler is None else getattr(inspect.unwrap(handler), "__globals__", {})
-        self._namespace = namespace if namespace.get(self.name) is handler else {}
+        self._namespace: dict[str, Any] = {}  # where `name` stands for the handler
+        if handler is None:
+            return
+        namespace = shell().user_ns if hasattr(shell(), "kernel") else getattr(handler, "__globals__", {})
+        # A lambda or a decorator's wrapper doesn't have the name of its variable. IPython's own begin with "_".
+        names = [self.name, *(name for name in list(namespace) if not name.startswith("_"))]
+        if name := next((name for name in names if namespace.get(name) is handler), None):
+            self.name = name
+            self._namespace = namespace
 
     @property
     def handler(self) -> Handler | None:
@@ -53,16 +58,16 @@ class Runs:
         if self.handler is None:
             return Ending()
         lease = context.lease
-        printed = _Printed()  # or it would land below whichever cell ran last
+        printed = Printed()
         try:
             self.running_job = lease.job_id
-            with redirect_stdout(printed), redirect_stderr(printed):
+            with printed.capturing():
                 ending = run_handler(self.handler, context)
         finally:
             self.running_job = ""
 
         earlier = [run for run in self.latest if run.job_id == lease.job_id]
-        texts = (printed.getvalue(), ending.error or ending.result or ending.warning)
+        texts = (printed.text, ending.error or ending.result or ending.warning, _advice_on(ending.error or ""))
         run = Run(
             lease.job_id,
             lease.worker_id,
@@ -76,9 +81,10 @@ class Runs:
         return ending
 
 
-class _Printed(StringIO):
-    """The start of what a handler prints. One that prints in an endless loop must not fill the memory."""
-
-    def write(self, text: str) -> int:
-        super().write(text[: READ_CHARACTERS - self.tell()])
-        return len(text)
+def _advice_on(error: str) -> str:
+    """Return a sentence on an error that newcomers often meet here; an empty one for any other."""
+    if error.startswith("AttributeError: 'Context' object"):
+        return "The job's fields are in context.lease, as in context.lease.payload."
+    if error.startswith(("EOFError: EOF when reading a line", "BdbQuit")):
+        return "A handler can't read the keyboard. To debug it, use print()."
+    return ""

@@ -1,0 +1,54 @@
+"""Captures what a handler prints, logs and displays. Jupyter would put that below whichever cell ran last."""
+
+import sys
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from functools import partial
+from typing import Any
+from unittest.mock import patch
+
+from jobqueue.display.markup import READ_CHARACTERS
+
+
+def shell() -> Any:
+    """Return the IPython shell that runs the cells; None outside a notebook."""
+    # The built-in `get_ipython` is there only while a cell runs.
+    return sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
+
+
+class Printed:
+    """The start of one thread's output. A handler that prints in an endless loop must not fill the memory."""
+
+    def __init__(self) -> None:
+        self.text = ""
+        self._thread = threading.current_thread()
+
+    @contextmanager
+    def capturing(self) -> Iterator[None]:
+        """Capture until the block ends. The streams stay the same objects, since loggers hold on to them."""
+        with ExitStack() as stack:
+            for stream in (sys.stdout, sys.stderr):
+                stack.enter_context(patch.object(stream, "write", partial(self._write, stream.write)))
+            publisher: Any = getattr(shell(), "display_pub", None)
+            if hasattr(publisher, "register_hook"):
+                publisher.register_hook(self._display)
+                stack.callback(publisher.unregister_hook, self._display)
+            yield
+
+    def _write(self, write_to_stream: Callable[[str], int], text: str) -> int:
+        if threading.current_thread() is not self._thread:
+            return write_to_stream(text)
+        self._keep(text)
+        return len(text)
+
+    def _display(self, message: dict[str, Any]) -> dict[str, Any] | None:
+        """Keep the text of a `display`, and drop a `clear_output`. An update knows its cell, and passes."""
+        if message["msg_type"] == "update_display_data":
+            return message
+        if message["msg_type"] == "display_data":
+            self._keep(message["content"]["data"].get("text/plain", "") + "\n")
+        return None
+
+    def _keep(self, text: str) -> None:
+        self.text += text[: READ_CHARACTERS - len(self.text)]
