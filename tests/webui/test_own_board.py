@@ -424,6 +424,17 @@ def test_a_removed_worker_has_crashed_and_comes_back_in_its_own_row(notebook, qu
     assert "0 pending" in page.play_until("2 done")
 
 
+def test_settings_that_a_later_call_leaves_out_stay(notebook, queue):
+    queue.submit_many(["mail"] * 3)
+    page = Page(notebook, queue, 1, lambda context: context.lease.lease_until)
+    page.watch.staff(None, None, 9000)
+    page.watch.staff(2, None, None)
+    page.watch.staff(None, None, None)
+    page.press("step", "step", "step")
+    assert [queue.view(job_id).result for job_id in ("J1", "J2", "J3")] == ["9200", "9200", None]
+    assert "No worker is awake" in page.press("crash A", "crash B", *["step"] * 9)
+
+
 def test_a_dead_letter_is_news_until_its_redrive(notebook, queue):
     queue.submit("mail")
     page = Page(notebook, queue, 1, raising(PermanentError()))
@@ -437,6 +448,7 @@ def test_an_interrupt_stops_all_workers_and_costs_no_attempt(notebook, queue):
     queue.submit_many(["mail"] * 3)
     page = Page(notebook, queue, 3, raising(KeyboardInterrupt()))
     page.play_until("You interrupted the workers.")
+    page.press("step")
     assert (len(page.watch.runs.latest), page.watch.is_paused) == (1, True)
     page.watch.staff(3, lambda _: "fixed", 5000)
     page.play_until("3 done")

@@ -74,24 +74,29 @@ class LiveBoard(StillBoard):
 
 
 def board(
-    queue: JobQueue, workers: int | None = None, handler: Handler | None = None, *, lease_millis: int = 5000
+    queue: JobQueue,
+    workers: int | None = None,
+    handler: Handler | None = None,
+    *,
+    lease_millis: int | None = None,
 ) -> StillBoard:
     """Show your queue live in a notebook: end a cell with this call. Watching doesn't change the queue.
+
+    If you show a queue again, it keeps the settings that you leave out.
 
     Args:
         queue: a `JobQueue`. On a `ManualClock` it gets Play and +1 s. One in a database gets a still picture.
         workers: how many simulated workers poll it while the board moves its clock, up to 6; 3 with a handler.
         handler: the function that they call with each job's `Context`, as `jobkit worker` does.
-        lease_millis: the lease that they ask for. A job takes them 2.8 s.
+        lease_millis: the lease that they ask for, 5000 at first. A job takes them 2.8 s.
     """
     _check_queue(queue)
     if handler is not None:
         _check_handler(handler)
-    only_looks = workers is None and handler is None  # so the workers of an earlier call stay
-    if workers is None:
-        workers = 0 if handler is None else 3
-    workers = check_integer("workers", workers, low=0, high=MOST_WORKERS)
-    lease_millis = check_integer("lease_millis", lease_millis, low=1)
+    if workers is not None:
+        workers = check_integer("workers", workers, low=0, high=MOST_WORKERS)
+    if lease_millis is not None:
+        lease_millis = check_integer("lease_millis", lease_millis, low=1)
 
     if isinstance(queue, DurableQueue):
         return StillBoard(queue, _how_to_serve(queue))
@@ -102,12 +107,11 @@ def board(
     boards = _boards_of(loop)
     try:
         secret, watch = boards.watch(queue)
-        if not only_looks:
-            watch.staff(workers, handler, lease_millis)
+        watch.staff(workers, handler, lease_millis)
     except KeyboardInterrupt:  # both take the queue's lock; `jobqueue/locks.py` says why it can stay held
         release_all(queue._queue_lock)  # noqa: SLF001
         raise
-    note = _NO_WORKERS if workers and not watch.clock else ""
+    note = _NO_WORKERS if (workers or handler) and not watch.clock else ""
     return LiveBoard(queue, boards.addresses(secret), note)
 
 

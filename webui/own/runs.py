@@ -22,7 +22,8 @@ class Run(NamedTuple):
     number: int  # 2 for the job's second run
     is_repeat: bool  # an earlier run of the job has returned, so the work was already done
     has_failed: bool
-    text: str  # what it printed, and what it returned or raised
+    outcome: str  # what it returned or raised, or else what it printed
+    text: str  # all of that
 
 
 class Runs:
@@ -31,15 +32,15 @@ class Runs:
     def __init__(self) -> None:
         self.latest = deque[Run](maxlen=MOST_RUNS)
         self.running_job = ""  # the job's id while the handler runs
-        self.use(None)
+        self.name = "handler"
+        self._handler: Handler | None = None
+        self._namespace: dict[str, Any] = {}  # where `name` stands for the handler
 
-    def use(self, handler: Handler | None) -> None:
+    def use(self, handler: Handler) -> None:
         """Call this handler from now on."""
         self._handler = handler
-        self.name: str = getattr(handler, "__name__", "handler")
-        self._namespace: dict[str, Any] = {}  # where `name` stands for the handler
-        if handler is None:
-            return
+        self.name = getattr(handler, "__name__", "handler")
+        self._namespace = {}
         namespace = shell().user_ns if hasattr(shell(), "kernel") else getattr(handler, "__globals__", {})
         # A lambda or a decorator's wrapper doesn't have the name of its variable. IPython's own begin with "_".
         names = [self.name, *(name for name in list(namespace) if not name.startswith("_"))]
@@ -57,6 +58,7 @@ class Runs:
         """Run the handler, and return how it ended. Without a handler, every job succeeds."""
         if self.handler is None:
             return Ending()
+        self._handler = self.handler  # in case a cell uses its name for something else
         lease = context.lease
         printed = Printed()
         try:
@@ -75,6 +77,7 @@ class Runs:
             number=earlier[-1].number + 1 if earlier else 1,
             is_repeat=any(not run.has_failed for run in earlier),
             has_failed=ending.error is not None,
+            outcome=excerpt(ending.error or ending.result or printed.text, _LONGEST_TEXT),
             text=" → ".join(excerpt(text, _LONGEST_TEXT) for text in texts if text),
         )
         self.latest.append(run)
