@@ -164,7 +164,7 @@ def test_without_the_proxy_the_frame_tries_the_kernels_port_and_then_says_why_it
 
 
 @pytest.mark.pages("own/page.html")
-def test_a_full_board_is_accessible_and_covers_no_button(page):
+def test_a_full_board_is_accessible_and_covers_no_button(page, complaints):
     notebook, queue = Notebook(), JobQueue(ManualClock())
     queue.submit_many(["a long type " * 16] * 40)
     queue.poll("a long name " * 16)
@@ -180,3 +180,5 @@ def test_a_full_board_is_accessible_and_covers_no_button(page):
             for selector in ("#pause", "#step", "#freeze-A", "#crash-F", "#close", "#ledger", "#caption"):
                 assert is_uncovered(page, selector), (width, selector)
         page.goto("about:blank")
+    # Leaving the page can cut off a tick, and htmx logs that.
+    complaints[:] = [text for text in complaints if "i#ticker" not in text]

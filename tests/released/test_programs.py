@@ -126,10 +126,10 @@ def test_a_subclass_can_have_a_lock_of_its_own():
     class Counting(JobQueue):
         def __init__(self):
             super().__init__(ManualClock(), RetryPolicy(5, 0, 0))
-            self._lock = asyncio.Lock()  # with a `threading.Lock`, a clash would hang this test
+            self._lock = threading.Lock()
 
-        async def submit_mail(self):
-            async with self._lock:
-                return self.submit("mail")
+        def submit(self, type):
+            with self._lock:
+                return super().submit(type)
 
-    assert asyncio.run(Counting().submit_mail()) == "J1"
+    assert Counting().submit("mail") == "J1"

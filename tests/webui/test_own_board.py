@@ -9,6 +9,7 @@ import re
 import shlex
 import threading
 import weakref
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import pytest
@@ -57,8 +58,9 @@ class Notebook:
 
     def end_cell(self):
         self.is_running_cell = False
-        while self.waiting:
-            self.waiting.pop(0)()
+        with ThreadPoolExecutor(1) as thread:  # after a browser test, this one has Playwright's event loop
+            while self.waiting:
+                thread.submit(self.waiting.pop(0)).result()
 
 
 class Page:
