@@ -167,14 +167,13 @@ def _frame(addresses: list[str], still: str, note: str) -> str:
     """Return the widget's HTML. It shows the still picture unless frame.js reaches one of the addresses."""
     css = Path(__file__).with_name("frame.css").read_text(encoding="utf-8")
     script = Path(__file__).with_name("frame.js").read_text(encoding="utf-8")
-    tools = tag("button", "Pin beside the cells") + tag(
-        "a", "Open in a new tab", target="_blank", rel="noopener"
-    )
+    pin = tag("button", "Pin beside the cells")
+    link = tag("a", "Open in a new tab", target="_blank", rel="noopener")
     parts = [
         tag("style", raw=css, onload=script),  # a script tag in a widget doesn't run
         tag("p", note) if note else "",
         tag("p", "Connecting to the board…", cls="jobkit-connecting"),
-        tag("p", raw=tools, cls="jobkit-tools"),
+        tag("p", raw=pin + link, cls="jobkit-tools"),
         tag("iframe", title="Your queue"),
         tag("div", raw=still, cls="jobkit-fallback"),
     ]

@@ -24,7 +24,9 @@ class OwnRow(Row):
 
     def __init__(self, worker: WorkerState, job: Job | None, peek: Peek, event: Event | None = None) -> None:
         lost = worker.lease or worker.refused
-        super().__init__(worker, view_of(job) if job else None, peek.view(lost.job_id) if lost else None)
+        lost_job = peek.view(lost.job_id) if lost else None
+        record = view_of(job) if job else None
+        super().__init__(worker, record, lost_job)
         self.lease_millis = (job.lease_until or 0) - (job.started_at or 0) if job else 0
         self.report = _REPORTS.get(event.detail.get("operation", ""), "") if event else ""
 
