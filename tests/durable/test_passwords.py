@@ -22,6 +22,9 @@ URLS = (
     " postgresql://bo:hunter@HOST/shop",
     "postgresql:/bo:hunter@HOST/shop",
     "bo:hunter@HOST/shop",
+    "hunter",
+    "bo:hunter@HOST/jobs.db",
+    "password=hunter dbname=jobs.db",
     "host=/nowhere user=bo password=hunter hunter",
     "postgresql://bo:hunter%zz@HOST/shop",
     "postgresql://bo:hunter%ff@HOST/shop",
@@ -125,3 +128,9 @@ def test_an_ordinary_extra_argument_is_shown():
 
 def test_a_named_password_with_an_at_sign_is_hidden_after_a_port():
     assert masked("postgresql://db:5432/shop?password=se@cret") == "postgresql://db:***@"
+
+
+@pytest.mark.parametrize("command", ["status", "worker", "board"])
+@pytest.mark.parametrize("path", ["jobs.db", "/srv/my shop/jobs.sqlite3", r"C:\shop\jobs.db"])
+def test_a_path_is_refused_with_its_url(command, path):
+    assert f"write sqlite:///{path}" in CliRunner().invoke(main, [command, "--db", path]).output
