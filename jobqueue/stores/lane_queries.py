@@ -23,7 +23,7 @@ from typing import NamedTuple
 from jobqueue.arguments import LONGEST_NAME
 from jobqueue.model import BANDS
 from jobqueue.scheduling.lanes import Ticket
-from jobqueue.stores.lane_walk import first_head, next_head, next_in_group, next_in_lane, next_type
+from jobqueue.stores.lane_walk import IS_IN_GROUP, first_head, next_head, next_in_group, next_in_lane, next_type
 from jobqueue.stores.statements import IS_SETTLED, LANE, ORDER, columns, columns_of
 
 TICKET = "number, band, type, is_retry, tenant, cost, rank0, rank1, rank2"
@@ -125,6 +125,18 @@ HEADS_OF_TYPES = f"""
     head(number) AS {{materialized}} (SELECT ({first_head(_OF_LANE)}) FROM lane WHERE tenant > '')
     {_TICKETS} {_OPEN_HEADS}
 """
+
+
+def ready_types(*, has_lanes: bool) -> str:
+    """Return the query for those of `:types` that have a ready job and aren't paused: one lookup for each."""
+    is_ready = IS_IN_GROUP if has_lanes else "is_ready = 1"  # the condition of the index that polls by type use
+    return f"""
+        WITH asked(type) AS ({{names:types}})
+        SELECT type FROM asked
+        WHERE type = (SELECT type FROM jobs WHERE {is_ready} AND type >= asked.type ORDER BY type LIMIT 1)
+          AND type NOT IN (SELECT type FROM paused)
+    """
+
 
 # -- the heads of some tenants -------------------------------------------------------------------------------
 

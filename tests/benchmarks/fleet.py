@@ -1,4 +1,4 @@
-"""What a fleet of workers does on PostgreSQL: `python tests/benchmarks/fleet.py [--short]`.
+"""What a fleet of workers does on PostgreSQL: `python tests/benchmarks/fleet.py [--short] [--options]`.
 
 Each worker is a process with one thread and an empty handler. A proxy adds 10 ms to each round trip, as if the
 server were on another machine. It prints the jobs per second, and how much processor time the server needs for
@@ -27,7 +27,19 @@ from urllib.parse import urlsplit
 import psycopg
 from psycopg.conninfo import conninfo_to_dict
 
-from jobqueue import ManualClock, StrictPriority, SystemClock, Worker, open_queue
+from jobqueue import (
+    DeficitRoundRobin,
+    DispatchLimit,
+    Jitter,
+    Limits,
+    ManualClock,
+    RetryBudget,
+    StrictPriority,
+    SystemClock,
+    WeightedBands,
+    Worker,
+    open_queue,
+)
 from webui.bench import postgres, races
 
 ROUND_TRIP_SECONDS = 0.010
@@ -37,6 +49,18 @@ TENANTS = 5
 LONGEST_WAIT_SECONDS = 120
 BACKLOG_MILLIS = 150_000
 STREAM_MILLIS = 8000  # a little longer than a run
+
+ALL_OPTIONS = {
+    "scheduler": WeightedBands(tenants=DeficitRoundRobin(quantum=10)),
+    "jitter": Jitter.full(),
+    "limits": Limits(max_running_per_tenant=50),
+    "retry_budget": RetryBudget(),
+    "dispatch_limit": DispatchLimit(ceiling=50),
+}
+WITH_OPTIONS = {
+    "all options": ALL_OPTIONS,
+    "all options, tight": ALL_OPTIONS | {"dispatch_limit": DispatchLimit(ceiling=2)},
+}
 
 FORKING = multiprocessing.get_context("fork")
 CountJob = Callable[[], None]
@@ -183,6 +207,15 @@ def contestants() -> Iterator[Contestant]:
         yield Contestant(
             f"{name}, together", BATCH, 1200, fill, partial(work, together=True), compared_with=pgqueuer
         )
+    yield from with_options()
+
+
+def with_options() -> Iterator[Contestant]:
+    """Yield jobkit with all options: far from its limits, and with room for only two running jobs."""
+    for name, options in WITH_OPTIONS.items():
+        yield Contestant(
+            f"jobkit, {name}", 1, 40, partial(fill_jobkit, **options), partial(work_jobkit, **options)
+        )
 
 
 # -- measuring -----------------------------------------------------------------------------------------------
@@ -233,7 +266,7 @@ def measure(work: Callable[[CountJob], None], url: str, workers: int, jobs: int)
     return measured / (last.seconds - first.seconds), 1000 * used / measured
 
 
-def main(*, is_short: bool) -> None:
+def main(*, is_short: bool, only_options: bool = False) -> None:
     """Print the table, one row at a time."""
     server = races.new_server() or sys.exit("There is no PostgreSQL server to start.")
     fleets = (1, 8) if is_short else FLEETS
@@ -247,7 +280,7 @@ def main(*, is_short: bool) -> None:
     ):
         proxy = f"postgresql://postgres@127.0.0.1:{listener.getsockname()[1]}"
         measured: dict[tuple[str, int], list[float]] = {}
-        for contestant in contestants():
+        for contestant in with_options() if only_options else contestants():
             batch = contestant.batch
             rates = measured[contestant.name, batch] = []
             for workers in fleets:
@@ -265,4 +298,4 @@ def main(*, is_short: bool) -> None:
 
 
 if __name__ == "__main__":
-    main(is_short="--short" in sys.argv[1:])
+    main(is_short="--short" in sys.argv[1:], only_options="--options" in sys.argv[1:])

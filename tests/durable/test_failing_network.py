@@ -218,6 +218,12 @@ def test_a_sequence_that_is_behind_is_moved_forward(postgres, clock):
 @pytest.fixture
 def pooled_url(database):
     """Return the URL of a PgBouncer in transaction mode, with one session of the server for all clients."""
+    with pgbouncer(database, sessions=1) as url:
+        yield url
+
+
+@contextmanager
+def pgbouncer(database, sessions):
     program, port = need_program("pgbouncer"), lasting_port()
     with tempfile.TemporaryDirectory() as folder:
         settings = " ".join(f"{name}={value}" for name, value in database.items())
@@ -225,7 +231,7 @@ def pooled_url(database):
         config.write_text(
             f"[databases]\n{database['dbname']} = {settings}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
             f"listen_port = {port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\n"
-            "default_pool_size = 1\n"
+            f"default_pool_size = {sessions}\n"
         )
         is_root = os.geteuid() == 0  # PgBouncer refuses to run as root
         if is_root:
