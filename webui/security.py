@@ -24,6 +24,8 @@ def _refuse_other_names() -> Response | None:
         return None
     # Not a page of ours: its links would carry the foreign name.
     text = f"This program does not answer to the name {request.host[:80]!a}, only to {', '.join(allowed)}.\n"
+    if "service" in current_app.extensions:
+        text += "Behind a proxy, start it with --token-file and --prefix, which can be /.\n"
     return Response(text, 400, mimetype="text/plain")
 
 
@@ -48,8 +50,15 @@ def _refuse_other_origins() -> None:
     # A client that isn't a browser sends neither header. "none" means that no page has caused the request.
     is_other_site = fetch_site is not None and fetch_site not in {"same-origin", "none"}
     is_other_origin = origin is not None and _host_of(origin) != request.host
-    if is_other_site or is_other_origin:
+    if is_other_site:
         abort(403, "This change was asked for by a page of another site, so it was not made.")
+    if is_other_origin:
+        abort(
+            403,
+            "This change seems to come from a page of another site, so it was not made: its Origin and Host "
+            "headers differ. A proxy must pass on the browser's Host header, with its port. "
+            "In nginx: proxy_set_header Host $http_host;",
+        )
 
 
 def _host_of(origin: str) -> str | None:

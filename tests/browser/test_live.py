@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from playwright.sync_api import Page, expect
 
-from jobqueue import JobQueue, RetryPolicy, SystemClock, WeightedBands
+from jobqueue import JobQueue, RetryPolicy, StoreError, SystemClock, WeightedBands
 from tests.browser.conftest import check_access
 from webui import create_app
 from webui.auth import Access, Grant, Role, hash_of
@@ -57,6 +57,13 @@ def live(tmp_path: Path) -> Iterator[LiveSite]:
         store.pause("video")
         yield site
         service.health.stop()
+
+
+@pytest.fixture
+def page(page: Page) -> Page:
+    """Tests share a page, which stands still if an earlier test has left the pointer on a row."""
+    page.mouse.move(0, 0)
+    return page
 
 
 def check_live(page: Page) -> None:
@@ -115,6 +122,8 @@ def test_an_operator_signs_in_and_looks_after_the_queue(page: Page, live: LiveSi
     page.get_by_role("button", name="Redrive 1").click()
     expect(notice).to_contain_text("redriven")
     assert [redrive.actor for redrive in live.store.redrives(dead)] == ["ada"]
+    page.get_by_role("button", name="Sign out").click()
+    expect(page.get_by_label("Token")).to_be_visible()
 
 
 def test_a_page_keeps_itself_up_to_date(page: Page, live: LiveSite) -> None:
@@ -221,6 +230,8 @@ def test_without_room_for_a_stream_a_page_asks_now_and_then(
     expect(page.locator("#pulse")).to_have_text("asks every 3 s")
     live.store.complete("J4", "J4:1", "sent")
     expect(page.locator(".tile.ok")).to_contain_text("2")
+    live.service.streams.leave()
+    expect(page.locator("#pulse")).to_have_text("live")
     complaints[:] = [text for text in complaints if "503" not in text]
 
 
@@ -323,3 +334,86 @@ def test_it_can_be_used_by_keyboard_alone(page: Page, live: LiveSite) -> None:
             break
     page.keyboard.press("Enter")
     expect(page.locator("#notice")).to_have_text("J6 is cancelled.")
+
+
+@pytest.mark.parametrize("width", [390, 1280])
+@pytest.mark.parametrize(
+    ("path", "button", "notice"),
+    [("/jobs", "cancel J5", "J5 is cancelled"), ("/", "pause mail", "Type mail is paused")],
+)
+def test_a_click_acts_on_what_the_pointer_was_put_on(page, live, *, path, button, notice, width):
+    page.set_viewport_size({"width": width, "height": 800})
+    page.goto(live.url + path)
+    page.get_by_role("button", name=button).hover()
+    with page.expect_response(lambda response: response.url.endswith(path) and "alarm" in response.text()):
+        live.store.submit_many(["alarm"] * 3)
+    expect(page.locator("#pulse")).to_have_text("stands still while you point")
+    page.mouse.down()
+    page.mouse.up()
+    expect(page.locator("#notice")).to_contain_text(notice)
+
+
+def test_an_update_on_its_way_waits_until_the_pointer_has_left(page, live):
+    held = []
+    page.goto(f"{live.url}/jobs")
+    page.route("**/live/jobs", lambda route: held.append(route), times=1)  # noqa: PLW0108 - no builtin method
+    while not held:
+        page.get_by_role("heading", level=1).hover()
+    page.get_by_role("button", name="cancel J5").hover()
+    live.store.submit("mail")
+    held[0].continue_()
+    expect(page.locator("#pulse")).to_have_text("stands still while you point")
+    expect(page.locator("#row-J7")).to_have_count(0)
+    page.mouse.move(0, 0)
+    expect(page.locator("#row-J7")).to_be_visible()
+
+
+def test_a_button_with_the_keyboards_focus_keeps_its_meaning(page, live):
+    page.goto(f"{live.url}/")
+    page.get_by_role("region", name="Types").get_by_role("link", name="mail").press("Tab")
+    live.store.submit_many(["alarm"] * 3)
+    expect(page.locator("#pulse")).to_have_text("stands still while you select")
+    page.keyboard.press("Enter")
+    expect(page.locator("#notice")).to_contain_text("Type mail is paused")
+
+
+def test_a_tap_asks_first_and_a_second_click_does_nothing(new_context, live):
+    page = new_context(has_touch=True).new_page()
+    page.goto(f"{live.url}/jobs")
+    page.on("dialog", lambda dialog: dialog.accept() if dialog.message == "Cancel J5?" else dialog.dismiss())
+    page.get_by_role("button", name="cancel J6").dispatch_event("click", {"detail": 2})
+    page.get_by_role("button", name="cancel J6").tap()
+    page.get_by_role("button", name="cancel J5").tap()
+    expect(page.locator("#notice")).to_have_text("J5 is cancelled.")
+    assert live.store.view("J6").status == "PENDING"
+
+
+@pytest.mark.parametrize("fault", ["proxy's 502", "no connection", "no answer", "store"])
+def test_in_an_outage_a_page_marks_its_numbers_and_comes_back(page, live, complaints, monkeypatch, fault):
+    def fail():
+        raise StoreError("it is down")
+
+    answers = {
+        "proxy's 502": lambda route: route.fulfill(status=502, body="<h1>Bad Gateway</h1>"),
+        "no connection": lambda route: route.abort(),
+        "no answer": lambda _: None,
+    }
+    page.goto(f"{live.url}/jobs")
+    if fault == "store":
+        monkeypatch.setattr(live.store, "stats", fail)
+    else:
+        page.route("**/live/jobs*", answers[fault])
+    expect(page.locator("#outage")).to_contain_text("these numbers are old", timeout=120_000)
+    expect(page.locator("#row-J6")).to_be_visible()
+    if fault == "store":
+        check_live(page)
+        with page.expect_response(re.compile("type=fax")):
+            page.get_by_label("Type", exact=True).fill("fax")
+
+    live.store.submit("fax")
+    monkeypatch.undo()
+    page.unroute("**/live/jobs*")
+    expect(page.locator("#row-J7")).to_be_visible()
+    expect(page.locator("#row-J6")).to_have_count(0 if fault == "store" else 1)
+    expect(page.locator("#outage")).to_be_empty()
+    complaints[:] = [text for text in complaints if not re.search("50[23]|ERR_|htmx", text)]

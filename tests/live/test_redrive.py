@@ -159,3 +159,19 @@ def test_the_filled_in_payload_is_no_correction(live: Any) -> None:
     assert live.store.payload("J1") == "c"
     assert "redrive" in page
     assert not re.search("retry_dead|bury", page)
+
+
+@pytest.mark.parametrize("older", [1, MOST_REDRIVEN, MOST_REDRIVEN + 1])
+@pytest.mark.parametrize("obstacle", ["permanent", "deadline"])
+def test_all_matching_gets_past_letters_that_cannot_be_redriven(live, obstacle, older):
+    ids = live.dead(older)
+    live.store.submit_many([{"type": "mail", "deadline_millis": BEGIN + 1}] * MOST_REDRIVEN)
+    if obstacle == "deadline":
+        live.clock.advance(1)
+    for lease in live.store.poll_many("w", 1000, MOST_REDRIVEN):
+        live.store.fail(lease.job_id, lease.token, permanent=True)
+
+    html = live.client.post("/live/dead/confirm", data={"which": "all"}).text
+    assert fields(html)["ids"].split() == ids[-MOST_REDRIVEN:]
+    assert f"{MOST_REDRIVEN} of the " in words(html)
+    assert ("More jobs match" in html) == (older > MOST_REDRIVEN)

@@ -72,9 +72,20 @@ def enter() -> BaseResponse | tuple[str, int]:
         path=url_for("live.overview"),
         httponly=True,
         samesite="Strict",
-        secure=request.is_secure,
+        secure=_uses_tls(),
     )
     return response
+
+
+def _uses_tls() -> bool:
+    """Return whether the browser uses TLS, which can end at a proxy. A forged header harms only its sender."""
+    headers = (request.headers.get(name, "") for name in ("Origin", "X-Forwarded-Proto"))
+    return request.is_secure or any(value.startswith("https") for value in headers)
+
+
+@live.context_processor
+def _sign_out_button() -> dict[str, bool]:
+    return {"can_sign_out": service().access.is_configured}
 
 
 @live.post("/sign-out")
@@ -87,4 +98,7 @@ def leave() -> BaseResponse:
 
 @live.errorhandler(StoreError)
 def _show_outage(error: StoreError) -> Response:
-    return problem(503, "The queue does not answer", f"{error}.")
+    response = problem(503, "The queue does not answer", f"{error}.")
+    if request.method == "GET":
+        response.headers["Refresh"] = "5"  # an error page has no script to bring it back
+    return response

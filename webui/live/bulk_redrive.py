@@ -6,13 +6,13 @@ those ids to `redrive_many`, so a job that has died in between isn't redriven un
 
 import re
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from flask import abort, render_template, request
 from werkzeug.wrappers import Response
 
-from jobqueue import JobQueueError, StoreError
+from jobqueue import JobQueueError, Redrivable, StoreError
 from jobqueue.ids import ID_PATTERN, job_number
 from webui.api.calls import service
 from webui.api.table import LARGEST_PAGE, MOST_REDRIVEN
@@ -48,11 +48,11 @@ def confirm() -> str:
     """Show which dead letters can be redriven, how many, and why the others can't; nothing has changed yet."""
     filters = _filters()
     if request.form.get("which") == "all":
-        ids, is_all = _matching_ids(filters)
+        rows, is_all = _matching(filters)
     else:  # the jobs of one group's button, or else the ticked ones
         ids = _checked_ids(request.form.get("group", "").split() or request.form.getlist("ids"))
+        rows = service().queue.redrivable(ids)
         is_all = True
-    rows = service().queue.redrivable(ids)
     return render_template(
         "live/confirm.html",
         ids=[row.job_id for row in rows if row.reason is None],
@@ -99,17 +99,31 @@ def _filters() -> dict[str, str]:
     return filters
 
 
-def _matching_ids(filters: dict[str, str]) -> tuple[list[str], bool]:
-    """Return up to `MOST_REDRIVEN` ids of dead letters that match the filters, and whether that is all."""
-    ids: list[str] = []
+def _matching(filters: dict[str, str]) -> tuple[list[Redrivable], bool]:
+    """Return the newest matching dead letters, oldest first, and whether that is all of them.
+
+    Only those that can be redriven count towards `MOST_REDRIVEN`. The others stay dead, so they would hide the
+    older ones each time.
+    """
+    rows: list[Redrivable] = []
+    room = MOST_REDRIVEN
+    for row in _newest_first(filters):
+        if row.reason is None:
+            if room == 0:
+                return rows[::-1], False
+            room -= 1
+        rows.append(row)
+    return rows[::-1], True
+
+
+def _newest_first(filters: dict[str, str]) -> Iterator[Redrivable]:
     cursor: str | None = None
     while True:
-        limit = min(LARGEST_PAGE, MOST_REDRIVEN - len(ids))
-        jobs, cursor = service().page(operator(), **filters, status="DEAD", after=cursor, limit=limit)
-        ids += [job.id for job in jobs]
-        is_all = cursor is None
-        if is_all or len(ids) >= MOST_REDRIVEN:
-            return sorted(ids, key=job_number), is_all
+        jobs, cursor = service().page(operator(), **filters, status="DEAD", after=cursor, limit=LARGEST_PAGE)
+        rows = service().queue.redrivable([job.id for job in jobs])
+        yield from sorted(rows, key=lambda row: job_number(row.job_id), reverse=True)
+        if cursor is None:
+            return
 
 
 def _checked_ids(given: list[str]) -> list[str]:

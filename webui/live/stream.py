@@ -13,7 +13,6 @@ from webui.api.calls import service
 from webui.failures import problem
 from webui.live.access import live
 from webui.live.service import Service
-from webui.live.snapshots import Snapshot
 
 KEEP_ALIVE_TICKS = 5
 """Ticks without a change before the stream sends a keep-alive. Only a write detects a closed tab."""
@@ -40,25 +39,22 @@ def stream() -> Response:
 def _events(shared: Service) -> Iterator[str]:
     """Check the queue once a tick until the server stops, and yield a message for each change."""
     yield ": welcome\n\n"
-    previous: Snapshot | None = None
+    previous = None
     quiet_ticks = 0
     while not shared.health.wait(shared.tick_seconds):  # it sleeps, and returns True once the server stops
-        snapshot = _snapshot_or(shared, fallback=previous)
+        try:
+            snapshot = shared.snapshots.current()
+        except StoreError:  # the page's own request fails too, and it then says that its numbers are old
+            yield ": no answer\n\n" if previous is None else "data: outage\n\n"
+            previous = None
+            continue
         quiet_ticks += 1
         # The first snapshot counts as a change: something can have happened since the page was made.
-        if snapshot is not None and (previous is None or not snapshot.is_like(previous)):
+        if previous is None or not snapshot.is_like(previous):
             quiet_ticks = 0
             yield f"data: {snapshot.stats.at}\n\n"
         elif quiet_ticks >= KEEP_ALIVE_TICKS:
             quiet_ticks = 0
             # A worker's "last seen" grows older even if nothing else changes.
-            shows_workers = snapshot is not None and shared.workers.recently_seen()
-            yield "data: workers\n\n" if shows_workers else ": nothing new\n\n"
+            yield "data: workers\n\n" if shared.workers.recently_seen() else ": nothing new\n\n"
         previous = snapshot
-
-
-def _snapshot_or(shared: Service, fallback: Snapshot | None) -> Snapshot | None:
-    try:
-        return shared.snapshots.current()
-    except StoreError:  # the next request for a page reports the error
-        return fallback

@@ -1,5 +1,5 @@
-// Keeps a page of the live queue up to date. It decides nothing: it hears that something has changed, and lets the
-// page ask for itself anew.
+// Keeps a page of the live queue up to date. When the server reports a change, the page asks for itself again. It
+// stands still while the operator aims at something, and keeps its last numbers through an outage.
 //
 // A browser opens few connections to one host, and a stream keeps one. So of all tabs that are seen, one listens
 // and tells the others; a hidden tab neither listens nor asks.
@@ -9,25 +9,92 @@
   const url = new URL(nav.dataset.stream, location.href).href;
   const channel = "BroadcastChannel" in window ? new BroadcastChannel(url) : null;
   const POLL = 3000;
+  const PATIENCE = 10000; // a server that hangs sends no error, so a quiet page asks this often, and waits this long
   const isFollowing = document.getElementById("live") !== null;
   let source = null,
     poll = 0,
     giveUp = null,
-    waiting = null;
+    waiting = null,
+    nextRefresh = 0,
+    shownAt = new Date(),
+    failed = null, // in an outage: the element whose request got no answer
+    isBehind = false, // an update was dropped, to keep the page still
+    hasJustTicked = false, // the pointer has hit its checkbox, and hasn't moved since
+    isTouch = false;
+  htmx.config.defaultTimeout = PATIENCE;
 
-  const pulse = (text) => {
-    const place = isFollowing && document.getElementById("pulse");
-    if (place && place.textContent !== text) place.textContent = text;
-  };
+  function say(id, text) {
+    const place = document.getElementById(id);
+    if (isFollowing && place.textContent !== text) place.textContent = text;
+  }
+
+  // An update can move another job to the place that the operator is about to click.
+  function whyStill() {
+    const has = (selector) => document.querySelector(`#live ${selector}`);
+    if (has("input:checked") || has(":is(a, button, [type=checkbox]):focus-visible")) return "select";
+    // After a tap, :hover stays where the finger was.
+    if (!isTouch && !hasJustTicked && has(':is(form, tr:has(a), a[href*="/live/jobs/"]):hover')) return "point";
+    return "";
+  }
+
+  function pulse() {
+    const why = isBehind && whyStill();
+    if (failed) say("pulse", "no answer");
+    else if (why) say("pulse", `stands still while you ${why}`);
+    else say("pulse", poll ? "asks every 3 s" : "live");
+    const since = clockOf(shownAt);
+    say("outage", failed ? `The queue doesn't answer, so these numbers are old (${since}). Retrying…` : "");
+  }
+
+  function refreshIn(millis) {
+    clearTimeout(nextRefresh);
+    nextRefresh = setTimeout(refresh, millis);
+  }
 
   function refresh() {
-    if (document.hidden) return;
+    if (document.hidden || !isFollowing) return;
+    refreshIn(PATIENCE);
     const live = document.getElementById("live");
-    if (live?.querySelector("input:checked")) pulse("stands still while you select");
-    else if (live?.hasAttribute("hx-get")) {
-      if (poll === 0) pulse("live");
-      htmx.trigger(live, "refresh");
-    } else if (!live && isFollowing) location.reload(); // what went wrong stands in its place
+    if (!live) location.reload(); // what went wrong stands in its place
+    else if (failed?.id === "filter") {
+      if (!failed.matches(".htmx-request")) failed.requestSubmit();
+    } else htmx.trigger(live, "refresh");
+  }
+
+  function noteOutage(event) {
+    failed = event.target;
+    refreshIn(POLL);
+    pulse();
+  }
+
+  // This decides when the answer arrives, since the pointer can have reached a button after the request left.
+  function checkAnswer(event) {
+    const { response } = event.detail.ctx;
+    if (response.status >= 500) {
+      event.preventDefault();
+      noteOutage(event);
+    } else if (response.raw.redirected) {
+      event.preventDefault();
+      location.reload(); // signed out
+    } else {
+      failed = null;
+      isBehind = event.target.id === "live" && whyStill() !== "";
+      if (isBehind) event.preventDefault();
+      else shownAt = new Date();
+      pulse();
+    }
+  }
+
+  function catchUp() {
+    if (!isBehind || whyStill()) return;
+    isBehind = false;
+    refresh();
+  }
+
+  // A finger gives no warning before it lands, and a double click's second half can land on the next page.
+  function checkClick(event) {
+    const question = event.target.closest?.("[data-question]")?.dataset.question;
+    if (question && (event.detail > 1 || (isTouch && !confirm(question)))) event.preventDefault();
   }
 
   function tick() {
@@ -36,23 +103,27 @@
   }
 
   function ask() {
-    pulse("asks every 3 s");
+    poll ||= setInterval(() => {
+      tick();
+      if (source?.readyState === EventSource.CLOSED) listen();
+    }, POLL);
+    pulse();
+  }
+
+  function stopAsking() {
     clearInterval(poll);
-    poll = setInterval(tick, POLL);
+    poll = 0;
   }
 
   function listen() {
     source = new EventSource(url);
     source.onopen = () => {
-      clearInterval(poll);
-      poll = 0;
-      pulse("live");
+      stopAsking();
+      pulse();
     };
     source.onmessage = tick;
-    // A refused stream is closed for good; a broken one comes back by itself.
-    source.onerror = () => {
-      if (source && source.readyState === EventSource.CLOSED) ask();
-    };
+    // The browser reopens a broken stream by itself, but not a refused one.
+    source.onerror = ask;
   }
 
   function begin() {
@@ -63,7 +134,7 @@
       return;
     }
     waiting = new AbortController();
-    pulse("live");
+    pulse();
     navigator.locks
       .request(
         url,
@@ -85,20 +156,20 @@
     waiting = null;
     source?.close();
     source = null;
-    clearInterval(poll);
+    stopAsking();
     giveUp?.();
     giveUp = null;
   }
 
   // Instants in the reader's own zone, without the date if it's today's; the title keeps date and UTC.
   const two = (number) => String(number).padStart(2, "0");
+  const clockOf = (at) => `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
   function local() {
     for (const time of document.querySelectorAll("time[datetime]")) {
       const at = new Date(time.dateTime);
       if (isNaN(at)) continue;
-      const clock = `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
       const date = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())} `;
-      const words = (at.toDateString() === new Date().toDateString() ? "" : date) + clock;
+      const words = (at.toDateString() === new Date().toDateString() ? "" : date) + clockOf(at);
       if (time.textContent !== words) time.textContent = words;
     }
   }
@@ -119,6 +190,21 @@
     }
   });
   document.addEventListener("htmx:after:swap", local);
+  document.addEventListener("htmx:after:request", checkAnswer);
+  document.addEventListener("htmx:error", noteOutage);
+  for (const name of ["pointermove", "pointerdown", "pointerleave"]) {
+    document.documentElement.addEventListener(name, (event) => {
+      isTouch = event.pointerType === "touch";
+      hasJustTicked = false;
+      catchUp();
+    });
+  }
+  addEventListener("change", (event) => {
+    hasJustTicked = event.target.type === "checkbox";
+    catchUp();
+  });
+  addEventListener("focusin", catchUp);
+  addEventListener("click", checkClick);
   addEventListener("click", (event) => {
     const button = event.target.closest?.("[data-copy]");
     if (!button) return;
@@ -132,5 +218,6 @@
     );
   });
   local();
+  refreshIn(PATIENCE);
   begin();
 })();
