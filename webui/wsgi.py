@@ -1,7 +1,7 @@
 """The API and the live pages for a production server: `gunicorn --threads 32 webui.wsgi:application`.
 
-The environment configures it. JOBKIT_DB and JOBKIT_TOKEN_FILE are required. JOBKIT_PREFIX, and the variables
-that `jobkit board --help` names, such as JOBKIT_MAX_ATTEMPTS, are optional.
+The environment configures it. JOBKIT_TOKEN_FILE is required, and so is JOBKIT_QUEUE or JOBKIT_DB.
+JOBKIT_PREFIX, and the variables that `jobkit board --help` names, such as JOBKIT_MAX_ATTEMPTS, are optional.
 """
 
 import os
@@ -13,45 +13,50 @@ from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 
 import click
 
+from jobqueue import JobQueue
 from webui.app import create_app
-from webui.live.health import Health
+from webui.live.gunicorn_worker import fit_to_gunicorn
 from webui.live.opening import Rules, open_shared
+from webui.live.own_queue import load_queue, queue_flag, rules_in_force
 from webui.live.rule_flags import rule_flags
 from webui.live.service import Service
 from webui.token_files import read_tokens
 
-_REQUIRED = {
-    "JOBKIT_DB": "the queue's address, such as postgresql://user@host/name",
-    # Behind a proxy every request comes from this machine, so a board's own tokens would prove nothing.
-    "JOBKIT_TOKEN_FILE": "a file with the lines that `jobkit token` prints",
-}
-
 
 def from_environment() -> WSGIApplication:
     """Open the queue that the environment names, and return the application that serves it."""
-    for name, meaning in _REQUIRED.items():
-        if not os.environ.get(name):
-            raise ValueError(f"{name} isn't set; set it to {meaning}")
-    url = os.environ["JOBKIT_DB"]
-    if url == "memory:":
-        raise ValueError("JOBKIT_DB: with memory: each process would have its own queue; name a database")
+    if not os.environ.get("JOBKIT_DB") and not os.environ.get("JOBKIT_QUEUE"):
+        raise ValueError(
+            "JOBKIT_DB isn't set; set it to the queue's address, such as postgresql://user@host/name, "
+            "or JOBKIT_QUEUE to your own queue, such as shop:queue"
+        )
+    # Behind a proxy every request comes from this machine, so a board's own tokens would prove nothing.
+    if not os.environ.get("JOBKIT_TOKEN_FILE"):
+        raise ValueError(
+            "JOBKIT_TOKEN_FILE isn't set; set it to a file with the lines that `jobkit token` prints"
+        )
     access = read_tokens(Path(os.environ["JOBKIT_TOKEN_FILE"]))
-    service = Service(open_shared(url, _rules()), access)
+    try:
+        queue = _open_queue.main([], standalone_mode=False)
+    except click.ClickException as error:
+        raise ValueError(f"in the environment: {error.format_message()}") from None
+
+    service = Service(queue, access)
     config = {"PREFIX": os.environ.get("JOBKIT_PREFIX", ""), "ALLOWED_HOSTS": None}  # None allows any host name
     app = create_app(config, service)
-    return _WithSweeper(app, service.health)
+    return _WithSweeper(app, service)
 
 
 class _WithSweeper:
-    """Wraps an application, to start the queue's sweeper thread at each process's first request.
+    """Wraps an application, to start the service's threads at each process's first request.
 
-    It can't start sooner: a server may fork after it has loaded the application, and threads don't survive
+    They can't start sooner: a server may fork after it has loaded the application, and threads don't survive
     that.
     """
 
-    def __init__(self, app: WSGIApplication, health: Health) -> None:
+    def __init__(self, app: WSGIApplication, service: Service) -> None:
         self._app = app
-        self._health = health
+        self._service = service
         self._lock = threading.Lock()
         self._sweeping_pids: set[int] = set()
 
@@ -59,20 +64,26 @@ class _WithSweeper:
         with self._lock:
             if os.getpid() not in self._sweeping_pids:
                 self._sweeping_pids.add(os.getpid())
-                self._health.sweep()
-                self._health.start()
+                self._service.health.sweep()
+                self._service.health.start()
+                if "gunicorn.socket" in environ:
+                    fit_to_gunicorn(self._service)
         return self._app(environ, start_response)
 
 
-def _rules() -> Rules:
-    """Return the queue's rules from the JOBKIT_* environment variables, validated like the flags."""
-    # A command that only returns its rules, run without arguments: click then reads the flags' variables.
-    command = click.command()(rule_flags(lambda rules: rules))
-    try:
-        rules: Rules = command.main([], standalone_mode=False)
-    except click.ClickException as error:
-        raise ValueError(f"in the environment: {error.format_message()}") from None
-    return rules
+@click.command()
+@queue_flag
+@rule_flags
+def _open_queue(queue_name: str | None, rules: Rules) -> JobQueue:
+    """Open the queue. As a command without arguments, it gets the flags' variables read and validated."""
+    if queue_name is not None:
+        queue = load_queue(queue_name, is_shared=True)
+        click.echo("\n".join(rules_in_force(queue_name, queue)), err=True)
+        return queue
+    url = os.environ["JOBKIT_DB"]
+    if url == "memory:":
+        raise ValueError("JOBKIT_DB: with memory: each process would have its own queue; name a database")
+    return open_shared(url, rules)
 
 
 _application = cache(from_environment)

@@ -13,7 +13,6 @@ import pytest
 
 from exercises.grader.judging.catalogue import find
 from jobqueue import open_queue
-from tests.databases import need_postgres
 from tests.exercises.classes import RIGHT, packed
 from tests.notebooks.conftest import NAMES, prose
 from tests.recipes.blocks import blocks_in, page, printed
@@ -62,17 +61,6 @@ def shell(processes):
     return Shell(processes)
 
 
-@pytest.fixture
-def database():
-    """Return the URL of an empty database."""
-    base, psycopg = need_postgres(), pytest.importorskip("psycopg")
-    name = f"recipe_{free_ports(1)[0]}"
-    with psycopg.connect(base, autocommit=True) as connection:
-        connection.execute(f"CREATE DATABASE {name}")
-        yield f"{base}{'&' if '?' in base else '?'}dbname={name}"
-        connection.execute(f"DROP DATABASE {name} WITH (FORCE)")
-
-
 def test_a_board_a_worker_and_the_demo_share_a_queue(shell):
     board, worker, load = printed(RUNNING, "jobkit demo-load").splitlines()
     server = shell.start(f"exec nohup {board}", "Ctrl-C stops it.")
@@ -119,12 +107,22 @@ def test_a_worker_opens_the_store_or_goes_through_the_board(shell):
 @pytest.mark.parametrize("workers", ["--workers 2", "--workers 1"])
 def test_gunicorn_serves_the_queue(shell, database, workers):
     need_program("gunicorn")
+    (shell.folder / "shop.py").write_text(printed(RUNNING, "# shop.py"))
     make_tokens(shell)
     install, export, _ = printed(RUNNING, "--workers 2").splitlines()
     shell.run(install, PIP_NO_INDEX="1", PIP_DISABLE_PIP_VERSION_CHECK="1")  # it's installed already
     export = export.replace("postgresql://jobs@db/shop", '"$URL"')
     shell.start(f"{export}\n{printed(RUNNING, workers).splitlines()[-1]}", "Booting worker", URL=database)
     assert shell.health() == {"ok": True, "problems": []}
+
+
+def test_a_worker_a_board_and_a_producer_share_the_projects_queue(shell):
+    (shell.folder / "shop.py").write_text(printed(RUNNING, "# shop.py"))
+    shell.processes.environment["JOBKIT_DB"] = "sqlite:///jobs.db"
+    lines = printed(RUNNING, "--queue shop:queue").splitlines()
+    worker, _ = (shell.start(line, "max_running_per_tenant=5") for line in lines)
+    shell.run("""python -c 'from shop import queue; queue.submit("mail", {"to": "bo"})'""")
+    shell.processes.wait_for(worker, "mail to bo")
 
 
 def backup_commands(store):

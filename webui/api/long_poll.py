@@ -7,55 +7,71 @@ limited number of places for claims that wait.
 import selectors
 import socket
 from collections.abc import Callable
+from contextlib import suppress
 
 from flask import request
 
-from jobqueue import Lease, MonotonicClock
+from jobqueue import JobQueueError, Lease, MonotonicClock
 from webui.live.service import Service
+from webui.live.waiting_claims import Wanted
 
-_LONGEST_SLEEP_MILLIS = 2000
-"""The most milliseconds that a waiting claim sleeps between polls, since a notification can get lost."""
+_LOOK_MILLIS = 500
+"""How often a waiting claim checks whether its client has hung up, or the server is stopping."""
 
 # On Unix, `select` refuses a descriptor above 1023, and `epoll` needs one of its own.
 _Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 
 
-def long_poll(service: Service, poll: Callable[[], list[Lease]], wait_millis: int) -> list[Lease]:
-    """Call `poll` until it returns leases or `wait_millis` have passed; only once if too many claims wait."""
-    leases = poll()
-    if leases or not wait_millis:
-        return leases
-    if not service.claims.enter():  # all places are taken
+def long_poll(
+    service: Service, poll: Callable[[], list[Lease]], wanted: Wanted, wait_millis: int
+) -> list[Lease]:
+    """Call `poll` until it returns leases or `wait_millis` have passed; only once if too many claims wait.
+
+    A client that has hung up gets no job, which would sit there until its lease expires.
+    """
+    if not wait_millis:
+        return poll()
+    if _has_hung_up():  # the request can have waited for a thread, or for a restart
         return []
-    try:
-        return _wait_for_leases(service, poll, wait_millis)
-    finally:
-        service.claims.leave()
+
+    leases = poll()
+    if not leases and service.claims.enter():
+        try:
+            leases = _wait_for_leases(service, poll, wanted, wait_millis)
+        finally:
+            service.claims.leave()
+
+    if leases and _has_hung_up():  # the poll can have waited for the store
+        for lease in leases:
+            with suppress(JobQueueError):  # then the lease expires
+                service.queue.release(lease.job_id, lease.token)
+        return []
+    return leases
 
 
-def _wait_for_leases(service: Service, poll: Callable[[], list[Lease]], wait_millis: int) -> list[Lease]:
+def _wait_for_leases(
+    service: Service, poll: Callable[[], list[Lease]], wanted: Wanted, wait_millis: int
+) -> list[Lease]:
     clock = MonotonicClock()
     ends_at = clock.now() + wait_millis
-    connection = request.environ.get("werkzeug.socket") or request.environ.get("gunicorn.socket")
-
-    def should_give_up() -> bool:
-        # A client that is gone must get no job: it would sit there until its lease expires.
-        return service.health.is_stopped or _is_gone(connection)
-
-    # `sleep` returns early when the queue announces a job. The first poll finds one that came before that.
-    with service.queue.listening(should_give_up) as sleep:
-        while not should_give_up():
-            leases = poll()
-            left_millis = ends_at - clock.now()
-            if leases or left_millis <= 0:
-                return leases
-            sleep(min(left_millis, _LONGEST_SLEEP_MILLIS))
+    with service.waiting_claims.in_line(wanted) as turn:
+        while (left_millis := ends_at - clock.now()) > 0:
+            should_poll = turn.wait(min(left_millis, _LOOK_MILLIS) / 1000)
+            if service.health.is_stopped or _has_hung_up():
+                break
+            if should_poll:
+                turn.clear()
+                if leases := poll():
+                    turn.set()  # there can be more jobs, for the next in line
+                    return leases
     return []
 
 
-def _is_gone(connection: socket.socket | None) -> bool:
-    """Return whether the client has closed its connection; False if the connection isn't known."""
-    if connection is None:
+def _has_hung_up() -> bool:
+    """Return whether the client has closed its connection; False if that can't be known."""
+    connection = request.environ.get("werkzeug.socket") or request.environ.get("gunicorn.socket")
+    # An HTTP/2 client can send frames at any time, and under TLS they can't be told from a hang-up.
+    if connection is None or request.environ["SERVER_PROTOCOL"].startswith("HTTP/2"):
         return False
     # A closed connection is readable, but has no bytes. MSG_PEEK leaves an open one's bytes for the server.
     try:

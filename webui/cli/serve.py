@@ -23,6 +23,7 @@ from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 from webui.jupyter.lab import JupyterFailedError, Links, is_installed, jupyter
 from webui.live.opening import Rules, own_token_file
+from webui.live.own_queue import load_queue, queue_flag, rules_in_force
 from webui.live.rule_flags import rule_flags
 from webui.live.service import Service, serving_queue
 from webui.running_boards import LOOPBACK, noted
@@ -135,9 +136,17 @@ def _reserved(jupyter_port: int | None) -> AbstractContextManager[object]:
     help="Who may use the API, as `jobkit token` prints it; or in JOBKIT_TOKEN_FILE.",
 )
 @click.option("--prefix", default="", help="The folder that a proxy gives the board, such as /user/ada/jobkit.")
+@queue_flag
 @rule_flags
 def board(
-    *, port: int | None, host: str, db: str | None, token_file: Path | None, prefix: str, rules: Rules
+    *,
+    port: int | None,
+    host: str,
+    db: str | None,
+    token_file: Path | None,
+    prefix: str,
+    queue_name: str | None,
+    rules: Rules,
 ) -> None:
     """Serve the board, and a live queue with its API, until Ctrl-C.
 
@@ -145,15 +154,21 @@ def board(
     keep other sites out.
     """
     if prefix and token_file is None:  # then only the board is served, without a live queue
-        if db is not None:
-            raise click.ClickException("--db: with --prefix the live queue needs --token-file, too.")
+        if db is not None or queue_name is not None:
+            flag = "--queue" if db is None else "--db"
+            raise click.ClickException(f"{flag}: with --prefix the live queue needs --token-file, too.")
         with _board(host, port, prefix=prefix) as url:
             say(f"The board:    {url}")
             _until_stopped()
         return
+    own_queue = None
+    if queue_name is not None:
+        own_queue = load_queue(queue_name, is_shared=False)
+        for line in rules_in_force(queue_name, own_queue):
+            say(line)
     try:
         with (
-            serving_queue(db, token_file, rules) as (service, tokens),
+            serving_queue(db, token_file, rules, own_queue) as (service, tokens),
             _board(host, port, service=service, prefix=prefix) as url,
         ):
             say(f"The board:    {url}")

@@ -2,8 +2,11 @@
 
 The queue
     opening.py       opens it; rule_flags.py has the flags for that
+    own_queue.py     imports a project's own queue instead, for --queue
     served_queue.py  the calls that the pages and the API need of it
     service.py       what they share between requests; with notices.py and slots.py
+    waiting_claims.py   wakes the workers' claims that wait for a job
+    gunicorn_worker.py  fits the service to gunicorn's threads, and stops it with gunicorn
     health.py        the health check, and the thread that sweeps the queue
 Watching it
     snapshots.py     one set of queries for all viewers

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from jobqueue import (
+    JobQueue,
     JobView,
     MonotonicClock,
     SystemClock,
@@ -24,6 +25,7 @@ from webui.live.served_queue import ServedQueue
 from webui.live.sightings import Sightings
 from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots
 from webui.live.snapshots import TICK_MILLIS, Snapshots
+from webui.live.waiting_claims import WaitingClaims
 from webui.token_files import own_tokens, read_tokens
 
 ENOUGH_CHARACTERS = 1024 * 1024
@@ -71,6 +73,7 @@ class Service:
         self.health = Health(queue, self.snapshots, self.wall, monotonic)
         self.streams = Slots(most_streams)
         self.claims = Slots(most_claims)
+        self.waiting_claims = WaitingClaims(queue)
         self.notices = Notices()
 
     def page(
@@ -116,9 +119,11 @@ def _as_many_as_fit(jobs: list[JobView]) -> list[JobView]:
 
 @contextmanager
 def serving_queue(
-    url: str | None, token_file: Path | None, rules: Rules = DEFAULT_RULES
+    url: str | None, token_file: Path | None, rules: Rules = DEFAULT_RULES, own_queue: JobQueue | None = None
 ) -> Iterator[tuple[Service, dict[Role, str]]]:
     """Open a queue for serving, and sweep it in the background, until the `with` block ends.
+
+    With `own_queue`, serve that in place of `url` and `rules`.
 
     Yields:
         The service, and the tokens by role that were generated because none are configured, for the caller to
@@ -130,7 +135,7 @@ def serving_queue(
         access, tokens = own_tokens(own_token_file())
     else:
         access = read_tokens(token_file)
-    queue = open_shared(url, rules)
+    queue = open_shared(url, rules) if own_queue is None else own_queue
     service = Service(queue, access)
     service.health.start()
     try:

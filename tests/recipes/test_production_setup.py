@@ -1,0 +1,246 @@
+"""The manual's production set-up, as printed: shop.py, two gunicorn servers and nginx with TLS, on PostgreSQL.
+
+Only ports, the certificate's folder and the database's URL are replaced.
+"""
+
+import json
+import re
+import signal
+import ssl
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from http.client import HTTPSConnection
+
+import pytest
+
+from jobqueue import open_queue
+from tests.recipes.blocks import page, printed
+from tests.recipes.processes import PATIENCE
+from tests.recipes.test_commands import Shell, make_tokens
+from tests.systems import need_library, need_program
+from tests.worker.boards import lasting_port, until
+
+pytestmark = [pytest.mark.slow, pytest.mark.store]
+
+RUNNING = page("docs/running.md")
+API, PAGES = "--workers 2", "--workers 1"
+WORKER = printed(RUNNING, "--queue shop:queue").splitlines()[0]
+NGINX = """
+daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
+http {
+    access_log off; client_body_temp_path temp; proxy_temp_path temp;
+    fastcgi_temp_path temp; uwsgi_temp_path temp; scgi_temp_path temp;
+    include jobkit.conf;
+}
+"""
+CERTIFICATE = """openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout jobs.key
+    -out jobs.crt -subj /CN=jobs -addext subjectAltName=IP:127.0.0.1"""
+
+
+class Site:
+    """The running set-up. `flags` are added to gunicorn's."""
+
+    def __init__(self, processes, database, flags=""):
+        need_program("gunicorn"), need_program("openssl")
+        self.processes = processes
+        self.flags = flags
+        folder = processes.folder
+        processes.environment |= {"URL": database, "SSL_CERT_FILE": str(folder / "jobs.crt")}
+        (folder / "shop.py").write_text(printed(RUNNING, "# shop.py"))
+        self.tokens, _ = make_tokens(Shell(processes))
+        table = processes.run("jobkit", "token", "--name", "calm", "--role", "producer", "--tenants", "calm")
+        self.tokens["calm"] = re.search(r"^#.* (\S+)$", table, re.MULTILINE)[1]
+        with (folder / "tokens.toml").open("a") as file:
+            file.write(table)
+
+        self.ports = {}
+        self.servers = {}
+        for server in (API, PAGES):
+            self.ports[server] = lasting_port()
+            self.serve(server)
+
+        processes.run(*CERTIFICATE.split())
+        self.tls = ssl.create_default_context(cafile=folder / "jobs.crt")
+        self.port = lasting_port()
+        self.url = f"https://127.0.0.1:{self.port}"
+        block = printed(RUNNING, "proxy_pass").replace("listen 443", f"listen 127.0.0.1:{self.port}")
+        block = block.replace(":8000", f":{self.ports[API]}").replace(":8001", f":{self.ports[PAGES]}")
+        (folder / "jobkit.conf").write_text(block.replace("/etc/ssl", str(folder)))
+        (folder / "nginx.conf").write_text(NGINX)
+        self.start_nginx()
+
+    def start(self, line):
+        export = printed(RUNNING, API).splitlines()[1].replace("postgresql://jobs@db/shop", '"$URL"')
+        return self.processes.start("sh", "-ec", f"{export}\nexec {line}")
+
+    def serve(self, server):
+        line = re.sub(":800[01]", f":{self.ports[server]}", printed(RUNNING, server).splitlines()[-1])
+        self.servers[server] = self.start(f"{line} {self.flags}")
+        for words in ("Listening at", "rules of shop:queue"):
+            self.processes.wait_for(self.servers[server], words)
+
+    def start_nginx(self):
+        self.nginx = self.start(f'{need_program("nginx")} -e stderr -p "$PWD" -c nginx.conf')
+
+        def is_healthy():
+            assert self.nginx.poll() is None, self.processes.said(self.nginx)
+            with suppress(OSError):
+                return self.send("/healthz").status == 200
+
+        until(is_healthy, PATIENCE)
+
+    def send(self, path, body=None, **headers):
+        """Return the response, which stays open until the test ends."""
+        connection = HTTPSConnection("127.0.0.1", self.port, context=self.tls, timeout=PATIENCE)
+        self.processes.enter_context(closing(connection))
+        headers |= {"Content-Type": "application/x-www-form-urlencoded"}
+        connection.request("GET" if body is None else "POST", path, body, headers)
+        return self.processes.enter_context(connection.getresponse())
+
+    def call(self, who, path, **fields):
+        answer = self.send(f"/api/v1{path}", json.dumps(fields), Authorization=f"Bearer {self.tokens[who]}")
+        return answer.status, json.load(answer)
+
+    def stream(self):
+        return self.send("/live/stream", Cookie=f"jobkit_token={self.tokens['O']}")
+
+
+def test_an_operator_signs_in_and_out_and_other_sites_are_refused(processes, database):
+    site = Site(processes, database)
+    form = f"token={site.tokens['O']}"
+    assert site.send("/live/sign-in", form, Origin="https://other.example").status == 403
+    answer = site.send("/live/sign-in", form, Origin=site.url)
+    assert (answer.status, answer.headers["Location"]) == (303, "/live/")
+    cookie, *attributes = answer.headers["Set-Cookie"].split("; ")
+    assert "Secure" in attributes
+    assert b"Sign out" in site.send("/live/", Cookie=cookie).read()
+    assert "Max-Age=0" in site.send("/live/sign-out", "", Cookie=cookie, Origin=site.url).headers["Set-Cookie"]
+
+
+@pytest.mark.parametrize("flags", ["", "--preload"])
+def test_open_requests_leave_threads_free_and_end_with_the_server(processes, database, flags):
+    """A request that held up the stop would be killed before its 30 s are over, and get nginx's 502."""
+    site = Site(processes, database, f"--workers 1 --graceful-timeout 15 {flags}")
+    streams = [site.stream() for _ in range(9)]
+    assert [stream.status for stream in streams] == [200] * 8 + [503]
+    with ThreadPoolExecutor(34) as threads:
+        fields = {"capabilities": ["rare"], "waitMillis": 30_000}
+        claims = [threads.submit(site.call, "W", "/leases/claim", **fields) for _ in range(34)]
+        until(lambda: sum(claim.done() for claim in claims) >= 18, PATIENCE)
+        assert site.call("P", "/jobs", type="mail")[0] == 201
+        assert sum(not claim.done() for claim in claims) == 16
+        for server in site.servers.values():
+            server.terminate()
+        assert [claim.result() for claim in claims] == [(200, {"leases": []})] * 34
+    assert [server.wait(PATIENCE) for server in site.servers.values()] == [0, 0]
+    assert "Worker exiting" in processes.said(site.servers[PAGES])
+    assert "SIGKILL" not in processes.said(site.servers[PAGES])
+
+
+TASKS = """
+import time
+def report(context):
+    time.sleep(0.3)
+    if context.lease.job_id.endswith("7") and context.lease.attempt == 1:
+        raise ConnectionError
+    return context.lease.token
+handlers = {"report": report}
+"""
+# As each hand-out commits, the database itself notes what is running.
+WITNESS = """
+CREATE TABLE public.seen (of_tenant int, of_type int, retries int);
+CREATE FUNCTION public.note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+    INSERT INTO public.seen
+    SELECT count(*) FILTER (WHERE tenant = NEW.tenant), count(*) FILTER (WHERE type = NEW.type),
+        count(*) FILTER (WHERE type = NEW.type AND attempts > 1)
+    FROM jobkit.jobs WHERE status = 'RUNNING';
+    RETURN NULL;
+END $$;
+CREATE CONSTRAINT TRIGGER note AFTER UPDATE ON jobkit.jobs INITIALLY DEFERRED FOR EACH ROW
+WHEN (NEW.generation > OLD.generation) EXECUTE FUNCTION public.note();
+"""
+
+
+class Fleet:
+    """Workers for the type "report", and two tenants that keep them busy."""
+
+    NAMES = ("direct-1", "direct-2", "http-1", "http-2")
+
+    def __init__(self, site, queue):
+        self.site = site
+        self.queue = queue
+        self.workers = {}
+        self.reports = []
+
+    def start(self, name):
+        over_http = f"jobkit worker --url {self.site.url} --token {self.site.tokens['W']} --threads 4"
+        line = over_http if name.startswith("http") else WORKER
+        self.workers[name] = self.site.start(f"{line} --handlers tasks --lease 3 --id {name}")
+
+    def keep_busy_until(self, condition):
+        def submit_and_check():
+            if len(self.queue.list_jobs(status="PENDING", type="report")) < 20:
+                jobs = [{"type": "report", "priority": n % 3 - 1, "cost": n + 1} for n in range(10)]
+                for who in ("P", "calm"):
+                    _, answer = self.site.call(who, "/jobs/batch", jobs=jobs)
+                    self.reports += [row["jobId"] for row in answer["rows"]]
+            return condition()
+
+        until(submit_and_check, PATIENCE)
+
+    def wait_until_working(self, name):
+        self.keep_busy_until(
+            lambda: any(job.worker_id.startswith(name) for job in self.queue.list_jobs(status="RUNNING"))
+        )
+
+
+def test_a_soak_with_a_flood_kills_and_restarts_loses_no_job_and_exceeds_no_limit(processes, database):
+    site = Site(processes, database)
+    queue = processes.enter_context(open_queue(database))
+    witness = processes.enter_context(need_library("psycopg").connect(database, autocommit=True))
+    queue.stats(), queue.list_jobs()  # the indexes
+    witness.execute(WITNESS)
+    (processes.folder / "tasks.py").write_text(TASKS)
+
+    mail = {"type": "mail", "payload": {"to": "bo"}}
+    assert site.call("P", "/jobs/batch", jobs=[mail] * 999)[0] == 200
+    assert [site.call(who, "/jobs", **mail)[0] for who in ("P", "P", "calm")] == [201, 429, 201]
+    site.start(WORKER)
+    until(lambda: queue.view("J200").status == "SUCCEEDED", PATIENCE)
+    assert queue.view("J1001").status == "SUCCEEDED", "the calm tenant doesn't wait for the flood"
+
+    def peaks():
+        return witness.execute("SELECT max(of_tenant), max(of_type), max(retries) FROM seen").fetchone()
+
+    fleet = Fleet(site, queue)
+    for name in Fleet.NAMES:
+        fleet.start(name)
+    site.stream()
+    for name in Fleet.NAMES:
+        fleet.wait_until_working(name)
+        processes.kill(fleet.workers[name])
+        fleet.start(name)
+    for stop in (signal.SIGTERM, signal.SIGKILL):
+        fleet.wait_until_working("http")
+        for server, process in site.servers.items():
+            process.send_signal(stop)
+            process.wait(PATIENCE)
+            processes.kill(process)
+            site.serve(server)
+    fleet.wait_until_working("http")
+    processes.kill(site.nginx)
+    site.start_nginx()
+    fleet.keep_busy_until(lambda: peaks()[0] >= 5 and peaks()[1] >= 8)
+    witness.execute(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
+        "WHERE datname = current_database() AND application_name = 'jobkit'"
+    )
+    queue.close()
+
+    until(lambda: queue.stats().by_status["SUCCEEDED"] == 1001 + len(fleet.reports), 2 * PATIENCE)
+    assert queue.stats().attempts_expired > 0
+    for job_id in fleet.reports:
+        (done,) = (attempt for attempt in queue.history(job_id) if attempt.outcome == "succeeded")
+        assert queue.view(job_id).result == f"{job_id}:{done.generation}"
+    # Beside at most 7 first attempts, the budget allows 2 retries.
+    assert peaks() in {(5, 8, 1), (5, 8, 2)}

@@ -1,0 +1,58 @@
+"""Imports a user's module, for its handlers or its queue, and explains why that failed."""
+
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from importlib import import_module
+from pathlib import Path
+from types import ModuleType
+
+from jobqueue.arguments import error_text
+from jobqueue.wording import masked
+from jobqueue.worker.handler_calls import traceback_of
+from webui.name_clashes import name_clashes
+
+
+class HandlersError(Exception):
+    """A user's module, or its handlers, couldn't be loaded. The message says why.
+
+    Attributes:
+        traceback: where the module's import failed; empty if it didn't.
+    """
+
+    def __init__(self, message: str, traceback: str = "") -> None:
+        super().__init__(message)
+        # It quotes the module's source, where a store's URL can have a password.
+        self.traceback = "\n".join(masked(line) for line in traceback.split("\n"))
+
+
+def import_own(module: str) -> ModuleType:
+    """Import a module, from the present folder too; raise `HandlersError` if that fails."""
+    folder = str(Path.cwd())
+    if folder not in sys.path:  # an installed command does not look there by itself
+        sys.path.insert(0, folder)
+    try:
+        return import_module(module)
+    except ModuleNotFoundError as error:
+        # What is missing can be the module or a package above it, or else something that it imports.
+        if error.name and f"{module}.".startswith(f"{error.name}."):
+            raise HandlersError(f"no module {error.name!a} in {folder} or among what is installed") from error
+        raise HandlersError(
+            f"{module} needs {error.name!a}, which is not installed", traceback_of(error)
+        ) from error
+    except (Exception, SystemExit) as error:  # whatever the module does when it is imported
+        raise HandlersError(f"{module} can't be imported: {error_text(error)}", traceback_of(error)) from error
+
+
+@contextmanager
+def explaining_clashes() -> Iterator[None]:
+    """Add to the block's `HandlersError` which of the user's packages the kit's own hide."""
+    try:
+        yield
+    except HandlersError as error:
+        clashes = name_clashes(error.__cause__)
+        if not clashes:
+            raise
+        # "Not installed" would be wrong for a module that is only hidden.
+        problem = error.__cause__ if isinstance(error.__cause__, ModuleNotFoundError) else error
+        raise HandlersError(f"{problem}. {' '.join(clashes)}", error.traceback) from error

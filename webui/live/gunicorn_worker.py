@@ -1,0 +1,39 @@
+"""Fits a `Service` to the gunicorn process that serves it.
+
+Event streams and waiting claims each hold a thread for long. So they must leave threads for other requests, and
+end when the process stops: gunicorn waits for them, and serves nobody meanwhile.
+
+WSGI tells an application neither fact, and gunicorn's hooks need a configuration file. So this reads both from
+gunicorn's worker object. A signal handler of our own would miss `--max-requests`, and be lost with `--preload`.
+"""
+
+import inspect
+import threading
+import traceback
+from typing import Any
+
+from webui.live.service import Service
+from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots
+
+_LOOK_SECONDS = 0.2
+
+
+def fit_to_gunicorn(service: Service) -> None:
+    """Limit a service's open requests, and stop it with the process. Call it in gunicorn's first request."""
+    from gunicorn.workers.base import Worker  # noqa: PLC0415 - only where it's the server
+    from gunicorn.workers.base_async import AsyncWorker  # noqa: PLC0415
+
+    callers = [frame.f_locals.get("self") for frame, _ in traceback.walk_stack(inspect.currentframe())]
+    worker = next((caller for caller in callers if isinstance(caller, Worker)), None)
+    if worker is None:  # a middleware has moved the request to another thread
+        return
+    if not isinstance(worker, AsyncWorker):  # which has no fixed number of threads
+        service.claims = Slots(min(MOST_CLAIMS, worker.cfg.threads // 2))
+        service.streams = Slots(min(MOST_STREAMS, worker.cfg.threads // 4))
+    threading.Thread(target=_stop_with, args=(worker, service), name="gunicorn", daemon=True).start()
+
+
+def _stop_with(worker: Any, service: Service) -> None:
+    while not service.health.wait(_LOOK_SECONDS):
+        if not worker.alive:
+            service.health.stop()

@@ -1,0 +1,156 @@
+"""`--queue shop:queue`: imports a project's queue, checks that a command can run it, and lists its rules."""
+
+# ruff: noqa: SLF001 - a queue's clock, options and database aren't public
+
+import inspect
+import re
+from dataclasses import fields, is_dataclass
+from typing import Any
+
+import click
+from click.core import ParameterSource
+
+from jobqueue import JobQueue, StoreError, StrictPriority, SystemClock
+from jobqueue.arguments import error_text
+from jobqueue.wording import masked
+from jobqueue.worker.handler_calls import traceback_of
+from webui.handlers.importing import HandlersError, explaining_clashes, import_own
+
+_NAME = re.compile(r"(?P<module>\w[\w.-]*?)(\.py)?:(?P<attribute>\w+)(\(\))?")
+
+queue_flag = click.option(
+    "--queue",
+    "queue_name",
+    metavar="MODULE:NAME",
+    envvar="JOBKIT_QUEUE",
+    show_envvar=True,
+    help="Your own queue object, or a function that returns one, such as shop:queue. It sets the store and all "
+    "rules.",
+)
+
+
+def split_name(name: str) -> tuple[str, str]:
+    """Return the module and the attribute in a value of --queue."""
+    if match := _NAME.fullmatch(name):
+        return match["module"], match["attribute"]
+    expected = "expected MODULE:NAME, such as shop:queue"
+    if re.fullmatch(r"[\w.,-]+", name):
+        raise _refusal(
+            f"{expected}, found {name!a}. To work on only some jobs, use jobkit worker --types {name}"
+        )
+    raise _refusal(f"{expected}. For a store's URL, use --db or JOBKIT_DB")  # which can have a password
+
+
+def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQueue:
+    """Return the queue that --queue names, unless the running command or its flags rule it out.
+
+    Args:
+        name: such as "shop:queue".
+        is_shared: other processes must see the same jobs.
+        is_worker: the command applies --timeout itself.
+    """
+    for flag in ("db", "url", "token"):
+        if _source_of(flag) is ParameterSource.COMMANDLINE:
+            raise _refusal(f"it opens its own store, so it can't be combined with --{flag}; give one of them")
+
+    queue = _import_queue(name)
+    if not isinstance(queue._time, SystemClock):
+        raise _refusal(
+            f"{name} has a {type(queue._time).__name__}, but leases and retries need real time here. "
+            "Leave the clock out, or pass a SystemClock"
+        )
+    if is_shared and not hasattr(queue, "_database"):
+        raise _refusal(
+            f"{name} is in memory, so each process would have its own queue. "
+            'Open a database, such as open_queue("sqlite:///jobs.db")'
+        )
+    _refuse_contradictions(name, queue, is_worker=is_worker)
+    return queue
+
+
+def _import_queue(name: str) -> JobQueue:
+    try:
+        with explaining_clashes():
+            found = _find(name)
+    except HandlersError as error:
+        if isinstance(error.__cause__, StoreError):  # no wrong usage: it exits with 1, as it does for --db
+            raise click.ClickException(f"{name}: {error.__cause__}") from error
+        raise _refusal(f"{masked(str(error))}\n{error.traceback}".rstrip()) from error
+    if not isinstance(found, JobQueue):
+        raise _refusal(
+            f"{name} gives an object of type {type(found).__name__}; "
+            "expected a queue from open_queue, or a function that returns one"
+        )
+    return found
+
+
+def _find(name: str) -> object:
+    """Return the object of this name; of a function, its result."""
+    module_name, attribute = split_name(name)
+    module = import_own(module_name)
+    if not hasattr(module, attribute):
+        raise HandlersError(f"{module_name} has no {attribute!a}; name a queue, or a function that returns one")
+    found = getattr(module, attribute)
+    if inspect.iscoroutinefunction(found):
+        raise HandlersError(f"{name} is async; name a queue, or a plain function that returns one")
+    try:
+        return found() if callable(found) else found
+    except (Exception, SystemExit) as error:  # whatever the user's function does
+        raise HandlersError(f"calling {name} failed: {error_text(error)}", traceback_of(error)) from error
+
+
+def _refuse_contradictions(name: str, queue: JobQueue, *, is_worker: bool) -> None:
+    """Refuse a flag of `rule_flags.py`, or its variable, whose value isn't the queue's."""
+    options = queue._options
+    in_force: dict[str, Any] = {
+        "max_attempts": options.policy.max_attempts,
+        "backoff": _seconds(options.policy.base_backoff_millis),
+        "max_backoff": _seconds(options.policy.max_backoff_millis),
+        "timeout": _seconds(options.max_run_millis),
+        "order": "strict" if isinstance(options.scheduler, StrictPriority) else "fair",
+        "aging": _seconds(options.scheduler.aging_millis),
+    }
+    for parameter, value in in_force.items():
+        given = click.get_current_context().params[parameter]
+        source = _source_of(parameter)
+        if source is ParameterSource.DEFAULT or given == value:
+            continue
+        if parameter == "timeout" and is_worker and (value is None or given < value):
+            continue
+        flag = f"--{parameter.replace('_', '-')}"
+        if source is ParameterSource.ENVIRONMENT:
+            flag = f"JOBKIT_{parameter.upper()}"
+        raise _refusal(f"{flag} is {given}, but {name} has {value}. Leave {flag} out, and set it on the queue")
+
+
+def _seconds(millis: int | None) -> float | None:
+    return None if millis is None else millis / 1000
+
+
+def _source_of(parameter: str) -> ParameterSource | None:
+    return click.get_current_context().get_parameter_source(parameter)
+
+
+def _refusal(message: str) -> click.UsageError:
+    flag = "JOBKIT_QUEUE" if _source_of("queue_name") is ParameterSource.ENVIRONMENT else "--queue"
+    return click.UsageError(f"{flag}: {message}")
+
+
+def rules_in_force(name: str, queue: JobQueue) -> list[str]:
+    """Return lines that say where a queue's jobs are, and which options it has."""
+    store = masked(queue._database.name) if hasattr(queue, "_database") else "memory"
+    defaults = JobQueue()._options.as_keywords()
+    lines = [f"rules of {name}, in {store}:"]
+    for option, value in queue._options.as_keywords().items():
+        if option in {"policy", "scheduler"} or value != defaults[option]:
+            lines.append(f"- {option}: {_describe(value)}")
+    return lines
+
+
+def _describe(value: object) -> str:
+    """Return an option's `repr`, without the fields that aren't set."""
+    if not is_dataclass(value) or isinstance(value, type):
+        return repr(value)
+    settings = {field.name: getattr(value, field.name) for field in fields(value) if field.repr}
+    shown = ", ".join(f"{name}={setting}" for name, setting in settings.items() if setting is not None)
+    return f"{type(value).__name__}({shown})"
