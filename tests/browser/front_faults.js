@@ -7,12 +7,13 @@
   const walker = document.createTreeWalker(document.querySelector("#frame"), NodeFilter.SHOW_TEXT);
   while (walker.nextNode()) {
     const { parentElement: one, data } = walker.currentNode, range = new Range();
-    if (!data.trim() || !isShown(one) || one.closest(".unseen, #caption, .lost")) continue;
+    if (!data.trim() || !isShown(one) || one.closest(".unseen, .lost")) continue;
+    if (one.closest("#caption") && !one.closest("#comparison")) continue;
     if (parseFloat(getComputedStyle(one).fontSize) < 11.9) found.push(`small: ${data}`);
     if (one.closest(".chip")) continue;
     range.selectNode(walker.currentNode);
     for (const box of range.getClientRects()) {
-      const around = one.closest(".record, .tray, .action, #bank, #drawer")?.getBoundingClientRect() ?? frame;
+      const around = one.closest(".record, .tray, .action, #bank, #drawer, th, td")?.getBoundingClientRect() ?? frame;
       if (box.left < around.left || box.right > around.right || box.bottom > around.bottom + 1) found.push(`cut: ${data}`);
       boxes.push([one, data.trim(), box, box.height * 0.2]);  // a line is higher than its letters
     }
@@ -26,7 +27,7 @@
       if (across > 2 && down > 1 && !other.contains(one)) found.push(`overlap: ${name} | ${second}`);
     }
   });
-  if (boxes.length < 50) found.push("there is next to nothing");
+  if (boxes.length < (document.querySelector(".held") ? 35 : 50)) found.push("there is next to nothing");
   if (document.documentElement.scrollWidth > innerWidth) found.push("wider than the window");
   return found;
 };

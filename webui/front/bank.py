@@ -1,11 +1,15 @@
 """The bank that invoices are paid to. The queue can't see it, and can't undo a payment."""
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Container
 from dataclasses import dataclass
 from typing import Literal
 
 from jobqueue import Lease
+
+# The picture has room for so many missed calls, of so many invoices.
+MOST_CALLS = 24
+MOST_CALLERS = 8
 
 
 class BankDownError(Exception):
@@ -28,19 +32,29 @@ class Bank:
         self.on_repeat = on_repeat
         self.is_up = True
         self.missed_calls = 0
+        self.first_calls = Counter[str]()  # the first of those, by job id
         self.paid_twice = 0
         self.ledger = deque[Payment](maxlen=9)  # newest first
         self.payments: dict[str, Payment] = {}  # by job id
 
-    def connect(self) -> None:
-        """Answer a call, or raise `BankDownError`."""
+    def switch(self, *, is_up: bool) -> None:
+        """Go up or down, and count missed calls from zero again."""
+        self.is_up = is_up
+        self.missed_calls = 0
+        self.first_calls.clear()
+
+    def connect(self, job_id: str) -> None:
+        """Answer a call about an invoice, or raise `BankDownError`."""
         if not self.is_up:
             self.missed_calls += 1
+            has_room = job_id in self.first_calls or len(self.first_calls) < MOST_CALLERS
+            if has_room and self.missed_calls <= MOST_CALLS:
+                self.first_calls[job_id] += 1
             raise BankDownError("the bank is down")
 
     def pay(self, lease: Lease, key: str | None) -> None:
         """Pay an invoice, unless it was already paid with the same idempotency key."""
-        self.connect()
+        self.connect(lease.job_id)
         earlier = self.payments.get(lease.job_id)
         if earlier is None:
             payment = Payment(lease, key, "paid")

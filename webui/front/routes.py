@@ -8,6 +8,9 @@ A *world* is one visitor's simulation, and its name is 16 hexadecimal digits. Th
 of them in memory. The visitor unlocks a *card* for each trouble that they cause. A cookie names their last
 world, and keeps their cards in case the server forgets that world: "0123456789abcdef:twice.zombie-cured".
 The *bare* page is the one that a lesson shows in a frame, and it neither reads nor sets that cookie.
+
+The page adds `guided=1` to each move, and then each first discovery holds the clock. Without it, only
+the first double payment does, so a script's ticks keep the clock going.
 """
 
 import re
@@ -71,6 +74,7 @@ def move() -> Response:
     address = url_for("front.bare_page" if is_bare else "front.page", world=name)
 
     with world.lock:
+        world.is_guided = "guided" in request.values
         play(world, request.form.get("move", ""))
         if requested and not existing:
             world.caption.show(News("forgotten"))
@@ -100,8 +104,6 @@ def play(world: World, move: str) -> None:
         except UnknownMoveError:
             abort(422, "The front page has no such button. Load the page again.")
     elif not world.is_stopped:
-        if "reading" in request.form:  # the keyboard's focus is in the caption, so its text must stay longer
-            world.caption.extend()
         world.catch_up(visitors().real_time.now())
 
 

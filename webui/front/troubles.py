@@ -5,8 +5,17 @@ visitor's cookie, and name messages in `caption.html`.
 """
 
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from webui.front.workers import Cure
+
+
+class Measure(NamedTuple):
+    """A column of the comparison without and with a cure."""
+
+    name: str  # in `Trial.measure`
+    label: str
+    unit: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,6 +29,9 @@ class Trouble:
     cure: Cure
     cure_title: str
     cure_does: str  # what the cure does, and what it doesn't
+    measures: tuple[Measure, ...] = ()  # the cure's gain, its cost, and what else makes those add up
+    head_start: int = 0  # in a replay, the cure is on so many milliseconds before the trouble's cause
+    builds_up: int = 0  # its picture is held no sooner than so many milliseconds after its cause
 
 
 TROUBLES = {
@@ -40,6 +52,8 @@ TROUBLES = {
         cure=Cure.KEY,
         cure_title="Idempotency key",
         cure_does="The job still runs twice, but the bank pays once.",
+        measures=(Measure("payments", "payments"), Measure("keys", "keys the bank must store")),
+        head_start=86_400_000,  # the first payment needs the key too, however long ago it was
     ),
     "crash": Trouble(
         title="A stuck job",
@@ -48,7 +62,12 @@ TROUBLES = {
         story="late_poll",
         cure=Cure.HEARTBEATS,
         cure_title="Heartbeats",
-        cure_does="Leases can be short, so the job is back sooner.",
+        cure_does="Workers keep saying “still here”, so leases can be short.",
+        measures=(
+            Measure("stuck", "time stuck", " s"),
+            Measure("heartbeats", "extra calls to the queue"),
+        ),
+        head_start=3000,  # longer than any job, since a worker chooses its lease when it polls
     ),
     "dead": Trouble(
         title="A dead letter",
@@ -58,6 +77,7 @@ TROUBLES = {
         cure=Cure.FAIL_FAST,
         cure_title="Fail fast",
         cure_does="The job still dies, but wastes no retries.",
+        measures=(Measure("attempts", "wasted attempts"), Measure("retries", "second chances")),
     ),
     "storm": Trouble(
         title="A retry storm",
@@ -66,7 +86,9 @@ TROUBLES = {
         story="retry_storm",
         cure=Cure.BREAKER,
         cure_title="Circuit breaker",
-        cure_does="Invoices wait until the bank is up again.",
+        cure_does="Stops the calls. Invoices wait for the bank.",
+        measures=(Measure("calls", "missed calls"), Measure("held", "invoices put on hold")),
+        builds_up=6600,
     ),
     "backlog": Trouble(
         title="A backlog",
@@ -76,5 +98,11 @@ TROUBLES = {
         cure=Cure.BACKPRESSURE,
         cure_title="Backpressure",
         cure_does="The line stops growing, but jobs are turned away.",
+        measures=(
+            Measure("pending", "pending"),
+            Measure("away", "jobs turned away"),
+            Measure("taken", "taken by workers"),
+        ),
+        builds_up=6000,
     ),
 }

@@ -1,0 +1,82 @@
+"""The front page's tour in a browser: each held picture is whole, in sight and accessible."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
+from tests.browser.test_front_page import FAULTS, open_after
+
+# The page's own ticker is held back, and steps move the clock, so a slow machine sees the same pictures.
+NO_TICKS = (
+    "document.addEventListener('htmx:config:request', (e) => e.target.id === 'ticker' && e.preventDefault())"
+)
+STEP = "htmx.ajax('POST', '/play/moves', { source: '#world', values: { move: 'step' } })"
+
+
+def held_pictures(page, address):
+    """Press what stands out until the tour ends. Yield at each discovery and at each comparison."""
+    page.emulate_media(reduced_motion="reduce")
+    page.goto(address)
+    page.evaluate(NO_TICKS)
+    caption, nudged = page.get_by_role("status"), page.locator(".nudge:not(#pause)")
+    for _ in range(150):
+        if "six ways" in caption.inner_text():
+            return
+        if page.locator(".held").count() and not page.locator("#again").count():
+            yield page.locator("#scene").get_attribute("class")
+        if nudged.count():
+            before = caption.text_content()
+            nudged.click()
+            expect(caption).not_to_have_text(before)
+        else:
+            page.evaluate(STEP)
+    pytest.fail(f"the tour ends at {caption.inner_text()}")
+
+
+def is_caption_clear_of_scene(page):
+    scene, caption = page.locator("#scene").bounding_box(), page.locator("#caption").bounding_box()
+    upper, lower = sorted([scene, caption], key=lambda box: box["y"])
+    return caption["x"] >= scene["x"] + scene["width"] - 1 or upper["y"] + upper["height"] <= lower["y"] + 1
+
+
+@pytest.mark.parametrize(("address", "width", "height"), [("", 1366, 768), ("", 390, 664), ("play", 900, 1240)])
+def test_each_held_picture_and_its_caption_are_wholly_in_sight(page, site, address, width, height):
+    page.set_viewport_size({"width": width, "height": height})
+    comparisons = []
+    for picture in held_pictures(page, f"{site}/{address}"):
+        for part in ("#scene", "#caption"):
+            expect(page.locator(part)).to_be_in_viewport(ratio=0.99)
+        assert is_caption_clear_of_scene(page), picture
+        comparisons.append(page.locator("#comparison").count())
+    assert comparisons == [0, 1] * 5
+
+
+def test_no_held_picture_has_an_overlap_or_a_barrier(page, site):
+    faults = []
+    for picture in held_pictures(page, site):
+        for width in (320, 390, 680, 1023, 1024, 1366):
+            page.set_viewport_size({"width": width, "height": 768})
+            faults += [f"{picture}, {width}: {fault}" for fault in page.evaluate(FAULTS)]
+        check_access(page, ALL_LOOKS[:2])
+    assert faults == []
+
+
+@pytest.mark.parametrize("size", [(1300, 560), (1040, 530), (950, 510)])
+def test_in_a_low_window_the_caption_covers_nothing(page, site, size):
+    page.set_viewport_size({"width": size[0], "height": size[1]})
+    open_after(page, site, "freeze A, 7")
+    assert is_caption_clear_of_scene(page)
+    assert is_uncovered(page, "#news")
+    assert page.evaluate(FAULTS) == []
+
+
+def test_a_click_on_the_job_in_a_workers_hand_follows_it(page, site):
+    open_after(page, site, "pause")
+    page.locator("#worker-A .hand .chip").click()
+    expect(page.locator("#standing")).to_contain_text("Worker A has it")
+
+
+def test_the_pages_own_ticks_are_held_too(page, site):
+    page.goto(site)
+    page.locator("#crash-A").click()
+    expect(page.locator("#scene.held .stuck")).to_be_visible()

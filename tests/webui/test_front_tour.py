@@ -1,0 +1,264 @@
+"""The front page's tour: held pictures, replays, and captions that are true of the picture."""
+
+import random
+import re
+
+import pytest
+
+from jobqueue import ManualClock
+from tests.webui.front_visitor import GuidedVisitor, Visitor
+from tests.webui.pages import Parsed
+from webui.front import replay, visitors
+from webui.front.troubles import TROUBLES
+from webui.front.workers import TICK
+
+CAUSES = {"crash": "crash A", "dead": "submit broken", "storm": "bank off", "backlog": "rate 5"}
+
+
+@pytest.fixture(autouse=True)
+def no_worlds(app, monkeypatch):
+    monkeypatch.setitem(app.extensions, "visitors", visitors.Visitors(ManualClock()))
+
+
+@pytest.fixture
+def visitor(app):
+    return GuidedVisitor(app)
+
+
+def discover(visitor, trouble):
+    visitor.press(CAUSES[trouble])
+    visitor.wait_for_hold()
+    assert visitor.caption.startswith(TROUBLES[trouble].title)
+
+
+@pytest.mark.parametrize("hesitation", [0, 7, 15, 26, 44, 61, 300])
+def test_somebody_who_only_obeys_cures_all_six_and_sees_each_gain_and_cost(visitor, hesitation):
+    results = {}
+    for _ in range(600):
+        visitor.post("tick")
+        assert contradictions(visitor) == []
+        results |= visitor.comparison
+        if visitor.nudged:
+            visitor.world.run(hesitation)
+            (move,) = visitor.nudged
+            visitor.press(move)
+        if "You broke it six ways" in visitor.caption:
+            break
+
+    assert visitor.green == set(TROUBLES)
+    assert not {"restart A", "wake A", "bank on", "cancel"} & set(visitor.moves)
+    assert (results["payments"], results["attempts"], results["retries"]) == ([2, 1], [4, 1], [3, 0])
+    for gain in ("stuck", "calls", "pending"):
+        assert results[gain][0] > results[gain][1] > 0
+    for cost in ("keys", "heartbeats", "held", "away"):
+        assert 0 == results[cost][0] < results[cost][1]
+    first, second = map(sum, zip(results["pending"], results["away"], results["taken"], strict=True))
+    assert first == second
+
+
+@pytest.mark.parametrize("trouble", CAUSES)
+def test_a_first_discovery_holds_until_the_visitor_goes_on_and_a_repeated_one_does_not(visitor, trouble):
+    discover(visitor, trouble)
+    held, queue = visitor.html, visitor.world.queue
+    visitor.post("tick", after=1000)
+    assert visitor.html == held
+
+    for move in ("play", "restart A", "bank on", "rate 1", "cancel", "tick", CAUSES[trouble]):
+        visitor.post(move)
+    visitor.wait_for(TROUBLES[trouble].title)
+    visitor.world.run(50)
+    assert (visitor.world.is_stopped, visitor.world.queue) == (False, queue)
+
+
+def test_a_script_that_knows_no_holds_keeps_its_clock_going(app):
+    script = Visitor(app)
+    script.press(*CAUSES.values())
+    began = script.world.clock.now()
+    for _ in range(100):
+        script.post("tick")
+    assert (script.found, script.world.clock.now()) == (set(CAUSES), began + 100 * TICK)
+
+
+@pytest.mark.parametrize("trouble", CAUSES)
+def test_a_replay_starts_from_the_visitors_own_queue(visitor, trouble):
+    def state():
+        jobs = visitor.world.queue.list_jobs(limit=1000)
+        return visitor.world.rules, [(job.id, job.type, job.status, job.submitted_at) for job in jobs]
+
+    for move in ("rule lease 10", "submit urgent", "freeze B", "wake B", "submit delayed"):
+        visitor.post(move)
+        visitor.wait(2)
+    visitor.press(CAUSES[trouble])
+    caused_at, before = visitor.world.clock.now(), state()
+    visitor.wait_for_hold()
+    visitor.press(visitor.offer, "again")
+    visitor.post("again")  # a double click
+    assert "Replay" in visitor.caption
+    visitor.world.run((caused_at - visitor.world.clock.now()) // TICK)
+    assert state() == before
+    visitor.wait_for_hold()
+    assert visitor.comparison
+
+
+@pytest.mark.parametrize("hesitation", [1, 3, 6])
+def test_the_storm_and_its_replay_take_the_same_time_of_at_most_eight_seconds(visitor, hesitation):
+    visitor.post("next")
+    visitor.wait(hesitation)
+    visitor.press("bank off")
+    seconds = visitor.wait_for_hold()
+    visitor.press(visitor.offer, "again")
+    assert visitor.wait_for_hold() == seconds <= 8
+
+
+@pytest.mark.parametrize("trouble", CAUSES)
+@pytest.mark.parametrize(("move", "is_compared"), [("submit fine", False), ("show J1", True), ("play", True)])
+def test_interfering_ends_the_comparison_and_looking_does_not(visitor, trouble, move, is_compared):
+    discover(visitor, trouble)
+    visitor.press(visitor.offer, "again")
+    visitor.post(move)
+    visitor.world.run(100)
+    visitor.post("tick")
+    assert bool(visitor.comparison) == is_compared
+    assert "Replay" not in visitor.caption
+
+
+def test_no_comparison_is_shown_if_the_cures_head_start_changes_the_state(visitor):
+    visitor.post("rule lease 10")
+    while visitor.world.workers["B"].worked:  # until B has just polled
+        visitor.post("tick")
+    visitor.press("freeze B")
+    visitor.wait(2)  # with heartbeats, B's lease has run out by now
+    discover(visitor, "crash")
+    visitor.press(visitor.offer, "again")
+    visitor.wait_for_hold()
+    assert not visitor.comparison
+
+
+@pytest.mark.parametrize("bound", ["MOST_MOVES", "MOST_MILLIS"])
+def test_a_queue_with_too_long_a_past_is_not_replayed(visitor, monkeypatch, bound):
+    monkeypatch.setattr(replay, bound, 0)
+    discover(visitor, "dead")
+    visitor.press(visitor.offer)
+    assert ("again" in visitor.moves, visitor.world.journal.moves) == (False, [])
+    assert visitor.caption == "Fail fast: on. Now submit a broken job."
+
+
+def test_a_returning_visitor_sees_no_half_comparison(visitor):
+    visitor.client.set_cookie("world", ":dead")
+    visitor.html = visitor.client.get("/").text
+    visitor.press("cure dead on", "submit broken")
+    visitor.wait_for_hold()
+    assert (visitor.comparison, visitor.nudged) == ({}, ["next"])
+
+
+def test_a_zombie_is_the_news_again_after_a_hold(visitor):
+    visitor.make_a_zombie("B")
+    discover(visitor, "crash")
+    visitor.press("play")
+    assert visitor.caption.startswith("You made a zombie")
+
+
+def test_a_job_that_overtakes_says_why_after_the_first_move(visitor):
+    assert "overtakes" not in visitor.html
+    discover(visitor, "backlog")
+    tagged = re.findall(r'id="(J\d+)"\s+class="[^"]*overtakes', visitor.html)
+    assert {visitor.world.queue.view(job_id).priority for job_id in tagged} == {1}
+
+
+@pytest.mark.parametrize("move", ["bank off", "rate 5"])
+def test_an_ended_jobs_drawer_makes_way_for_the_next_trouble(visitor, move):
+    visitor.press("show J1", move)
+    assert 'id="drawer"' not in visitor.html
+
+
+def test_the_options_say_what_heartbeats_do_to_the_lease(visitor):
+    visitor.post("show options")
+    assert "every lease is" not in visitor.html
+    visitor.post("cure crash on")
+    assert "every lease is 1.6 s" in visitor.html
+
+
+def test_the_backlog_links_to_a_run_without_an_outage(visitor):
+    discover(visitor, "backlog")
+    (address,) = set(re.findall(r'href="(/load\?[^"]+)"', visitor.html))
+    sliders = {field.get("name"): field for field in Parsed(visitor.client.get(address).text).all("input")}
+    assert sliders["outage_millis"]["aria-valuetext"] == "0 s"
+
+
+# -- captions against pictures -----------------------------------------------------------------------------
+
+
+def claims(visitor):
+    """Return patterns of what a caption can say, each with a check of the picture's HTML."""
+    html, moves = visitor.html, visitor.moves
+    text = " ".join(re.sub(r"<[^>]*>", "", html.partition('id="caption"')[0]).split())
+    faces = dict(re.findall(r'aria-label="Worker (\w)"[^>]*data-state="(\w+)"', html))
+    hands = {who: job for job, who in re.findall(r"Follow (J\d+), in (\w)'s hand", html)}
+    rate = re.search(r'value="rate (\d)"\s+aria-pressed="true"', html)[1]
+    is_down, is_blocked = "bank on" in moves, 'id="breaker"' in html
+    return {
+        r"(\w) is frozen": lambda who: faces[who] == "frozen",
+        r"([ABC]) (?:crashed\.|crashed, but|is still down)": lambda who: faces[who] == "crashed",
+        r"^(\w) .*(?:Watch its lease|hasn't expired)": lambda who: f"{who} has " in text,
+        r"(\w) wakes up and": lambda who: who in hands and f"freeze {who}" in moves,
+        r"(J\d+) back, but (\w) doesn't": lambda job, who: (faces[who], hands[who]) == ("zombie", job),
+        r"[Nn]ow wake ([ABC])": lambda who: f"wake {who}" in moves,
+        r"[Rr]estarts? ([ABC])": lambda who: f"restart {who}" in moves,
+        r"(J\d+), then (\w) paid it again": lambda job, who: f"{job} paid again {who}" in text,
+        r"Paid once. (\w) sent invoice (J\d+)": lambda who, job: f"{job} ignored {who}" in text,
+        r"(\w) crashed, and (J\d+) was stuck for (\S+)": lambda who, job, time: (
+            faces[who] != "crashed" or f"{job} was stuck {time}" in text
+        ),
+        r"A dead letter|No more retries": lambda: visitor.counts["dead"] > 0,
+        r"The bank is (?:still )?down|switch the bank on": lambda: is_down,
+        r"The bank is up|switch the bank off": lambda: not is_down,
+        r"A retry storm": lambda: is_down and not is_blocked,
+        r"No storm": lambda: is_down and is_blocked,
+        r"A backlog|The line keeps growing": lambda: rate == "5" and visitor.counts["pending"] > 7,
+        r"The line stops growing": lambda: "turned away" in text and "cure backlog off" in moves,
+        r"^(?:About )?(\d) jobs? a second": lambda said: said == rate,
+        r"No new jobs": lambda: rate == "0",
+        r"let 5 jobs": lambda: rate != "5",
+        r": (on|off)\.": lambda state: not visitor.offer.endswith(state),
+        r"[Ss]witch th\w+ cure on": lambda: visitor.offer.endswith(" on"),
+        r"Press Try again": lambda: "again" in moves,
+        r"press Next|Next restarts": lambda: "next" in moves,
+        r"^(?:Next|Start here):": lambda: not is_down and "crashed" not in faces.values(),
+        r"Replay with": lambda: not visitor.is_held,
+    }
+
+
+def contradictions(visitor):
+    """Return what the caption or a label says, and the picture doesn't bear out."""
+    caption, html = visitor.caption, visitor.html
+    found = []
+    for pattern, is_shown in claims(visitor).items():
+        if (said := re.search(pattern, caption)) and not is_shown(*said.groups()):
+            found.append(f"{said[0]!r} in {caption!r}")
+
+    if calls := re.search(r'(\d+) missed calls?</p>\s*<div class="calls"(.*?)</div>', html, re.DOTALL):
+        drawn = calls[2].count("✕") + sum(map(int, re.findall(r"\+(\d+)", calls[2])))
+        if drawn != int(calls[1]):
+            found.append(f"{drawn} crosses for {calls[1]} calls")
+    for job_id, state in re.findall(r'"Follow \w+ (J\d+), (\w+)', html):
+        if visitor.world.queue.view(job_id).status.lower() != state.replace("done", "succeeded"):
+            found.append(f"{job_id} isn't {state}")
+    return found
+
+
+@pytest.mark.parametrize("seed", [*range(2), *(pytest.param(n, marks=pytest.mark.long) for n in range(2, 30))])
+def test_whatever_is_pressed_each_caption_is_true_of_its_picture(visitor, seed, caplog):
+    dice = random.Random(seed)  # noqa: S311 - a walk, no secret
+    made = []
+    for _ in range(100):
+        buttons = [move for move in visitor.moves if not move.startswith(("show J", "pause", "step"))]
+        made.append(
+            dice.choice(dice.choice([buttons, buttons, visitor.moves, *[visitor.nudged or buttons] * 2]))
+        )
+        visitor.press(made[-1])
+        assert contradictions(visitor) == [], made
+        for _ in range(dice.choice([0, 1, 4, 14])):
+            visitor.post("tick", after=3 * TICK)
+            assert contradictions(visitor) == [], made
+        assert visitor.caption
+    assert caplog.records == []  # the queue only logs what a subscriber raises

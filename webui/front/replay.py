@@ -1,0 +1,106 @@
+"""What "Try again" needs: a journal of the visitor's moves, and a trouble's trial without and with its cure.
+
+Nothing in a world is random. So the same moves at the same instants lead to the same state, and
+`World.try_again` gets back to a trouble by playing the journal on a new queue.
+"""
+
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from jobqueue import JobQueue
+from webui.front.bank import Bank
+from webui.front.caption import News
+from webui.front.troubles import TROUBLES
+from webui.front.workers import Cure
+
+# One request plays the whole journal, so a queue that is older or busier than this has no replay.
+MOST_MOVES = 200
+MOST_MILLIS = 900_000
+LONGEST_MOVE = 40  # characters; a request can name a job by any text
+
+CAUSES = {"woke": "twice", "crashed": "crash", "broken": "dead", "bank": "storm", "rate": "backlog"}
+"""By the news that answers a move: the trouble that this move can cause."""
+
+
+class Move(NamedTuple):
+    """A move that changes the simulation, such as "crash A"."""
+
+    at: int
+    text: str
+    gets_invoice: bool = False  # whether its worker is handed an invoice first
+
+
+@dataclass
+class Journal:
+    """The cures that a queue began with, and the moves since."""
+
+    cures: set[Cure]
+    moves: list[Move] = field(default_factory=list)
+    is_whole: bool = True
+
+    def record(self, move: Move) -> None:
+        """Add a move, if there is room for it."""
+        self.is_whole = len(self.moves) < MOST_MOVES and move.at <= MOST_MILLIS
+        if self.is_whole:
+            self.moves.append(move._replace(text=" ".join(move.text.split())[:LONGEST_MOVE]))
+
+
+@dataclass
+class Trial:
+    """A trouble that one move has caused. It's dropped if the visitor interferes."""
+
+    trouble: str
+    moves: list[Move]  # the journal, which ends with that move
+    job_id: str  # the job that it's about, if any
+    jobs: list[tuple[str, int, str | None]]  # the `job_states` right after that move
+    totals: dict[str, int]  # `World.totals` when the latest run began
+    ended_at: int = 0
+    without_cure: dict[str, float] | None = None  # the results, by `Measure.name`
+    with_cure: dict[str, float] | None = None
+    is_replaying: bool = False
+
+    def ends_with(self, sight: News) -> bool:
+        """Return whether the run that is under way was waiting for this sight."""
+        is_under_way = self.is_replaying or not (self.without_cure or sight.is_cured)
+        return is_under_way and (sight.what, sight.job_id) == (self.trouble, self.job_id)
+
+    def measure(self, news: News, queue: JobQueue, bank: Bank, totals: dict[str, int]) -> dict[str, float]:
+        """Measure a run that ends with this news. `Trouble.measures` picks the results to show."""
+        added = {name: total - self.totals[name] for name, total in totals.items()}
+        pending = queue.list_jobs(status="PENDING", limit=1000)
+        paused = queue.paused()
+        verdicts = [payment.verdict for payment in bank.ledger if payment.lease.job_id == news.job_id]
+        return {
+            **added,
+            "payments": len(verdicts) - verdicts.count("ignored"),
+            "keys": sum(payment.key is not None for payment in bank.payments.values()),
+            "stuck": news.millis / 1000,
+            "attempts": news.attempt,
+            "retries": news.attempt - 1,
+            "calls": bank.missed_calls,
+            "held": sum(job.type in paused for job in pending),
+            "pending": len(pending),
+            "taken": added["ended"] + queue.stats().running,
+        }
+
+    def finish(self, results: dict[str, float], now: int) -> None:
+        """Keep the results of the run that is under way."""
+        if self.is_replaying:
+            self.with_cure = results
+        else:
+            self.without_cure = results
+        self.ended_at = now
+        self.is_replaying = False
+
+    def moves_with_cure(self) -> list[Move]:
+        """Return the same moves, with the cure switched on in time."""
+        *earlier, cause = self.moves
+        cure = Move(max(0, cause.at - TROUBLES[self.trouble].head_start), f"cure {self.trouble} on")
+        before = [move for move in earlier if move.at <= cure.at]
+        after = [move for move in earlier if move.at > cure.at and move.text != f"cure {self.trouble} off"]
+        return [*before, cure, *after, cause]
+
+
+def job_states(queue: JobQueue) -> list[tuple[str, int, str | None]]:
+    """Return each job's status, attempts and worker. Two runs are compared only if they start with the same."""
+    return [(job.status, job.attempts, job.worker_id) for job in queue.list_jobs(limit=1000)]
