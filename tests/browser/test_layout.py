@@ -17,7 +17,7 @@ from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.scenario import Mishap, Task
 from jobqueue.simulation.scenarios import GUIDES
-from tests.browser.conftest import visit
+from tests.browser.conftest import is_uncovered, visit
 from webui.board.boards import Board
 from webui.board.changes import fork
 
@@ -182,3 +182,15 @@ def test_a_list_has_pictures_and_is_short(page: Page, site: str, path: str) -> N
         page.wait_for_selector("[aria-pressed=true]:has-text('Understand queues')")
     assert page.locator(".thumbnail:visible").count() > 10
     assert page.evaluate("() => document.documentElement.scrollHeight") <= 2500
+
+
+def test_a_low_phone_shows_each_first_guess_and_move_without_scrolling(page: Page, site: str) -> None:
+    page.set_viewport_size({"width": 390, "height": 664})
+    stories = [f"scenarios/{name}" for name, story in SCENARIOS.items() if story.guide and story.guide.options]
+    hidden = []
+    for path in (*stories, *(f"missions/{name}" for name in MISSIONS)):
+        page.goto(f"{site}/{path}")
+        page.wait_for_selector("#stage.set")
+        if not all(is_uncovered(page, f".tile:visible >> nth={end}") for end in (0, -1)):
+            hidden.append(path)
+    assert hidden == []
