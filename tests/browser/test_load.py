@@ -11,6 +11,7 @@ def test_one_switch_ends_the_storm_and_the_address_keeps_the_moment(page):
     page.goto("/load")
     expect(page.locator("#verdict")).to_contain_text("Stuck")
     page.get_by_role("slider", name="Time").fill("100")
+    expect(page.get_by_role("slider", name="Time")).to_have_attribute("aria-valuetext", "100 s")
     expect(page.locator("[data-text=useful]").first).to_have_text("0")
     page.get_by_role("switch", name="Retry budget").check()
     expect(page.locator("#verdict")).to_contain_text("Recovers")
@@ -50,3 +51,11 @@ def test_the_load_lab_works_without_scripts_and_waits_for_a_run(plain, monkeypat
     plain.get_by_role("switch", name="Tenants take turns").check()
     plain.get_by_role("button", name="Run").click()
     expect(plain.locator("#verdict")).to_contain_text("tenants take turns")
+
+
+def test_a_slider_tells_a_screen_reader_its_value_in_seconds(page):
+    page.goto("/load")
+    outage = page.get_by_role("slider", name="Outage")
+    expect(outage).to_have_attribute("aria-valuetext", "10 s")
+    outage.fill("0")
+    expect(outage).to_have_attribute("aria-valuetext", "0 s")

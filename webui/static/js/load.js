@@ -80,7 +80,9 @@ function replaceWith(page) {
 form.addEventListener("change", run);
 form.addEventListener("input", ({ target }) => {
   if (target.type !== "range") return;
-  target.previousElementSibling.textContent = target.value / target.dataset.divisor + target.dataset.unit;
+  const words = target.value / target.dataset.divisor + target.dataset.unit;
+  target.previousElementSibling.textContent = words;
+  target.setAttribute("aria-valuetext", words);
 });
 document.addEventListener("input", ({ target }) => target.id === "at" && show(target.valueAsNumber));
 document.addEventListener("change", ({ target }) => target.id === "at" && pause());
