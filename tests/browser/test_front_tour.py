@@ -6,18 +6,15 @@ from playwright.sync_api import expect
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
 from tests.browser.test_front_page import FAULTS, open_after
 
-# The page's own ticker is held back, and steps move the clock, so a slow machine sees the same pictures.
-NO_TICKS = (
-    "document.addEventListener('htmx:config:request', (e) => e.target.id === 'ticker' && e.preventDefault())"
-)
 STEP = "htmx.ajax('POST', '/play/moves', { source: '#world', values: { move: 'step' } })"
 
 
 def held_pictures(page, address):
     """Press what stands out until the tour ends. Yield at each discovery and at each comparison."""
     page.emulate_media(reduced_motion="reduce")
+    # Only steps move the clock, so a slow machine sees the same pictures.
+    page.add_init_script("window.setInterval = () => 0")
     page.goto(address)
-    page.evaluate(NO_TICKS)
     caption, nudged = page.get_by_role("status"), page.locator(".nudge:not(#pause)")
     for _ in range(150):
         if "six ways" in caption.inner_text():
@@ -40,7 +37,8 @@ def is_caption_clear_of_scene(page):
 
 
 @pytest.mark.parametrize(("address", "width", "height"), [("", 1366, 768), ("", 390, 664), ("play", 900, 1240)])
-def test_each_held_picture_and_its_caption_are_wholly_in_sight(page, site, address, width, height):
+def test_each_held_picture_and_its_caption_are_wholly_in_sight(new_context, site, address, width, height):
+    page = new_context().new_page()
     page.set_viewport_size({"width": width, "height": height})
     comparisons = []
     for picture in held_pictures(page, f"{site}/{address}"):
@@ -51,14 +49,15 @@ def test_each_held_picture_and_its_caption_are_wholly_in_sight(page, site, addre
     assert comparisons == [0, 1] * 5
 
 
-def test_no_held_picture_has_an_overlap_or_a_barrier(page, site):
+def test_no_held_picture_has_an_overlap_or_a_barrier(new_context, site):
+    page = new_context().new_page()
     faults = []
     for picture in held_pictures(page, site):
         for width in (320, 390, 680, 1023, 1024, 1366):
             page.set_viewport_size({"width": width, "height": 768})
             faults += [f"{picture}, {width}: {fault}" for fault in page.evaluate(FAULTS)]
         check_access(page, ALL_LOOKS[:2])
-    assert faults == []
+    assert not faults, "\n".join(faults)
 
 
 @pytest.mark.parametrize("size", [(1300, 560), (1040, 530), (950, 510)])

@@ -158,6 +158,13 @@ def test_a_zombie_is_the_news_again_after_a_hold(visitor):
     assert visitor.caption.startswith("You made a zombie")
 
 
+def test_later_news_still_says_that_a_worker_is_down(visitor):
+    discover(visitor, "crash")
+    discover(visitor, "dead")
+    visitor.press("play")
+    assert visitor.caption.endswith("Restart A, or press Next.")
+
+
 def test_a_job_that_overtakes_says_why_after_the_first_move(visitor):
     assert "overtakes" not in visitor.html
     discover(visitor, "backlog")
