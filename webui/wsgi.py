@@ -15,6 +15,7 @@ import click
 
 from jobqueue import JobQueue
 from webui.app import create_app
+from webui.cli.terminal import say_to_stderr
 from webui.live.gunicorn_worker import fit_to_gunicorn
 from webui.live.opening import Rules, open_shared
 from webui.live.own_queue import load_queue, queue_flag, rules_in_force
@@ -78,7 +79,8 @@ def _open_queue(queue_name: str | None, rules: Rules) -> JobQueue:
     """Open the queue. As a command without arguments, it gets the flags' variables read and validated."""
     if queue_name is not None:
         queue = load_queue(queue_name, is_shared=True)
-        click.echo("\n".join(rules_in_force(queue_name, queue)), err=True)
+        for line in rules_in_force(queue_name, queue):
+            say_to_stderr(line)
         return queue
     url = os.environ["JOBKIT_DB"]
     if url == "memory:":

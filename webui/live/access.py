@@ -100,5 +100,5 @@ def leave() -> BaseResponse:
 def _show_outage(error: StoreError) -> Response:
     response = problem(503, "The queue does not answer", f"{error}.")
     if request.method == "GET":
-        response.headers["Refresh"] = "5"  # an error page has no script to bring it back
+        response.headers["Refresh"] = "5"  # an error page has no script that reloads it
     return response
