@@ -3,6 +3,7 @@
 import random
 from collections.abc import Iterator, Sequence
 from functools import partial
+from itertools import product
 from math import gcd
 from pathlib import Path
 from typing import Any
@@ -111,6 +112,9 @@ def any_story(case: Case) -> None:
     tell_drawn(case, (1, 2, 3), _draw_crowd, _tell)
     for seed, cycle in enumerate(CYCLES):
         tell_drawn(case, (seed,), partial(_draw_waves, cycle), _tell)
+    for weights in product(range(-1, 7), repeat=3):
+        case.retell(())
+        _tell(case, [("weights", list(weights))])
 
 
 def _draw(chance: random.Random) -> Iterator[tuple[str, Any]]:
@@ -140,7 +144,7 @@ def _draw_waves(cycle: str, chance: random.Random) -> Iterator[tuple[str, Any]]:
 
 
 def _cycle_of(weights: list[int]) -> str | tuple[str, str]:
-    """Return the result that rule 8 asks for."""
+    """Return the result that task 4 asks for."""
     if min(weights) < 0 or not any(weights):
         return "refused", "ValueError"
     return "".join(band * (weight // gcd(*weights)) for band, weight in zip(BANDS, weights, strict=True))

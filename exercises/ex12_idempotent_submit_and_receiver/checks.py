@@ -73,6 +73,7 @@ KEYS = ("a", "A", "a ", "", "0")
 TENANTS = ("shop", "Shop", "default", "")
 TYPES = ("pay", "Pay", "p")
 PAYLOADS = ("Ada 30", "Ada 3", "")
+BACKLOG = 23
 ALIKE = 2  # so many names of each kind are in one script
 
 
@@ -80,6 +81,16 @@ def _draw_requests(chance: random.Random) -> Iterator[Step]:
     names = [chance.sample(some, ALIKE) for some in (KEYS, TYPES, PAYLOADS, TENANTS)]
     names[0].append("")
     return drawn(chance, REQUESTS, STEPS, lambda _: (chance.randrange(1_000), *map(chance.choice, names)))
+
+
+def _draw_backlog(chance: random.Random) -> Iterator[Step]:
+    """Submit so many jobs that one id begins with another, and finish them in any order."""
+    request = ("", "pay", "Ada 30", "shop")
+    for number in range(BACKLOG):
+        yield "submit another", number, *request
+    for _ in range(BACKLOG):
+        yield "finish", chance.randrange(1_000), *request
+        yield "wait", 0, *request
 
 
 def _tell_requests(case: Case, story: Sequence[Step]) -> None:
@@ -166,6 +177,7 @@ def _tell_deliveries(case: Case, story: Sequence[Step]) -> None:
 def any_requests(case: Case) -> None:
     """This script of calls is random. Compare each of its steps with the rules of the task."""
     tell_drawn(case, SEEDS, _draw_requests, _tell_requests)
+    tell_drawn(case, (1, 2), _draw_backlog, _tell_requests)
 
 
 @check(

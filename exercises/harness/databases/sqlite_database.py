@@ -11,6 +11,7 @@ import sqlite3
 from contextlib import closing
 from functools import partial
 from pathlib import Path
+from typing import Any, Self
 
 from exercises.harness.interleaving import Interleaving
 
@@ -32,6 +33,39 @@ CARELESS = re.compile(
 _opened: list[sqlite3.Connection] = []
 
 
+class _WouldWait(BaseException):
+    """Ends a call that needs the interrupted client's lock. A loop that retries on errors doesn't catch it."""
+
+
+class _Cursor(sqlite3.Cursor):
+    def execute(self, sql: str, parameters: Any = (), /) -> Self:
+        try:
+            return super().execute(sql, parameters)
+        except sqlite3.OperationalError as error:
+            connection: Any = self.connection
+            if LOCKED in str(error) and connection.database.are_actions_running:
+                connection.database.waiting.add(connection)
+                raise _WouldWait from None
+            raise
+
+
+class _Connection(sqlite3.Connection):
+    """An answer's connection. It never waits for a lock, whose holder can't go on before this call ends."""
+
+    database: "Database"
+
+    def cursor(self, factory: Any = _Cursor) -> Any:
+        return super().cursor(factory)
+
+    def execute(self, sql: str, parameters: Any = (), /) -> Any:
+        return self.cursor().execute(sql, parameters)
+
+
+def _ignore_busy_timeout(action: int, name: str | None, value: str | None, *_: object) -> int:
+    sets_it = action == sqlite3.SQLITE_PRAGMA and str(name).lower() == "busy_timeout" and value is not None
+    return sqlite3.SQLITE_IGNORE if sets_it else sqlite3.SQLITE_OK
+
+
 class Database(Interleaving):
     """A SQLite file that starts empty. A new `Database` closes the previous one and reuses its file."""
 
@@ -39,12 +73,15 @@ class Database(Interleaving):
         super().__init__()
         self._path = FILE
         self._careless: list[str] = []
+        self.waiting: set[sqlite3.Connection] = set()  # those whose call has just ended with `_WouldWait`
         self.close()
         _empty(FILE)
 
     def connection(self, name: str) -> sqlite3.Connection:
         """Open a connection in autocommit mode, whose statements are recorded under `name`."""
-        opened = _connect(self._path)
+        opened: _Connection = _connect(self._path, _Connection)
+        opened.database = self
+        opened.set_authorizer(_ignore_busy_timeout)
         opened.set_trace_callback(partial(self._traced, name))
         _opened.append(opened)
         return opened
@@ -53,6 +90,11 @@ class Database(Interleaving):
         if CARELESS.search(text):
             self._careless.append(text)
         self.statement(name, text)
+
+    def after_action(self) -> None:
+        """Roll back what a call had begun before it had to wait. The check makes that call again later."""
+        while self.waiting:
+            self.waiting.pop().rollback()
 
     def careless(self) -> list[str]:
         """Return the PRAGMA statements with which the answer weakened durability, like `synchronous = OFF`."""
@@ -81,6 +123,8 @@ class Database(Interleaving):
 
     def is_waiting(self, error: BaseException) -> bool:
         """Whether an error means that another connection holds the lock."""
+        if isinstance(error, _WouldWait):
+            return True
         return isinstance(error, sqlite3.OperationalError) and LOCKED in str(error)
 
 
@@ -89,8 +133,8 @@ def open_connection(database: Database, name: str) -> sqlite3.Connection:
     return database.connection(name)
 
 
-def _connect(path: str) -> sqlite3.Connection:
-    opened = sqlite3.connect(path, isolation_level=None, timeout=NO_PATIENCE)
+def _connect(path: str, factory: type[sqlite3.Connection] = sqlite3.Connection) -> Any:
+    opened = sqlite3.connect(path, isolation_level=None, timeout=NO_PATIENCE, factory=factory)
     opened.execute("PRAGMA synchronous = OFF")  # for speed: power cuts here are only simulated
     return opened
 
