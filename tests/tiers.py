@@ -10,6 +10,7 @@ SLOW = {
     "exercises/": (
         "test_commands.py",
         "test_grading_pass.py",
+        "test_tasks.py::test_a_learner_goes_through",
         "test_pytest.py::test_a_right_answer_passes_each_check",
         "test_pytest.py::test_a_failure_shows_the_report",
     ),

@@ -29,9 +29,11 @@ def can_open() -> bool:
     return sys.stdout.isatty() and has_screen(sys.platform, os.environ)
 
 
-def open_address(address: str) -> None:
-    """Start the browser. Any user of the machine can read its command line, so pass no secret."""
-    Thread(target=webbrowser.open, args=(address,), daemon=True).start()  # with some browsers it never returns
+def open_address(address: str) -> Thread:
+    """Start the browser in a thread. Any user of the machine can read its command line, so pass no secret."""
+    thread = Thread(target=webbrowser.open, args=(address,), daemon=True)  # with some browsers it never returns
+    thread.start()
+    return thread
 
 
 @contextmanager

@@ -1,7 +1,7 @@
 """The course: its ideas, each with a lesson, stories, missions and exercises, and the paths through it.
 
 `course.toml` declares it, and `pace.py` says how long its parts take. `examples.toml` has the cells that
-try the exercises' worked examples. `grader/progress/standing.py` has what a learner has done of it.
+try three exercises' worked examples. `grader/progress/standing.py` has what a learner has done of it.
 """
 
 import tomllib

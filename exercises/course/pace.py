@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 WORDS_A_MINUTE = 100
 _LINES_READ_A_MINUTE = 10
 _MINUTES_A_LINE_WRITTEN = 1.5
+_LEAST_MINUTES_TO_SOLVE = 8  # for one task of an exercise: a job has few lines, and each takes thought
 _MINUTES_A_CELL = 0.1
 _MINUTES_A_QUESTION = 0.25  # to think about it, on top of the time to read it
 # The calls that show something interactive, each with the time to play with it.
@@ -102,7 +103,9 @@ def exercise_minutes(folder: Path) -> int:
     """Return the minutes to read an exercise's task, and to write the statements that its starter lacks."""
     task = (folder / "task.md").read_text("utf-8")
     to_write = _statements(folder / "solution.py") - _statements(folder / "starter.py")
-    return _rounded(_reading_minutes(task) + len(to_write) * _MINUTES_A_LINE_WRITTEN)
+    tasks = tomllib.loads((folder / "exercise.toml").read_text("utf-8"))["tasks"]
+    writing = max(len(to_write) * _MINUTES_A_LINE_WRITTEN, len(tasks) * _LEAST_MINUTES_TO_SOLVE)
+    return _rounded(_reading_minutes(task) + writing)
 
 
 def _statements(file: Path) -> set[str]:

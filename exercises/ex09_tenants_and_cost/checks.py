@@ -191,7 +191,7 @@ def _draw_backlog(settings: tuple[int, int], chance: random.Random) -> Iterator[
 
 
 def _poll_up_to(limit: int, queue: Driver, oracle: TenantOracle, band: str) -> None:
-    """Compare one `poll_many` with the oracle. It ends before a poll whose effect rule 4 leaves open."""
+    """Compare one `poll_many` with the oracle. It ends before a poll whose effect task 4 leaves open."""
     served = []
     while len(served) < limit and not oracle.is_stuck_in_a_turn(band):
         served.append(oracle.poll(band))
@@ -210,7 +210,7 @@ def _tell(case: Case, story: Sequence[Step], tenants: Sequence[str] = "ABCD", ba
                 tenant = tenants[number // 2 % len(tenants)]
                 queue.submit(tenant, cost=cost, band=band)
                 oracle.submit(tenant, cost, band)
-            case "poll" if not oracle.is_stuck_in_a_turn(band):  # rule 4 lets such a poll end the turn, or not
+            case "poll" if not oracle.is_stuck_in_a_turn(band):  # task 4 lets such a poll end the turn, or not
                 queue.poll(band, gives=[oracle.poll(band) or "-"])
             case "many":
                 _poll_up_to(cost, queue, oracle, band)

@@ -94,7 +94,7 @@ class Followed:
         by = self._next()
         if job.status == "SUCCEEDED" and job.last_error is not None:
             seen = self._case.glance(self._queue.queue(by), "view", job.id)
-            if getattr(seen, "fields", {}).get("last_error") is None:  # rule 5 lets `complete` clear it
+            if getattr(seen, "fields", {}).get("last_error") is None:  # task 3 lets `complete` clear it
                 wanted["last_error"] = None
         self._queue.view(job.id, by, **wanted)
 

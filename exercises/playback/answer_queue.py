@@ -49,7 +49,7 @@ class AnswerQueue:
     ) -> None:
         self.clock = clock
         self.interface = interface
-        self._remote = RemoteQueue(ask, clock, source, interface.class_name, interface.policy_args(policy))
+        self._remote = RemoteQueue(ask, clock, source, interface, interface.policy_args(policy))
         self._writer = EventWriter(self._publish, policy, leases_end=interface.leases_end)
         self._listeners: list[Callable[[Event], object]] = []
         self._jobs: dict[str, _SubmittedJob] = {}  # by id, in the order of submission
@@ -71,7 +71,7 @@ class AnswerQueue:
         given = {"priority": priority, "run_at_millis": run_at}
         extra_args = {}
         # The extra arguments are positional, so pass all that the exercise's queue takes, or none.
-        if priority or run_at is not None:
+        if priority or run_at is not None or not self.interface.has_defaults:
             extra_args = {name: given.get(name) for name in self.interface.submit_options}
 
         job_id = self._remote.value_of(self._call("submit", type_, payload, *extra_args.values()))
@@ -146,6 +146,9 @@ class AnswerQueue:
             self._views_at = self.clock.now()
             self._views.clear()
         if job_id not in self._views:
+            holder = self._writer.holder(job_id)
+            if holder and holder.until <= self.clock.now() and not self.interface.views_expire:
+                self._remote.call("complete", job_id, "no token")  # refused, after it has expired the lease
             shown = self._remote.value_of(self._remote.call("view", job_id))
             status = text_field(shown, "status")
             if status not in _STATES:

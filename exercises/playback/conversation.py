@@ -31,12 +31,13 @@ class Listener:
         # A call that adds no line to the trace isn't a step of the script.
         is_step = len(trace) > self._lines_before + len(script.steps)
 
+        takes_policy = self._interface.policy_class or self._interface.class_name
         # Each script begins by making its clock, and then its queue.
         if command["do"] == "make" and command["name"] == "ManualClock":
             self._scripts.append(ScriptRecorder(self._interface, *command["args"]))
             self._lines_before = len(trace)
-        elif command["do"] == "make" and command["name"] == self._interface.class_name:
-            _clock, *policy_args = command["args"]
+        elif command["do"] == "make" and command["name"] == takes_policy:
+            policy_args = [arg for arg in command["args"] if isinstance(arg, int)]  # not the clock
             script.use_policy(policy_from_args(policy_args))
         elif command["do"] == "call" and is_step:
             if not script.steps:

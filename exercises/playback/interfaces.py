@@ -23,6 +23,9 @@ class Interface:
         leases_end: whether leases expire.
         redrive_method: the name of the method that redrives a dead job.
         redrive_takes_note: whether that method takes a note.
+        policy_class: the class in which the constructor takes the policy's numbers, if not one by one.
+        has_defaults: whether the arguments in `submit_options` can be left out.
+        views_expire: whether a view has to expire the leases that are due. A report always has to.
     """
 
     class_name: str
@@ -33,6 +36,9 @@ class Interface:
     leases_end: bool = True
     redrive_method: str = "redrive"
     redrive_takes_note: bool = True
+    policy_class: str = ""
+    has_defaults: bool = True
+    views_expire: bool = True
 
     def supported_policy(self, policy: RetryPolicy) -> RetryPolicy:
         """Reduce a story's retry policy to the settings that this exercise's queue supports."""
@@ -74,24 +80,38 @@ INTERFACES: Mapping[str, Interface] = {
         redrive_method="retry_dead",
         redrive_takes_note=False,
     ),
+    "ex17": Interface(
+        "JobQueue",
+        "IllegalStateError",
+        policy_arg_count=3,
+        submit_options=("priority", "run_at_millis"),
+        state_error="IllegalStateError",
+        redrive_method="retry_dead",
+        redrive_takes_note=False,
+        policy_class="RetryPolicy",
+        has_defaults=False,
+        views_expire=False,
+    ),
 }
 """The exercises whose queues can be shown, by their short names."""
 
+_OF_A_WHOLE_QUEUE = (
+    "life_of_a_job",
+    "late_poll",
+    "zombie",
+    "crash_loop",
+    "backoff",
+    "redrive",
+    "effect_then_crash",
+    "lost_acknowledgement",
+    "uncertain_redrive",
+    "starvation",
+)
 STORIES: Mapping[str, tuple[str, ...]] = {
     "ex02": ("late_poll", "crash_loop", "zombie", "effect_then_crash", "lost_acknowledgement"),
     "ex03": ("zombie", "late_poll", "effect_then_crash", "lost_acknowledgement"),
     "ex05": ("redrive",),
-    "ex07": (
-        "life_of_a_job",
-        "late_poll",
-        "zombie",
-        "crash_loop",
-        "backoff",
-        "redrive",
-        "effect_then_crash",
-        "lost_acknowledgement",
-        "uncertain_redrive",
-        "starvation",
-    ),
+    "ex07": _OF_A_WHOLE_QUEUE,
+    "ex17": tuple(story for story in _OF_A_WHOLE_QUEUE if story != "crash_loop"),  # that one renews a lease
 }
 """For each exercise, the board's stories that need only the features that its queue has."""

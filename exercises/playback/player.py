@@ -100,7 +100,9 @@ def shown_check(exercise: Exercise, name: str) -> Check | None:
     if check is None or exercise.short not in INTERFACES:
         return None
 
-    def stop_at_first_call(_: dict[str, Any], __: Serve | None = None, /) -> NoReturn:
+    def stop_at_first_call(command: dict[str, Any], _: Serve | None = None, /) -> NoReturn:
+        if command.get("name", "").endswith(".Workload"):  # its calls stay inside the answer's process
+            raise _NotShownError
         raise _FirstCall
 
     try:

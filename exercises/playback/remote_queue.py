@@ -16,6 +16,7 @@ from typing import Any
 from exercises.grader.judging.case import Asks, problem_of, source_line
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.wire import Record, unpack
+from exercises.playback.interfaces import Interface
 from jobqueue import ManualClock
 from jobqueue.arguments import LARGEST_INTEGER
 
@@ -33,19 +34,28 @@ class RemoteQueue:
         ask: sends one command to the answer's process.
         clock: the story's clock.
         source: the answer's source, to quote the line that went wrong.
-        class_name: the queue's class.
-        args: its constructor's arguments after the clock.
+        interface: names the queue's class.
+        args: the numbers of its retry policy.
     """
 
     def __init__(
-        self, ask: Asks, clock: ManualClock, source: str, class_name: str, args: Sequence[int]
+        self, ask: Asks, clock: ManualClock, source: str, interface: Interface, args: Sequence[int]
     ) -> None:
         self._ask = ask
         self._clock = clock
         self._source = source
         self._remote_now = 0  # the time on the answer's clock
-        self._make("clock", "ManualClock", [], from_library=True)
-        self._make("queue", class_name, [{"handle": "clock"}, *args], from_library=False)
+        self.value_of(self._make("clock", "ManualClock", [], from_library=True))
+        settings: list[object] = [*args]
+        if interface.policy_class:
+            reply = self._make("policy", interface.policy_class, settings, from_library=False)
+            if reply["kind"] == "missing":  # as in the checks, the kit's class stands in
+                reply = self._make("policy", interface.policy_class, settings, from_library=True)
+            self.value_of(reply)
+            settings = [{"handle": "policy"}]
+        self.value_of(
+            self._make("queue", interface.class_name, [{"handle": "clock"}, *settings], from_library=False)
+        )
 
     def call(self, method: str, *args: object) -> Reply:
         """Call a method of the queue at the story's time, and return the raw reply."""
@@ -67,7 +77,7 @@ class RemoteQueue:
             raise AnswerEndedError(problem.reason + where)
         raise AnswerEndedError(f"Your code raised {reply['error']}: {reply['message']}.{where}")
 
-    def _make(self, handle: str, class_name: str, args: list[object], *, from_library: bool) -> None:
+    def _make(self, handle: str, class_name: str, args: list[object], *, from_library: bool) -> Reply:
         command = {
             "do": "make",
             "name": class_name,
@@ -75,7 +85,7 @@ class RemoteQueue:
             "args": args,
             "from_library": from_library,
         }
-        self.value_of(self._ask(command))
+        return self._ask(command)
 
     def _call(self, handle: str, method: str, args: list[object]) -> Reply:
         return self._ask({"do": "call", "handle": handle, "method": method, "args": args, "options": {}})

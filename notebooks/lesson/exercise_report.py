@@ -15,13 +15,45 @@ from exercises.grader.judging.catalogue import Exercise, folders
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import PRE, Shown, card
+from lesson.display import PRE, Shown, card, coloured
 from lesson.kernel import widgets_work
 from lesson.references import read_more
 from lesson.widgets import show_widget
 
 _WATCH = re.compile(r"(?m)^(Watch [\w ]+:\s)(http://[\w.:/?=-]+)$")
 """Matches a report's line with a link to the board, such as "Watch it: http://127.0.0.1:8000/..."."""
+_DONE = re.compile(r"(?m)^(?P<task>\[x\].* done: .*)\n(?P<points>.*)$")
+"""Matches the two lines of `report.task_done`."""
+_GO_ON = "Write this in your answer's cell, and run it again. To try the example, paste it into another cell."
+_SCROLL = """
+const seen = (window.jobkitReports ??= new Set())
+const cell = this.closest(".jp-Cell")
+const hasJustRun = cell?.matches(".jp-mod-active") || cell?.nextElementSibling?.matches(".jp-mod-active")
+if (hasJustRun && !seen.has(this.id)) setTimeout(() => this.parentElement.scrollIntoView({block: "start"}), 200)
+seen.add(this.id)
+"""
+"""JavaScript that brings a new report's headline into sight, once. After Shift+Enter it's off the screen."""
+
+
+def _scroll_here() -> str:
+    return tag("style", id=f"report-{time.time_ns()}", onload=_SCROLL, raw="/**/")
+
+
+def rendered(markdown: str) -> str:
+    """Return a task's Markdown as HTML."""
+    from markdown_it import MarkdownIt  # noqa: PLC0415 - Python in a browser doesn't have it
+
+    options = {"html": False, "highlight": lambda code, language, _: _code(code, language)}
+    return str(MarkdownIt("commonmark", options).enable("table").render(markdown))
+
+
+def _code(source: str, language: str) -> str:
+    html = coloured(source, language) if language in {"python", "sql"} else escape(source)
+    return tag("pre", raw=html, style=f"{PRE};margin:8px 0;font-size:12px")
+
+
+def _folded(title: str, html: str) -> str:
+    return tag("details", raw=tag("summary", title, style="cursor:pointer") + html, style="max-width:800px")
 
 
 def listing(text: str) -> str:
@@ -50,15 +82,24 @@ class FailedCheck(Checked):
         words: the report.
         short: the exercise, such as "ex03".
         hint: returns the hints so far, and one more.
+        task: the current task's Markdown, if the exercise is shown task by task. It's folded unless it's new.
     """
 
-    def __init__(self, words: str, short: str, hint: Callable[[], str]) -> None:
-        self._words = words
+    def __init__(self, words: str, short: str, hint: Callable[[], str], task: str = "") -> None:
         self._hint = hint
-        text = (
-            f"{words}Change the cell, and run it again. For a hint, run in another cell: !jobkit hint {short}"
-        )
-        super().__init__(card([listing(text)], right=False), text)
+        if task and (done := _DONE.search(words)):
+            self._report = card([tag("b", done["task"]), tag("div", done["points"])], right=True)
+            if rest := words.replace(done[0], "").strip():
+                self._report += card([listing(rest)], right=False)
+            self._report += card([rendered(f"{task}\n\n{_GO_ON}")])
+            words += f"{task}\n\n{_GO_ON}"
+        else:
+            words += "Change the cell, and run it again."
+            self._report = card([listing(words)], right=False)
+            if task:
+                self._report += _folded("Read the task again", rendered(task))
+        advice = f"For a hint, run in another cell: !jobkit hint {short}"
+        super().__init__(self._report + listing(advice), f"{words} {advice}")
 
     def _ipython_display_(self) -> None:
         from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
@@ -68,9 +109,8 @@ class FailedCheck(Checked):
             return
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
-        report = ipywidgets.HTML(
-            card([listing(f"{self._words}Change the cell, and run it again.")], right=False)
-        )
+        # A widget's HTML lacks the class that gives headings, lists and code their usual look.
+        report = ipywidgets.HTML(_scroll_here() + tag("div", raw=self._report, cls="jp-RenderedHTMLCommon"))
         button = ipywidgets.Button(description="Hint")
         hints = ipywidgets.HTML()
 
@@ -84,11 +124,13 @@ class FailedCheck(Checked):
 def passed(words: str, done: Exercise, work: Path) -> Shown:
     """Return the report on a right answer, with a link to what comes next. `work` contains `answers/`."""
     step = _next_step(done, Progress.read(work))
-    return Checked(card([listing(words), tag("div", raw=step.html)], right=True), words + step.text)
+    solution = _folded("Compare it with the kit's answer", _code(done.text("solution.py"), "python"))
+    html = _scroll_here() + card([listing(words), solution, tag("div", raw=step.html)], right=True)
+    return Checked(html, f"{words}Compare it with the kit's answer: !jobkit solution {done.short}\n{step.text}")
 
 
 def _next_step(done: Exercise, progress: Progress) -> Shown:
-    """Return the path's end, or else the next open exercise or the lesson that comes before it."""
+    """Return the path's end, or else the next open exercise, with the lesson that comes before it."""
     ahead = outlook(progress)
     if ahead.is_done and ahead.path.ends_with == done.short:
         return path_done(ahead)
@@ -99,10 +141,10 @@ def _next_step(done: Exercise, progress: Progress) -> Shown:
         closing = progress.closing_words(ids)
         return Shown(escape(closing), closing)
 
+    link = exercise_link(next_id)
     if idea := progress.course.lesson_between(done.short, _short_name(next_id)):
-        link = _link(f"lesson {idea.number}, {idea.title}", idea.lesson)
-    else:
-        link = exercise_link(next_id)
+        first = _link(f"lesson {idea.number}, {idea.title}", idea.lesson)
+        link = Shown(f"{first.html}, and then {link.html}", f"{first.text}, and then {link.text}")
     return Shown(f"Next: {link.html}", f"Next: {link.text}")
 
 

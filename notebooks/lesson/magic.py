@@ -6,6 +6,7 @@ After the check the cell also runs in the kernel, so that later cells can call t
 """
 
 import os
+import re
 import subprocess
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -15,11 +16,14 @@ from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise, find
+from exercises.grader.judging.syntax import UNREADABLE, parse
+from exercises.grader.progress.progress_file import Progress
+from exercises.grader.reports import tasks
 from jobqueue.installation import module_command
 from lesson import kernel
 from lesson.definitions import define
 from lesson.display import Shown, card
-from lesson.exercise_report import FailedCheck, listing, passed
+from lesson.exercise_report import FailedCheck, listing, passed, rendered
 from lesson.kernel import not_in_browser
 from lesson.workplace import folder
 
@@ -35,7 +39,24 @@ def register(shell: Any) -> None:
     if shell is not None:
         shell.register_magic_function(exercise, magic_kind="cell", magic_name="exercise")
         if _with_a_body not in shell.input_transformers_cleanup:
+            shell.input_transformers_cleanup.insert(0, _with_the_magic_first)
             shell.input_transformers_cleanup.append(_with_a_body)
+
+
+def _with_the_magic_first(lines: list[str]) -> list[str]:
+    r"""Move `%%exercise` above any comments and code: IPython knows a cell magic only on the first line.
+
+    >>> _with_the_magic_first(["# Ada\n", "%%exercise ex03\n", "x = 1\n"])
+    ['%%exercise ex03\n', '# Ada\n', 'x = 1\n']
+    """
+    index = next((index for index, line in enumerate(lines) if line.startswith("%%exercise ")), 0)
+    if index == 0:
+        return lines
+    try:
+        parse("".join(lines[:index]))
+    except UNREADABLE:  # the line is inside a string, or below another magic
+        return lines
+    return [lines[index], *lines[:index], *lines[index + 1 :]]
 
 
 def _with_a_body(lines: list[str]) -> list[str]:
@@ -61,16 +82,31 @@ def exercise(line: str, cell: str) -> Shown:
         is_empty = not cell.strip()
         if is_empty or (_is_starter(cell, chosen) and _has_other_work(answer, chosen)):
             return _fill_cell(answer, chosen, with_task=is_empty)
+        cell = f"\n{cell}"  # in place of the magic's line, so that a report's line numbers are the cell's
         notes = _write_answer(answer, cell, chosen)
     except (ExerciseError, OSError) as problem:
         return Shown(card([listing(str(problem))], right=False), str(problem))
 
+    shown_before = Progress.read(folder()).of(chosen.id).task_shown
     check = _jobkit("check", chosen.short, "--in-cell")
     if (shell := kernel.shell()) is not None:
+        notes += _note_on_other_cells(check.output, shell)
         notes += define(shell, cell, answer.path) if check.exit_code in _RAN_TO_ITS_END else _NOT_RUN
+    words = notes + check.output
     if check.exit_code == 0:
-        return passed(notes + check.output, chosen, folder())
-    return FailedCheck(notes + check.output, chosen.short, hint=lambda: _jobkit("hint", chosen.short).output)
+        return passed(words, chosen, folder())
+
+    number = Progress.read(folder()).current_task(chosen)
+    task = tasks.as_markdown(chosen, number, shown_before=shown_before) if chosen.task_by_task else ""
+    return FailedCheck(words, chosen.short, hint=lambda: _jobkit("hint", chosen.short).output, task=task)
+
+
+def _note_on_other_cells(report: str, shell: Any) -> str:
+    """Explain a NameError for a name that the notebook has, but the answer's cell doesn't."""
+    missing = re.search(r"NameError:\s+name\s+'(\w+)'", report)
+    if missing is None or missing[1] not in shell.user_ns:
+        return ""
+    return f"Only this cell is checked, and no other cell. Import or define {missing[1]} in this cell too.\n\n"
 
 
 class _Finished(NamedTuple):
@@ -132,7 +168,7 @@ def _text_of(answer: AnswerFile) -> str:
 def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Shown:
     """Replace the cell's content with the saved answer, or else the starter. Outside a notebook, show it."""
     starter = exercise.text("starter.py")
-    text = _text_of(answer) if answer.path.exists() else starter
+    text = _text_of(answer).removeprefix("\n") if answer.path.exists() else starter
     if _is_starter(text, exercise):
         text = for_a_cell(starter)
     what = "your answer so far" if answer.path.exists() else "the starter"
@@ -142,9 +178,8 @@ def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Sh
         return Shown(card([listing(words)]), words)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
     message = f"The cell has {what} now. Fill in the holes, then run it again."
-    if with_task:
+    if exercise.task_by_task:
+        message += f"\n\n{tasks.as_markdown(exercise, Progress.read(folder()).current_task(exercise))}"
+    elif with_task:
         message += f" This is the task:\n\n{exercise.text('task.md')}"
-    from markdown_it import MarkdownIt  # noqa: PLC0415 - Python in a browser doesn't have it
-
-    html = MarkdownIt("commonmark", {"html": False}).enable("table").render(message)
-    return Shown(card([html]), message)
+    return Shown(card([rendered(message)]), message)

@@ -99,7 +99,7 @@ def test_without_a_name_the_last_exercise_is_meant() -> None:
 @pytest.mark.parametrize(
     ("words", "says"),
     [
-        (("check",), "Error: Which exercise? `jobkit list` shows all, `jobkit start ex03` begins one.\n"),
+        (("check",), "Error: Which exercise? `jobkit list` shows all, `jobkit start` begins the first.\n"),
         (("start", "ex3_token"), "Error: There is no exercise 'ex3_token'. Did you mean ex03_tokens?\n"),
         (
             ("check", "ex51"),
@@ -132,7 +132,7 @@ def test_hints_come_one_by_one_and_end() -> None:
     assert "Hint 3 of 3" not in second
     assert "Hint 3 of 3" in third
     assert "Those are all the hints" not in third
-    assert "Those are all the hints. What the last check found:\nThis promise is broken: " in last
+    assert "Those are all the hints. What the last check found:\nThis check fails: " in last
     assert "jobkit check" not in last
     assert jobkit("hint").output == last
 
@@ -146,7 +146,7 @@ def test_without_a_known_misconception_the_hint_says_what_the_story_is_about() -
     ANSWER.write_text(SOLUTION.replace("job.attempts += 1", "job.attempts += 2"), encoding="utf-8")
     assert "matches no single known mistake" in jobkit("check").output
     said = jobkit("hint").output
-    assert "This promise is broken: poll hands out the job with a token" in said
+    assert "This check fails: poll hands out the job with a token" in said
     assert "expected attempt 1, got attempt 2" in said
     assert "Submit, poll, view: the simplest case." in said
 

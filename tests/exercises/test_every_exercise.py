@@ -87,7 +87,9 @@ def test_methods_that_return_none_earn_little_and_are_told_what_was_expected(exe
 def test_the_task_has_a_story_an_example_and_its_limits(exercise: Exercise) -> None:
     """And the answer's own words name the exercise."""
     task = exercise.text("task.md")
-    for part in (f"# {exercise.short}: ", "## A worked example", "## Tasks", "## Out of scope"):
+    assert exercise.task_by_task == (exercise.short not in {"ex07", "ex13", "ex17"})
+    middle = ["## Task 1: "] if exercise.task_by_task else ["## A worked example", "## Tasks"]
+    for part in (f"# {exercise.short}: ", *middle, "## Out of scope"):
         assert part in task
     assert exercise.why
     assert exercise.summary.endswith(".")
@@ -110,7 +112,11 @@ def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: i
     need_server_for(exercise)
     wrong = next(one for one in exercise.misconceptions if one.id == name)
     text = wrong.applied_to(exercise.text("solution.py"))
-    result = runner.run(exercise, text.encode(), PurePosixPath(f"answers/{exercise.id}.py"))
+    stubs = re.findall(r'task (\d): (\w+)"', exercise.text("starter.py"))
+    if later := [method for number, method in stubs if int(number) >= task]:
+        assert grade(exercise, text).diagnosis.misconception == name, "with these written, it's a slip"
+        text = re.sub(rf"(?<=def )({'|'.join(later)})\(|(?<=self\.)({'|'.join(later)})\(", r"own_\g<0>", text)
+    result = grade(exercise, text)
     reported = report_text(result, exercise)
     assert result.diagnosis is None
     assert not result.named(Verdict.FAIL)
@@ -124,10 +130,9 @@ def test_the_first_task_alone_is_followed_by_the_second() -> None:
     """Also where later parts are holes. What was begun and is wrong stays a mistake."""
     exercise = find("ex02")
     solution = exercise.text("solution.py")
-    first = solution.replace("        self.sweep()\n", "").replace(
-        "        now = self._clock.now()\n        due",
-        '        raise NotImplementedError("ex02, task 2: sweep")\n        due',
-    )
+    first = solution.replace("        self.sweep()\n", "")
+    first = first.replace("def sweep(", "def _sweep(").replace("def renew(", "def _renew(")
+    first += '    def sweep(self):\n        raise NotImplementedError("ex02, task 2: sweep")\n'
     path = PurePosixPath("answers/ex02.py")
     result = runner.run(exercise, first.encode(), path)
     assert "Next: task 2, the end of a lease." in report_text(result, exercise)

@@ -20,6 +20,7 @@ from tests.exercises.graded_answers import (
     SOLUTION,
     WAITING,
     grade,
+    grade_patiently,
     named,
     verdicts,
     with_fail,
@@ -287,12 +288,13 @@ def test_leftover_threads_do_not_keep_the_grader_waiting_or_spoil_the_next_check
 @unix_only
 def test_a_fork_speaks_with_one_voice() -> None:
     """Of an answer that forks only the first process is heard, and the other one ends."""
-    assert grade(
+    assert grade_patiently(  # a fork in every poll takes much of the usual time limit
+        EXERCISE.id,
         SOLUTION.replace(
             "        self._expire_due()\n",
             "        import os\n        os.fork()\n        self._expire_due()\n",
             1,
-        )
+        ),
     ).passed
 
 

@@ -146,7 +146,7 @@ def test_after_passing_the_way_goes_on() -> None:
 
 def test_who_begins_again_is_told_to_go_on() -> None:
     """The first task may be written long since."""
-    assert "Read the task, write task 1, then: jobkit check ex03" in jobkit("start", "ex03").output
+    assert "Write task 1, then: jobkit check ex03" in jobkit("start", "ex03").output
     assert jobkit("start", "ex03").output.endswith("Go on, then: jobkit check ex03\n")
 
 

@@ -65,12 +65,14 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     start(TRUSTS_ZOMBIES)
     done = run_pytest(str(ANSWER), "-rsf")
     assert done.returncode == 1
+    assert "Task 2 of 4 done" in done.stdout
+    assert "Task 3 of 4: " in jobkit("start")
     assert jobkit("check", "ex03") in done.stdout
     assert "pytest_plugin" not in done.stdout
     assert "run pytest again with --pdb" in done.stdout
     assert "ex03_tokens.py: It waits for zombie_fails.\n" in done.stdout
     assert "::made_up_token - Complete with a made-up token is refused." in done.stdout
-    assert "Start with the check zombie_completes. It shows the mistake: Somebody is running it" in done.stdout
+    assert "Start with the check zombie_completes. It shows the mistake in your code: Somebody" in done.stdout
 
 
 def test_checks_are_chosen_like_other_tests():
@@ -229,6 +231,7 @@ def test_a_waiting_check_fails_the_run_beside_one_that_passes():
 
 def test_x_stops_at_the_report_of_jobkit_check_if_that_check_is_chosen():
     start(TRUSTS_ZOMBIES)
+    jobkit("check", "ex03")  # the first one also shows the task that the answer has reached
     assert jobkit("check", "ex03") in run_pytest("answers", "-x").stdout
     assert outcomes(f"{ANSWER}::made_up_token", "-x") == {"made_up_token": "failure"}
 

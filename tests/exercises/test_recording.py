@@ -113,7 +113,7 @@ def test_hidden_stories_and_those_of_threads_are_not_shown() -> None:
         if check.task != 1:
             with pytest.raises(LookupError):
                 play_check(ex07, ex07.text("solution.py"), check.name)
-    assert all(shown_check(one, c.name) for e, one in EXERCISES.items() if e != "ex07" for c in one.checks)
+    assert all(shown_check(one, c.name) for one in EXERCISES.values() if not one.threads for c in one.checks)
 
 
 def test_a_check_that_hides_in_the_middle_is_not_shown() -> None:

@@ -189,7 +189,7 @@ def test_what_speaks_against_a_diagnosis_is_reported() -> None:
     assert result.diagnosis is not None
     unsure = replace(result, diagnosis=replace(result.diagnosis, exact=False, against=("zombie_fails",)))
     words = " ".join(report_text(unsure, EXERCISE).split())
-    assert f"Probable mistake: {WRONG[0].title}." in words
+    assert f"Probable mistake in your code: {WRONG[0].title}." in words
     assert "this mistake would also break checks that pass here: zombie fails." in words
 
 

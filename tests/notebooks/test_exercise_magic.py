@@ -14,10 +14,10 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 
-from exercises import postgres_server
 from exercises.cell_starter import for_a_cell
 from exercises.grader.judging.catalogue import catalogue, find, folders
 from exercises.grader.progress.progress_file import Progress
+from exercises.grader.reports import tasks
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import EXAMPLES, write_exercise_notebooks
@@ -70,7 +70,8 @@ def in_a_terminal(lessons: Any) -> Any:
 def test_the_verdict_is_the_same_as_in_the_terminal(lessons: Any) -> None:
     """Word for word, for a wrong answer and then for a right one; the file holds the cell."""
     file = lessons.parent / "ex03_tokens.py"
-    _, wrong = shown(lessons, "import lesson", f"%%exercise ex03\n{WRONG}")
+    _, first, wrong = shown(lessons, "import lesson", *[f"%%exercise ex03\n{WRONG}"] * 2)
+    assert "Task 1 of 4 done" in first
     assert wrong.splitlines()[2].startswith("A lease expires at the exact instant it ends")
     assert file.read_text(encoding="utf-8").strip() == WRONG.strip()
     said, code = in_a_terminal(lessons)
@@ -102,10 +103,8 @@ def test_an_empty_cell_is_filled_and_an_unknown_name_is_answered_in_one_line(les
     _, filled, said = shown(
         lessons, "%load_ext lesson_exercise", "%%exercise ex03", "%%exercise ex99_nothing\npass"
     )
-    assert filled.startswith(
-        "The cell has the starter now. Fill in the holes, then run it again. This is the task:"
-    )
-    assert "## The rules" in filled
+    assert filled.startswith("The cell has the starter now. Fill in the holes, then run it again.")
+    assert "Task 1 of 4" in filled
     assert said.startswith("There is no exercise 'ex99_nothing'.")
     assert list(lessons.parent.iterdir()) == [lessons]
 
@@ -123,7 +122,11 @@ def in_the_lab(lessons, monkeypatch):
 def test_an_exercises_notebook_has_the_task_and_never_replaces_work_from_the_terminal(lessons, in_the_lab):
     notebook = nbformat.read(lessons / "ex03_tokens.ipynb", 4)
     nbformat.validate(notebook)
-    assert (notebook.cells[0].cell_type, notebook.cells[0].source) == ("markdown", EX03.text("task.md").strip())
+    assert notebook.cells[0].source.endswith(tasks.task_text(EX03, 1))
+    assert (
+        nbformat.read(lessons / "ex07_whole_queue.ipynb", 4).cells[0].source
+        == find("ex07").text("task.md").strip()
+    )
     line, _, starter = next(cell for cell in notebook.cells if cell.id == "answer").source.partition("\n")
     assert (line, starter) == ("%%exercise ex03", for_a_cell(EX03.text("starter.py")).strip())
     (lessons.parent / "ex03_tokens.py").write_text(WRONG)
@@ -168,13 +171,17 @@ def test_an_answer_is_defined_in_the_kernel_unless_it_was_stopped_or_the_name_is
     assert stopped.startswith("This answer wasn't run in the notebook")
 
 
-@pytest.mark.parametrize(
-    "short", [pytest.param(one.short, marks=[pytest.mark.slow] * bool(one.server)) for one in catalogue()]
-)
-def test_the_worked_example_prints_on_the_solution_what_its_comments_say(short, capsys, tmp_path, monkeypatch):
-    if find(short).server and (problem := postgres_server.missing()):
-        pytest.skip(problem)
-    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+@pytest.mark.slow
+def test_a_report_cites_the_cells_own_line_and_explains_an_import_in_another_cell(lessons):
+    cell = "\n# Ada\n%%exercise ex01\nclass WaitingRoom:\n    def __init__(self): heapq.heapify([])"
+    _, said, text = shown(lessons, "import heapq, lesson", cell, "len('''\n%%exercise ex01\n''')")
+    assert "Import or define heapq in this cell too." in said
+    assert "ex01_who_is_next.py:5, in __init__" in said
+    assert text == "17"
+
+
+@pytest.mark.parametrize("short", [one.short for one in catalogue() if not one.task_by_task])
+def test_the_worked_example_prints_on_the_solution_what_its_comments_say(short, capsys):
     names = {"__name__": __name__}
     exec(find(short).text("solution.py"), names)  # noqa: S102 - the kit's own
     own = {name: value for name, value in names.items() if getattr(value, "__module__", "") == __name__}

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import json
 import re
+import subprocess
+import sys
 from typing import TYPE_CHECKING, Any
+from urllib.request import urlopen
 
 import pytest
 from click.testing import CliRunner
@@ -236,6 +239,28 @@ def test_other_queues_play_as_well(learner: FlaskClient, folder: Path, monkeypat
     for form in ({"check": "handed_out_again"}, {"story": "crash_loop"}):
         answer = learner.post("/answers/ex02/runs", data=form)
         assert "rests" in broken(story_at(learner, answer.headers["Location"]))
+
+
+def test_one_command_opens_the_answer_on_a_new_board_or_on_the_running_one(folder, monkeypatch):
+    monkeypatch.chdir(folder)
+    monkeypatch.delenv("JOBKIT_BOARD", raising=False)
+    monkeypatch.setenv("XDG_DATA_HOME", str(folder / "data"))
+    assert "Watch it: jobkit play ex03" in CliRunner().invoke(cli.main, ["check", "ex03"]).output
+    with subprocess.Popen([sys.executable, "-m", "webui", "play"], stdout=subprocess.PIPE, text=True) as board:
+        try:
+            line = board.stdout.readline()
+            address = line.split()[-1]
+            assert address.endswith("/answers/ex03?check=made_up_token")
+            with urlopen(address) as page:
+                assert b"The check that fails" in page.read()
+            assert CliRunner().invoke(cli.main, ["play", "ex03"]).output == line
+
+            write(folder, SOLUTION.replace("is not the token of a current lease on", "does not open"))
+            offer = f"Watch your own queue on the board: {address.partition('?')[0]}\n"
+            assert offer in CliRunner().invoke(cli.main, ["check"]).output
+        finally:
+            board.terminate()
+    assert "It plays ex02, ex03, ex05, ex07, ex17." in CliRunner().invoke(cli.main, ["play", "ex01"]).output
 
 
 def test_a_right_answer_is_not_sent_anywhere(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -5,7 +5,7 @@ terminal.py        prints, with control characters escaped
 common.py          errors, warnings and progress, for the commands for learners and teachers
 exercises.py       list, start, hint, reset; own_exercises.py has their option `--exercises`
 check.py           check
-checking.py        checks an answer and saves the progress; board_link.py links a failure to the board
+checking.py        checks an answer and saves the progress; board_link.py links a report to the board
 debug.py           `check --debug`
 pytest_setup.py    the conftest.py in a learner's `answers/`
 watch.py           watch; file_changes.py notices a saved file
@@ -23,8 +23,8 @@ worker_log.py      its log; untaken_types.py and worker_warnings.py add to it, a
 worker_output.py   keeps a closed stream from failing its jobs
 leftovers.py       ends a worker whose jobs have left threads or processes behind
 
-bench.py, compare.py, copy.py, demo_load.py, lite.py, new_exercise.py, postgres.py, review.py, site.py,
-solution.py, status.py and tokens.py each have the command of that name.
+bench.py, compare.py, copy.py, demo_load.py, lite.py, new_exercise.py, play.py, postgres.py, review.py,
+site.py, solution.py, status.py and tokens.py each have the command of that name.
 """
 
 from webui.name_clashes import name_clashes

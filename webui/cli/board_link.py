@@ -1,4 +1,4 @@
-"""Builds the link from a failed check to its animation on the board, if this user is running a board.
+"""Builds the link from a report to the learner's own queue on the board, if this user is running a board.
 
     Watch it: http://127.0.0.1:8000/answers/ex03?check=stale_token
 
@@ -20,6 +20,7 @@ from markupsafe import escape
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Result, Verdict
+from exercises.playback.interfaces import STORIES
 from exercises.playback.player import shown_check
 from webui.jupyter.proxy import ADDRESS_VARIABLE
 from webui.running_boards import noted_addresses
@@ -38,10 +39,9 @@ def watch_line(exercise: Exercise, result: Result, work: Path = Path()) -> str |
     if failed is None or not failed.trace:
         return None
     if shown_check(exercise, failed.name) is not None:
-        page = f"answers/{exercise.short}"
-        # The page shows the answer's path, which tells us whether the board runs this folder's answers.
-        answer_path = str(escape(AnswerFile.of(exercise, work).whole_path))
-        return _link_line("Watch it", f"{page}?check={failed.name}", probe=page, expected=answer_path)
+        board = board_with(exercise, AnswerFile.of(exercise, work))
+        page = f"answers/{exercise.short}?check={failed.name}"
+        return _link_line("Watch it", board, page, otherwise=f"jobkit play {exercise.short}")
 
     if failed.verdict is not Verdict.FAIL:
         return None
@@ -49,20 +49,45 @@ def watch_line(exercise: Exercise, result: Result, work: Path = Path()) -> str |
     story_on_topic = exercise.scenarios.get(failed.name, exercise.scenario)
     page = f"scenarios/{diagnosed_story or story_on_topic}"
     label = "Watch the same mistake" if diagnosed_story.startswith("flawed_") else "Watch a story about this"
-    return _link_line(label, page, probe=page, expected='id="stage"')  # from templates/partials/stage.html
+    board = _find_board(page, expected='id="stage"')  # from templates/partials/stage.html
+    advice = "run `jobkit board` in another terminal, then check again to get the link"
+    return _link_line(label, board, page, otherwise=advice)
 
 
-def _link_line(label: str, page: str, *, probe: str, expected: str) -> str:
-    """Link to `page` on the first board whose page `probe` contains `expected`; else say how to start one."""
-    named = os.environ.get(ADDRESS_VARIABLE, "").strip()
+def own_queue_line(exercise: Exercise, answer: AnswerFile) -> str | None:
+    """Return the line that offers a right answer's queue on the board; None if the board can't play it."""
+    if exercise.short not in STORIES:
+        return None
+    page = f"answers/{exercise.short}"
+    command = f"jobkit play {exercise.short}"
+    return _link_line(
+        "Watch your own queue on the board", board_with(exercise, answer), page, otherwise=command
+    )
+
+
+def board_with(exercise: Exercise, answer: AnswerFile) -> str | None:
+    """Return the address of a running board that plays this very file, whose path its page shows."""
+    return _find_board(f"answers/{exercise.short}", expected=str(escape(answer.whole_path)))
+
+
+def _find_board(page: str, expected: str) -> str | None:
+    """Return the address of the first board whose `page` contains `expected`, without a closing slash."""
+    named = _named_board()
     # No port is guessed: on a shared server, a click on another user's board would write into their progress.
-    candidates = [named] if named else noted_addresses()
-    for address, text in _fetch_from_all(candidates, probe).items():
-        if expected in text:
-            return f"{label}: {address.rstrip('/')}/{page}"
-    if named:
-        return f"{label}: `jobkit board`, then {named.rstrip('/')}/{page}"
-    return f"{label}: run `jobkit board` in another terminal, then check again to get the link"
+    pages = _fetch_from_all([named] if named else noted_addresses(), page)
+    return next((address.rstrip("/") for address, text in pages.items() if expected in text), None)
+
+
+def _named_board() -> str:
+    return os.environ.get(ADDRESS_VARIABLE, "").strip().rstrip("/")
+
+
+def _link_line(label: str, board: str | None, page: str, *, otherwise: str) -> str:
+    if board:
+        return f"{label}: {board}/{page}"
+    if named := _named_board():
+        return f"{label}: `jobkit board`, then {named}/{page}"
+    return f"{label}: {otherwise}"
 
 
 def _fetch_from_all(addresses: list[str], page: str) -> dict[str, str]:

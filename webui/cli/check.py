@@ -11,12 +11,14 @@ from contextlib import suppress
 import click
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.answers import AnswerFile, workplace
+from exercises.grader.judging.answers import AnswerFile, source_of, workplace
 from exercises.grader.judging.catalogue import Exercise, folders, option_for
 from exercises.grader.judging.records import WITHOUT_END, Result, Verdict
+from exercises.grader.judging.stubs import furthest_task_written
+from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
-from exercises.grader.reports import interview, report
+from exercises.grader.reports import interview, report, tasks
 from webui.cli.checking import Checked, check_answer
 from webui.cli.common import NO_SANDBOX, named_or_last, one_line_errors, say_clock, warn
 from webui.cli.own_exercises import own_exercises
@@ -77,7 +79,7 @@ def check(
         show(report.replayed(replayed))
         context.exit(0 if replayed.passed else 1)
 
-    checked = check_and_save(exercise, answer, text)
+    checked = check_and_save(exercise, answer, text, shows_task=not as_json and not every)
     result = checked.result
     if as_json:
         say_lines(json.dumps(result.as_json(), indent=2))
@@ -91,10 +93,10 @@ def check(
     context.exit(0 if result.passed else 1)
 
 
-def check_and_save(exercise: Exercise, answer: AnswerFile, text: bytes) -> Checked:
+def check_and_save(exercise: Exercise, answer: AnswerFile, text: bytes, *, shows_task: bool = True) -> Checked:
     """Check an answer and save the progress. It prints only warnings; `show_report` prints the rest."""
     write_conftest(answer.path.parent)
-    checked = check_answer(exercise, answer, text)
+    checked = check_answer(exercise, answer, text, shows_task=shows_task)
     for warning in checked.warnings:
         warn(warning)
     return checked
@@ -109,12 +111,57 @@ def show_report(checked: Checked, *, every: bool = False, commands: bool = True,
         commands: name the commands to type next.
         pauses: wait for Enter before each question's model answer.
     """
-    show(checked.report(every=every, commands=commands))
+    if checked.has_finished_a_task and not every:
+        _show_next_task(checked, commands=commands)
+    else:
+        show(checked.report(every=every, commands=commands))
     if checked.breakpoint_note:
         say(checked.breakpoint_note)
     say_clock(checked.progress, checked.exercise)
     if checked.result.passed:
         _show_interview(checked, pauses=pauses)
+        _show_offers(checked, commands=commands)
+
+
+def _show_next_task(checked: Checked, *, commands: bool) -> None:
+    """Say that a task is done, and print the next one. A notebook has no `commands`, and renders it itself."""
+    exercise = checked.exercise
+    number = checked.result.open_task
+    has_written_ahead = _has_written_ahead(checked)
+    show([*report.task_done(checked.result, exercise), Line()])
+    if exercise.task_by_task and commands:
+        shown_before = None if has_written_ahead else checked.shown_before
+        show([*tasks.as_lines(tasks.as_markdown(exercise, number, shown_before=shown_before)), Line()])
+
+    if has_written_ahead or not exercise.task_by_task:
+        show(checked.report(commands=commands))
+    elif commands:
+        show([Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")])
+        say("Check now to see where your code falls short of it.")
+
+
+def _has_written_ahead(checked: Checked) -> bool:
+    """Return whether the answer seems to have code for the task that it has just reached."""
+    result = checked.result
+    if furthest_task_written(checked.exercise, source_of(checked.text)) >= result.open_task:
+        return True
+    if result.named(Verdict.NOT_ATTEMPTED):
+        return False
+    # Not every task has a stub, so go by what passes.
+    passes_later = any(
+        check.task > result.open_task and check.verdict is Verdict.PASS for check in result.checks
+    )
+    return passes_later or result.open_task > checked.shown_before + 1
+
+
+def _show_offers(checked: Checked, *, commands: bool) -> None:
+    from webui.cli.board_link import own_queue_line  # noqa: PLC0415 - the HTTP client is slow to load
+
+    say()
+    if line := own_queue_line(checked.exercise, checked.answer):
+        say(line)
+    if commands:
+        say(f"Compare it with the kit's answer: jobkit solution {checked.exercise.as_argument}")
 
 
 def _show_interview(checked: Checked, *, pauses: bool) -> None:

@@ -11,10 +11,10 @@ import click
 
 from exercises.escaping import plain_text
 from exercises.grader import ExerciseError
-from exercises.grader.judging.answers import workplace
-from exercises.grader.judging.catalogue import Exercise, find
+from exercises.grader.judging.answers import AnswerFile, workplace
+from exercises.grader.judging.catalogue import Exercise, find, folders
 from exercises.grader.progress import challenge
-from exercises.grader.progress.progress_file import Progress
+from exercises.grader.progress.progress_file import Progress, mark
 from webui.cli.checking import is_rehearsed, now, save
 from webui.cli.terminal import say, say_to_stderr
 
@@ -65,8 +65,37 @@ def named_or_last(name: str | None) -> Exercise:
         return find(name)
     last = Progress.read(workplace()).last
     if last is None:
-        raise ExerciseError("Which exercise? `jobkit list` shows all, `jobkit start ex03` begins one.")
+        raise ExerciseError("Which exercise? `jobkit list` shows all, `jobkit start` begins the first.")
     return find(last)
+
+
+def exercise_to_go_on_with() -> Exercise | None:
+    """Return the learner's unfinished exercise, or else the next one. If none is left, say so."""
+    progress = Progress.read(workplace())
+    ids = [folder.name for folder in folders()]
+    last = find(progress.last) if progress.last and progress.last in ids else None
+    if last and not _still_passes(last, progress):
+        return last
+
+    passed = {name for name, state in progress.exercises.items() if state.has_passed}
+    left = [name for name in ids if name not in passed]
+    if not left:
+        say(progress.closing_words(ids))
+        return None
+    begun = [name for name in left if name in progress.exercises]
+    if begun:
+        return find(begun[0])
+    following = progress.next_open_id(ids, last) if last else None
+    return find(following or left[0])
+
+
+def _still_passes(exercise: Exercise, progress: Progress) -> bool:
+    """Return whether an answer passed its last check, and hasn't been edited since."""
+    state = progress.of(exercise.id)
+    answer = AnswerFile.of(exercise, workplace())
+    if not answer.path.is_file():
+        return state.has_passed
+    return state.passed and state.answer == mark(answer.read(exercise))
 
 
 def say_clock(progress: Progress, exercise: Exercise) -> None:

@@ -32,6 +32,7 @@ GROUPS = {
         "hint": Subcommand("exercises", "hint", "Show one more hint for what the last check found."),
         "watch": Subcommand("watch", "watch", "Check again on each save."),
         "solution": Subcommand("solution", "solution", "Show the kit's own answer, once yours has passed."),
+        "play": Subcommand("play", "play", "Watch your own queue on the board."),
         "reset": Subcommand("exercises", "reset", "Start an exercise again."),
         "copy": Subcommand("copy", "copy", "Copy an exercise and your answer to a folder."),
         "progress": Subcommand("course", "progress", "Show how far you are, and where to go on."),

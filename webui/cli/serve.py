@@ -31,7 +31,7 @@ from webui.server import PortTakenError, listen, serving
 from webui.stopping import stop_politely, wait_for_stop
 from webui.token_files import TokenFileError, keep_tokens
 
-_PORT = click.option(
+PORT = click.option(
     "--port", type=click.IntRange(1, 65535), help="Where the board listens; by default 8000, or any free port."
 )
 
@@ -42,7 +42,7 @@ _PORT = click.option(
     )
 )
 @click.argument("folder", type=click.Path(path_type=Path, file_okay=False), required=False)
-@_PORT
+@PORT
 @click.option(
     "--jupyter-port",
     type=click.IntRange(1, 65535),
@@ -62,13 +62,13 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
     opens_browser = not no_browser and browser.can_open()
     with ExitStack() as running:
         with _reserved(jupyter_port):
-            board_url = running.enter_context(_board("127.0.0.1", port, work=work))
+            board_url = running.enter_context(serving_board("127.0.0.1", port, work=work))
         if not is_installed():
             say(f"The board:    {board_url}")
             say(f"The lessons need JupyterLab, which is not installed: {install_command('jupyter')}")
             if opens_browser:
                 browser.open_address(board_url)
-            _until_stopped()
+            until_stopped()
             return
 
         _copy_lessons(folder)
@@ -81,7 +81,7 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
         if opens_browser:
             running.enter_context(browser.opening_secretly(links.front_page, folder.resolve()))
             say("Opening your browser. If nothing opens, use the first link.")
-        _until_stopped()
+        until_stopped()
 
 
 @contextmanager
@@ -123,7 +123,7 @@ def _reserved(jupyter_port: int | None) -> AbstractContextManager[object]:
         "jobkit board --db memory:    with a queue that is gone afterwards",
     )
 )
-@_PORT
+@PORT
 @click.option("--host", default="127.0.0.1", show_default=True, help="The address to listen at.")
 @click.option(
     "--db",
@@ -157,9 +157,9 @@ def board(
         if db is not None or queue_name is not None:
             flag = "--queue" if db is None else "--db"
             raise click.ClickException(f"{flag}: with --prefix the live queue needs --token-file, too.")
-        with _board(host, port, prefix=prefix) as url:
+        with serving_board(host, port, prefix=prefix) as url:
             say(f"The board:    {url}")
-            _until_stopped()
+            until_stopped()
         return
     own_queue = None
     if queue_name is not None:
@@ -169,14 +169,14 @@ def board(
     try:
         with (
             serving_queue(db, token_file, rules, own_queue) as (service, tokens),
-            _board(host, port, service=service, prefix=prefix) as url,
+            serving_board(host, port, service=service, prefix=prefix) as url,
         ):
             say(f"The board:    {url}")
             say(f"Live queue:   {url}live/")
             say(f"HTTP API:     {url}api/v1/")
             if token_file is None:
                 _show_tokens(tokens)
-            _until_stopped()
+            until_stopped()
     except (JobQueueError, TokenFileError, ValueError, OSError) as error:
         raise click.ClickException(str(error)) from error
 
@@ -196,7 +196,7 @@ def _show_tokens(tokens: Mapping[Role, str]) -> None:
 
 
 @contextmanager
-def _board(
+def serving_board(
     host: str, port: int | None, *, service: Service | None = None, prefix: str = "", work: Path | None = None
 ) -> Iterator[str]:
     """Serve the board until the end of the block; yield its address. `work` is the folder of `answers/`."""
@@ -232,7 +232,8 @@ def _board_url(host: str, port: int, prefix: str) -> str:
     return f"{root}{folder}/" if folder else root
 
 
-def _until_stopped() -> None:
+def until_stopped() -> None:
+    """Wait for Ctrl-C."""
     say("Ctrl-C stops it.")
     wait_for_stop()
     say("Stopped.")

@@ -13,6 +13,7 @@ from exercises.grader.progress.progress_file import Progress
 from webui.cli.check import check_and_save, show_report
 from webui.cli.common import (
     NO_SANDBOX,
+    exercise_to_go_on_with,
     named_or_last,
     one_line_errors,
     warn,
@@ -27,7 +28,7 @@ from webui.stopping import stop_politely
 @click.command(
     epilog=examples(
         "jobkit watch ex03    in one window, while you edit answers/ex03_tokens.py in another",
-        "jobkit watch         the exercise touched last",
+        "jobkit watch         your unfinished exercise, or the next one",
         note=NO_SANDBOX,
     )
 )
@@ -42,13 +43,20 @@ from webui.stopping import stop_politely
 def watch(context: click.Context, *, name: str | None, once: bool, poll: bool) -> None:
     """Check again on each save. When all checks pass, it offers the next exercise.
 
-    Ctrl-C ends it. Without NAME, the exercise touched last.
+    Ctrl-C ends it. Without NAME, it goes on with your unfinished exercise, or begins the next one. With --once,
+    it checks the exercise that you worked on last.
     """
-    first = named_or_last(name)
+    goes_on = name is None and not (once and Progress.read(workplace()).last)
+    first = exercise_to_go_on_with() if goes_on else named_or_last(name)
+    if first is None:
+        return
     answer = AnswerFile.of(first, workplace())
-    text = answer.read(first)
+    if not goes_on:
+        answer.read(first)  # only for its error, if there is no answer yet
+    if goes_on or not once:
+        begin(first)
     if once:
-        checked = check_and_save(first, answer, text)
+        checked = check_and_save(first, answer, answer.read(first))
         show_report(checked)
         context.exit(0 if checked.result.passed else 1)
 

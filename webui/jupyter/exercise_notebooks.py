@@ -2,12 +2,15 @@
 
 import json
 import tomllib
+from contextlib import suppress
 from importlib.resources import files
 from pathlib import Path
 
 from exercises.cell_starter import for_a_cell
 from exercises.files import write_new
-from exercises.grader.judging.catalogue import folders
+from exercises.grader import BadExerciseError
+from exercises.grader.judging.catalogue import Exercise, folders, load
+from exercises.grader.reports import tasks
 
 _HOW = """\
 ## Your answer
@@ -17,11 +20,12 @@ Run the next two cells with Shift+Enter. The second one is your answer. Each tim
 _TRY = """\
 ## Try it
 
-After your answer's cell has run, you can call your code from any cell. This one tries the worked example,
+After your answer's cell has run, you can call your code from any cell. This one tries {example},
 and its comments say what it should print. Change it as you like: it isn't part of your answer."""
+_LATER_TASKS = "When a task is done, the next one appears below your answer's cell."
 
 EXAMPLES: dict[str, str] = tomllib.loads((files("exercises.course") / "examples.toml").read_text("utf-8"))
-"""The code that tries each exercise's worked example, by the exercise's short name."""
+"""The code that tries a worked example, for each exercise that isn't shown task by task."""
 
 
 def write_exercise_notebooks(lessons: Path) -> None:
@@ -36,19 +40,33 @@ def _notebook(folder: Path) -> dict[str, object]:
     task = (folder / "task.md").read_text(encoding="utf-8").rstrip()
     starter = (folder / "starter.py").read_text(encoding="utf-8").rstrip()
     short = folder.name.partition("_")[0]
+    example = EXAMPLES.get(short, "")
+    example_name = "the worked example"
+    with suppress(BadExerciseError):  # a teacher's draft gets its whole text, and the check says what's wrong
+        if (exercise := load(folder)).task_by_task:
+            task = _first_task(exercise)
+            example = tasks.example(exercise, 1)
+            example_name = "the example of task 1"
     cells = [
         _text_cell("task", task),
         _text_cell("how", _HOW.format(name=folder.name)),
         _code_cell("import", "import lesson  # turns on %%exercise"),
         _code_cell("answer", f"%%exercise {short}\n{for_a_cell(starter)}"),
     ]
-    if short in EXAMPLES:
-        cells.append(_text_cell("example-intro", _TRY))
-        cells.append(_code_cell("example", f"# The worked example from the task.\n{EXAMPLES[short].strip()}"))
+    if example:
+        cells.append(_text_cell("example-intro", _TRY.format(example=example_name)))
+        cells.append(_code_cell("example", f"# The worked example from the task.\n{example.strip()}"))
 
     kernel = {"name": "python3", "display_name": "Python 3", "language": "python"}
     metadata = {"kernelspec": kernel, "language_info": {"name": "python"}}
     return {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
+
+
+def _first_task(exercise: Exercise) -> str:
+    """Return the Markdown of an exercise's title, an overview of its tasks, and the first of them."""
+    opening = exercise.text("task.md").partition("\n## ")[0].strip()
+    overview = "\n".join(f"{task.number}. {task.title}" for task in exercise.tasks)
+    return "\n\n".join([opening, overview, _LATER_TASKS, tasks.as_markdown(exercise, 1)])
 
 
 def _text_cell(cell_id: str, source: str) -> dict[str, object]:

@@ -1,4 +1,4 @@
-"""Settings for the JupyterLab of `jobkit lab`: no news, the system's theme, and its terminals.
+"""Settings for the JupyterLab of `jobkit lab`: no news, the system's theme, line numbers, and its terminals.
 
 They go into a temporary folder, which Jupyter reads in addition to the user's own settings.
 """
@@ -23,9 +23,13 @@ def settings(folder: Path, work: Path) -> dict[str, str]:
     lab_config.mkdir(parents=True)
     no_news = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True}}
     (lab_config / "page_config.json").write_text(json.dumps(no_news), encoding="utf-8")
-    # Dark where the system is, like the board.
-    theme = {"@jupyterlab/apputils-extension:themes": {"adaptive-theme": True}}
-    (lab_config / "default_setting_overrides.json").write_text(json.dumps(theme), encoding="utf-8")
+    defaults = {
+        "@jupyterlab/apputils-extension:themes": {"adaptive-theme": True},  # like the board
+        "@jupyterlab/notebook-extension:tracker": {
+            "codeCellConfig": {"lineNumbers": True}
+        },  # reports cite them
+    }
+    (lab_config / "default_setting_overrides.json").write_text(json.dumps(defaults), encoding="utf-8")
 
     scripts_folder = str(Path(sys.executable).parent)
     if os.name == "posix":

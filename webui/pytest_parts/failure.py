@@ -27,7 +27,7 @@ def failure_report(checked: Checked, check: CheckResult) -> list[Line]:
     advice = f"Start with the check {first.name}."
     if result.diagnosis and not result.diagnosis.rivals:
         likelihood = "the" if result.diagnosis.exact else "a probable"
-        advice += f" It shows {likelihood} mistake: {result.diagnosis.title}."
+        advice += f" It shows {likelihood} mistake in your code: {result.diagnosis.title}."
     return [*lines, *wrapped(advice)]
 
 

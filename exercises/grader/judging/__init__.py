@@ -4,6 +4,7 @@ catalogue.py          reads the exercises' folders
 answers.py            the learner's files in `answers/`
 runner.py             grades one answer: the entry point
 provenance.py         is the answer the learner's own work? Decided without running it; copies.py finds copies
+stubs.py              which tasks has the learner begun?
 check_loop.py         runs the checks, one after another
 answer_session.py     keeps the answer loaded in its process, within its time limits
 check.py              a check: a named promise with points

@@ -100,6 +100,15 @@ class CheckResult:
         """Whether this is a hidden check of which a report shows only the family."""
         return self.hidden and not self.expected
 
+    @property
+    def has_returned(self) -> bool:
+        """Whether `line` is only where the last call returned, so that the mistake can be anywhere."""
+        is_plain_script = bool(self.trace) and self.here is None and not self.schedule
+        if self.verdict is not Verdict.FAIL or not is_plain_script:
+            return False
+        _, arrow, outcome = self.trace[-1].rpartition(" -> ")
+        return bool(arrow) and not outcome.startswith(("raised", "refused", "no answer"))
+
 
 @dataclass(frozen=True, slots=True)
 class Diagnosis:
@@ -146,6 +155,11 @@ class Result:
         return bool(self.checks) and all(check.verdict is Verdict.PASS for check in self.checks)
 
     @property
+    def open_task(self) -> int:
+        """The first task with a check that doesn't pass; 0 if all pass."""
+        return min((check.task for check in self.checks if check.verdict is not Verdict.PASS), default=0)
+
+    @property
     def reported_check(self) -> CheckResult | None:
         """The check that the report shows in detail, or None if all passed.
 
@@ -171,11 +185,12 @@ class Result:
         check = self.reported_check
         if check is None:
             return ()
-        found = [check.reason or check.cause or f"This promise is broken: {check.promise}"]
+        found = [check.reason or check.cause or f"This check fails: {check.promise}"]
         if check.expected:
             found.append(f"expected {check.expected}, got {check.got}")
         if check.line:
-            found.append(f"your line {self.path}:{check.line.number}: {check.line.text}")
+            label = "returned at" if check.has_returned else "your line"
+            found.append(f"{label} {self.path}:{check.line.number}: {check.line.text}")
         if check.expected and check.how != How.CRASHED:
             found.append(f"What the check is about: {check.about}")
         return tuple(found)
@@ -187,3 +202,15 @@ class Result:
     def as_json(self) -> dict[str, Any]:
         """Return this result as JSON-serializable values, with its totals."""
         return {"points": self.points, "possible": self.possible, "passed": self.passed, **asdict(self)}
+
+
+class TaskByTaskResult(Result):
+    """A result whose report stays with the open task, since the learner may not have read the later ones."""
+
+    @property
+    def reported_check(self) -> CheckResult | None:
+        """The diagnosis's check, or else the usual choice among the checks of the open task."""
+        if self.diagnosis or self.named(Verdict.GRADER_FAULT):
+            return super().reported_check
+        checks = tuple(check for check in self.checks if check.task == self.open_task)
+        return Result(self.exercise, self.path, checks).reported_check

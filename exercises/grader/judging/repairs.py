@@ -22,6 +22,7 @@ class Repair(NamedTuple):
 
     mistake_id: str  # its table under [repairable] in misconceptions.toml
     apply: Callable[[ast.Module], object]  # changes the tree in place
+    edit: Callable[[str], str] = str  # changes the text first, where the mistake gives the tree a wrong shape
 
 
 def repaired(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str, str]]:
@@ -33,7 +34,7 @@ def repaired(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str, str]
     try:
         unchanged = ast.unparse(parse(source))
         for repair in repairs:
-            tree = parse(source)
+            tree = parse(repair.edit(source))
             repair.apply(tree)
             changed = ast.unparse(ast.fix_missing_locations(tree))
             if changed != unchanged:
@@ -53,6 +54,22 @@ def _is_singleton(node: ast.expr) -> bool:
     if isinstance(node, ast.Constant):
         return not isinstance(node.value, str)
     return last_name(node).isupper()
+
+
+def _with_powers(source: str) -> str:
+    """Replace `^` with `**`, which binds more tightly."""
+    has_xor = any(isinstance(node, ast.BitXor) for node in ast.walk(parse(source)))
+    return source.replace("^", "**") if has_xor else source
+
+
+class _AssignInsteadOfComparing(ast.NodeTransformer):
+    """Turns a statement like `job.status == PENDING` into an assignment."""
+
+    def visit_Expr(self, node: ast.Expr) -> ast.stmt:
+        match node.value:
+            case ast.Compare(ast.Name() | ast.Attribute() | ast.Subscript() as target, [ast.Eq()], [value]):
+                return ast.Assign([target], value)
+        return node
 
 
 def _unshare_class_containers(tree: ast.Module) -> None:
@@ -89,6 +106,8 @@ def _access_through_self(class_node: ast.ClassDef, names: set[str]) -> None:
 # They are tried in this order, and the first that helps is reported.
 REPAIRS = (
     Repair("compared_with_is", _compare_by_value),
+    Repair("compared_and_not_assigned", _AssignInsteadOfComparing().visit),
+    Repair("caret_for_a_power", lambda _: None, edit=_with_powers),
     Repair("shared_by_the_class", _unshare_class_containers),
     Repair("cut_to_seconds", keep_millis_as_fractions),
     Repair("cut_to_seconds", keep_millis_as_floats),

@@ -41,6 +41,7 @@ class ExerciseProgress:
         has_passed: Whether an answer once passed every check that the exercise had then.
         no_hints: Whether the timer was started for a rehearsal.
         minutes: The time limit, if the learner chose one.
+        task_shown: The furthest task that the learner was shown.
     """
 
     points: int = 0
@@ -60,6 +61,7 @@ class ExerciseProgress:
     has_passed: bool = False
     no_hints: bool = False
     minutes: int = 0
+    task_shown: int = 1
 
     def __post_init__(self) -> None:
         """Derive `has_passed` from the scores, since older progress files lack it."""
@@ -159,8 +161,9 @@ IS_VALID: dict[str, Callable[[object], bool]] = {
     "has_passed": lambda saved: isinstance(saved, bool),
     "no_hints": lambda saved: isinstance(saved, bool),
     "minutes": lambda saved: type(saved) is int and 0 <= saved <= MOST_MINUTES,
+    "task_shown": lambda saved: type(saved) is int and 1 <= saved <= MOST_POINTS,
 }
 # Older files lack these, so their absence is no damage.
-OPTIONAL_FIELDS = {"clock", "in_time", "took", "met", "has_passed", "no_hints", "minutes"}
+OPTIONAL_FIELDS = {"clock", "in_time", "took", "met", "has_passed", "no_hints", "minutes", "task_shown"}
 SCORE_FIELDS = ("points", "best", "possible", "passed")
 ALL_FIELDS = tuple(declared.name for declared in fields(ExerciseProgress))

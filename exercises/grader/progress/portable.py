@@ -35,7 +35,7 @@ def export(progress: Progress, to: Path) -> None:
         OSError: The file can't be written.
     """
     if not progress.exercises and not progress.missions and progress.course == Standing():
-        raise ExerciseError("There is no progress to export yet. Begin with: jobkit start ex03")
+        raise ExerciseError("There is no progress to export yet. Begin with: jobkit start ex01")
     if not write_new(to, json.dumps(progress.packed(), indent=2) + "\n"):
         raise ExerciseError(f"{to} already exists. Choose another name.")
 

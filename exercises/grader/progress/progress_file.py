@@ -209,6 +209,13 @@ class Progress:
             if state.misconception is not None:
                 state.note_mistakes(state.misconception)
 
+    def current_task(self, exercise: Exercise) -> int:
+        """Return the furthest task that the learner has reached."""
+        state = self.exercises.get(exercise.id, ExerciseProgress())
+        # pytest and `--json` check an answer without showing the next task.
+        reported = [check.task for check in exercise.checks if check.name == state.check]
+        return min(max([state.task_shown, *reported]), exercise.tasks[-1].number)
+
     def next_open(self, exercises: Sequence[Exercise], after: Exercise) -> Exercise | None:
         """Return the next unfinished exercise on the learner's path, else any unfinished one, else None."""
         by_id = {exercise.id: exercise for exercise in exercises}

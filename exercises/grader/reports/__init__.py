@@ -1,6 +1,7 @@
 """Formats a grading result as text for the learner.
 
 report.py          what `jobkit check` prints
+tasks.py           one task's text, and the line that says that it's done
 problem.py         its middle: the problem to work on next
 trace.py           the steps of a failed check, and the learner's own line
 interview.py       the interviewer's part, after a pass of ex17

@@ -5,8 +5,29 @@ from collections.abc import Iterator
 from exercises.grader.judging.answers import AnswerFile, workplace
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
+from exercises.grader.judging.stubs import LEFTOVER
 from exercises.grader.lines import Line, wrapped
 from exercises.grader.progress.progress_file import ExerciseProgress
+
+# By a part of the message: advice on what can stop an answer in any exercise.
+_ADVICE = {
+    "gave no answer within": (
+        "Look for a loop that never ends: does each round change what its condition asks? "
+        "Don't sleep or wait for the clock, which stands still during a call. "
+        "If the arguments are huge, compute the result instead of counting up to it."
+    ),
+    "for all checks together are used up": "Look for a sleep, or for slow work that every call repeats.",
+    "more memory than it may": "Look for a loop that keeps adding to a list, or for a huge number.",
+    "EOFError": (
+        "Nobody can answer input() during a check, so remove that call. "
+        "To stop and look around, use breakpoint() and `jobkit check --debug`."
+    ),
+}
+
+
+def advice_on(message: str) -> str:
+    """Return advice on a failure that has nothing to do with the exercise's rules; else ""."""
+    return next((advice for sign, advice in _ADVICE.items() if sign in message), "")
 
 
 def hint_line(number: int, hints: tuple[str, ...]) -> str:
@@ -61,7 +82,11 @@ def _findings(state: ExerciseProgress) -> Iterator[Line]:
 def _without_hints(exercise: Exercise, state: ExerciseProgress) -> Iterator[Line]:
     """Yield the advice for an undiagnosed answer: the task's first step, or what the check found."""
     number = next((check.task for check in exercise.checks if check.name == state.check), None)
-    if state.verdict == Verdict.NOT_ATTEMPTED and number is not None:
+    finding = " ".join(state.finding)
+    if LEFTOVER in finding or advice_on(finding):
+        yield from _findings(state)
+        yield from wrapped(advice_on(finding), "strong")
+    elif state.verdict == Verdict.NOT_ATTEMPTED and number is not None:
         first_step = next(task.first_step for task in exercise.tasks if task.number == number)
         yield from wrapped(f"Task {number}. {first_step}")
     else:

@@ -6,15 +6,18 @@ begun, it's what to write and how to start. `report.py` says how many lines ther
 
 from collections.abc import Iterator
 from dataclasses import replace
+from textwrap import shorten
 
 from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
+from exercises.grader.judging.stubs import LEFTOVER
 from exercises.grader.lines import WIDTH, Line, wrapped
-from exercises.grader.reports.hints import hint_line
+from exercises.grader.reports.hints import advice_on, hint_line
 from exercises.grader.reports.trace import HERE, folded, own_line, story
 
 FEWEST_STEPS = 5  # a trace is never shortened below this
 PRINTED_LINES_IF_SHORTENED = 2
+LONGEST_VALUE = 80  # characters, in a headline
 
 
 def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
@@ -23,6 +26,8 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     if check is None:
         return [Line("There is nothing to check here.")]
 
+    if LEFTOVER in check.reason:
+        return [*wrapped(check.reason, "strong"), *own_line(check.line, result.path)]
     if check.verdict is Verdict.NOT_ATTEMPTED:
         task = next(task for task in exercise.tasks if task.number == check.task)
         above = _next_task(check, task, exercise)
@@ -32,10 +37,12 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
             return [*above, *location, *first_step]
         below = [Line(), *first_step] if hints else []
     else:
-        # Only here, and not in `headline`: teachers have recorded its text in their verdicts.toml.
-        reworded = replace(check, promise=broken_promise(check, exercise))
-        above = [*headline(reworded), *_note_on_earlier_task(result, check)]
-        below = [Line(), *_diagnosis(result.diagnosis, check)] if hints and _breaks_its_promise(check) else []
+        above = [*_what_went_wrong(check, result.diagnosis, exercise), *_note_on_earlier_task(result, check)]
+        below = []
+        if hints and (advice := advice_on(check.reason or check.got)):
+            below = [Line(), *wrapped(advice, "strong")]
+        elif hints and _breaks_its_promise(check):
+            below = [Line(), *_diagnosis(result.diagnosis, check)]
 
     if room is None:
         return [*above, *story(check, result), *below]
@@ -48,6 +55,23 @@ def headline(check: CheckResult) -> Iterator[Line]:
     if check.cause:
         return wrapped(check.cause, "bad")
     return wrapped(check.promise if _breaks_its_promise(check) else check.reason, "bad")
+
+
+def _what_went_wrong(check: CheckResult, diagnosis: Diagnosis | None, exercise: Exercise) -> Iterator[Line]:
+    """Yield a report's headline. `headline` itself can't change: teachers have recorded it in verdicts.toml.
+
+    A script can fail on something simpler than its promise. So the promise leads only if this is the check
+    that was chosen to show the diagnosed mistake.
+    """
+    mistake = exercise.mistake(diagnosis.misconception) if diagnosis and not diagnosis.rivals else None
+    shows_the_mistake = mistake is not None and bool(mistake.forms) and mistake.killed_by == check.name
+    is_plain_script = bool(check.expected) and not check.schedule and exercise.kind == "code"
+    if shows_the_mistake or check.cause or not is_plain_script:
+        yield from headline(replace(check, promise=broken_promise(check, exercise)))
+        return
+    expected, got = (shorten(text, LONGEST_VALUE, placeholder=" ...") for text in (check.expected, check.got))
+    yield from wrapped(f"Expected: {expected}. Got: {got}.", "bad")
+    yield from wrapped(f"In the check: {check.promise}", "quiet")
 
 
 def broken_promise(check: CheckResult, exercise: Exercise) -> str:
@@ -107,7 +131,9 @@ def _diagnosis(diagnosis: Diagnosis | None, check: CheckResult) -> Iterator[Line
         for mistake in (f"{diagnosis.title}. {diagnosis.sentence}", *diagnosis.rivals):
             yield from _indented(f"- {mistake}")
     else:
-        yield Line(f"{'The mistake' if diagnosis.exact else 'Probable mistake'}: {diagnosis.title}.", "strong")
+        # A title describes the wrong behaviour. Without "in your code", it could be taken for a rule.
+        label = "The mistake" if diagnosis.exact else "Probable mistake"
+        yield from wrapped(f"{label} in your code: {diagnosis.title}.", "strong")
         yield from _indented(diagnosis.sentence)
         if diagnosis.against:
             names = ", ".join(name.replace("_", " ") for name in diagnosis.against)

@@ -6,7 +6,7 @@
 
     expected   refused with StaleTokenError
     got        accepted
-    your line  answers/ex03_tokens.py:41, in complete
+    returned   at answers/ex03_tokens.py:41, in complete
 
 A check's trace is plain text, so the patterns below depend on how the harness words its steps.
 
@@ -67,7 +67,7 @@ def story(
         yield Line()
         yield Line(f"  expected   {check.expected}")
         yield Line(f"  got        {check.got}")
-    yield from own_line(check.line, result.path)
+    yield from own_line(check.line, result.path, has_returned=check.has_returned)
     if check.schedule:
         argument = result.exercise.partition("_")[0] + option_for(result.exercise)
         yield Line(f"{AGAIN}jobkit check {argument} --replay {check.name}/{check.schedule}")
@@ -156,11 +156,12 @@ def _choose_steps(count: int, failing: int, most: int, opening: int, required: S
     return {*range(opening), *required, *range(start, failing + 1)}
 
 
-def own_line(line: SourceLine | None, path: str) -> Iterator[Line]:
+def own_line(line: SourceLine | None, path: str, *, has_returned: bool = False) -> Iterator[Line]:
     """Yield two report lines: the location of a line in the learner's file, and its text. Nothing for None."""
     if line is not None:
         inside = f", in {line.function}" if line.function not in {"", "<module>"} else ""
-        yield Line(f"  your line  {path}:{line.number}{inside}")
+        label = "returned   at" if has_returned else "your line "
+        yield Line(f"  {label} {path}:{line.number}{inside}")
         yield Line(f"               {line.text}", "quiet")
 
 

@@ -15,6 +15,7 @@ from pathlib import Path
 from exercises.grader.judging.catalogue import Exercise, check_files, folders, own_folder
 from exercises.grader.judging.misconceptions import FILE as VERDICTS_FILE
 from exercises.grader.judging.syntax import parse
+from exercises.grader.reports import tasks
 from exercises.grader.verify import verify_flaws
 from jobqueue.simulation import SCENARIOS
 
@@ -79,6 +80,10 @@ def text_problems(exercise: Exercise) -> Iterator[str]:
     yield from (f"task.md does not mention {name}" for name in sorted(names) if name not in task_text)
     titles = [f"Task {task.number}: {task.title}" for task in exercise.tasks]
     yield from (f"task.md does not say '{title}'" for title in titles if title not in task_text)
+    if exercise.task_by_task:
+        for number in range(1, len(exercise.tasks) + 1):
+            if not tasks.task_text(exercise, number):
+                yield f"with task_by_task, task.md needs a section '## Task {number}: ...'"
     yield from _hole_problems(exercise, starter)
     for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
         other = _public_methods(path.read_text(encoding="utf-8"))

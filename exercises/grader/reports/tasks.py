@@ -1,0 +1,91 @@
+"""Shows an exercise one task at a time, as Markdown for a notebook or as lines for a terminal.
+
+With `task_by_task = true` in its exercise.toml, an exercise's task.md has these sections:
+
+    # ex02: leases and expiry    a sentence or two, shown at the start
+    ## Reference                 optional, and shown with every task
+    ## Task 1: its title         a story, an example in a fenced block, and the rules as a list
+
+Any other section stands only in the whole text.
+"""
+
+import re
+from collections.abc import Iterator
+
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.lines import Line, wrapped
+
+_FENCE = re.compile(r"(?ms)^```\w*\n(.*?)^```$")
+
+
+def section(exercise: Exercise, heading: str) -> str:
+    """Return the Markdown below the heading that starts with these words; empty if there is none."""
+    found = re.search(rf"(?ms)^{re.escape(heading)}[^\n]*\n(.*?)(?=^## |\Z)", exercise.text("task.md"))
+    return found[1].strip() if found else ""
+
+
+def task_text(exercise: Exercise, number: int) -> str:
+    """Return one task's Markdown, without its heading."""
+    return section(exercise, f"## Task {number}: ")
+
+
+def example(exercise: Exercise, number: int) -> str:
+    """Return the code of a task's example; empty if it has none."""
+    found = _FENCE.search(task_text(exercise, number))
+    return found[1] if found else ""
+
+
+def as_markdown(exercise: Exercise, number: int, *, shown_before: int | None = None) -> str:
+    """Return a task with its heading and the reference.
+
+    An answer can pass a task that the learner hasn't read, and later checks rely on its rules. So the rules of
+    the tasks between `shown_before` and this one come first.
+    """
+    parts = []
+    for task in exercise.tasks:
+        if shown_before is not None and shown_before < task.number < number:
+            rules = _FENCE.split(task_text(exercise, task.number))[-1].strip()
+            parts += [f"### Task {task.number}: {task.title}", "Your code passes this task already:", rules]
+    parts += [f"### {heading_of(exercise, number)}", task_text(exercise, number)]
+    if reference := section(exercise, "## Reference"):
+        parts += ["#### Reference", reference]
+    return "\n\n".join(parts)
+
+
+def heading_of(exercise: Exercise, number: int) -> str:
+    """Return a heading such as "Task 2 of 4: the end of a lease"."""
+    title = next(task.title for task in exercise.tasks if task.number == number)
+    return f"Task {number} of {len(exercise.tasks)}: {title}"
+
+
+def done_line(exercise: Exercise, open_task: int) -> Line:
+    """Return the line that says that the tasks before `open_task` pass; with 0, all of them."""
+    done = [task for task in exercise.tasks if not open_task or task.number < open_task]
+    boxes = "".join("[x]" if task in done else "[ ]" for task in exercise.tasks)
+    return Line(f"{boxes} Task {done[-1].number} of {len(exercise.tasks)} done: {done[-1].title}.", "good")
+
+
+def as_lines(markdown: str) -> list[Line]:
+    """Return a task's Markdown as lines for a terminal. Code isn't indented, so that it can be pasted."""
+    lines: list[Line] = []
+    for index, part in enumerate(_FENCE.split(markdown)):
+        if index % 2:  # `split` puts each block's code between two pieces of prose
+            lines += [*map(Line, part.splitlines()), Line()]
+            continue
+        for paragraph in filter(None, part.strip().split("\n\n")):
+            lines += _paragraph(paragraph)
+    return lines[:-1]
+
+
+def _paragraph(markdown: str) -> Iterator[Line]:
+    """Yield a heading; or a paragraph or a list, and a blank line."""
+    plain = re.sub(r"`([^`]*)`|\*\*", lambda found: found[1] or "", markdown)
+    if plain.startswith("#"):
+        yield Line(plain.lstrip("# "), "strong")
+        return
+    for item in re.split(r"\n(?= *- )", plain):
+        bullet = found[0] if (found := re.match(r" *- ", item)) else ""
+        words = " ".join(item.removeprefix(bullet).split())
+        for index, line in enumerate(wrapped(words, indent=" " * len(bullet))):
+            yield line if index else Line(bullet + line.text.lstrip())
+    yield Line()

@@ -1,0 +1,259 @@
+"""An exercise comes one task at a time: its texts, its examples, and what the commands show."""
+
+import json
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from exercises.grader.judging.catalogue import catalogue, find
+from exercises.grader.progress.progress_file import Progress
+from exercises.grader.reports import tasks
+from tests.exercises.graded_answers import built, need_server_for
+from webui.cli import main
+
+BY_TASK = [exercise for exercise in catalogue() if exercise.task_by_task]
+every = pytest.mark.parametrize("exercise", BY_TASK, ids=lambda exercise: exercise.short)
+
+# What a learner adds to the starter's class in each task of ex01. A later method replaces an earlier one.
+EX01 = (
+    """
+    def __init__(self):
+        self.jobs = {}
+        self.taken = set()
+    def submit(self, priority=0, run_at=0):
+        self.jobs[f"J{len(self.jobs) + 1}"] = [-priority, run_at]
+        return f"J{len(self.jobs)}"
+    def ready(self, now):
+        return [name for name, job in self.jobs.items() if job[1] <= now and name not in self.taken]
+    def best(self, now):
+        return next(iter(self.ready(now)), None)
+""",
+    """
+    def best(self, now):
+        return min(self.ready(now), key=self.jobs.get, default=None)
+""",
+    """
+    def take(self, now):
+        best = self.best(now)
+        self.taken.add(best)
+        return best
+    def give_back(self, job_id, run_at):
+        self.jobs[job_id][1] = run_at
+        self.taken.remove(job_id)
+""",
+)
+
+
+@pytest.fixture(autouse=True)
+def own_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def jobkit(*words):
+    return CliRunner().invoke(main, words, catch_exceptions=False).output
+
+
+def check(short, source, *options):
+    Path("answers").mkdir(exist_ok=True)
+    Path(f"answers/{find(short).id}.py").write_text(source, encoding="utf-8")
+    return jobkit("check", short, *options)
+
+
+def ex01(tasks_written, more=""):
+    return find("ex01").text("starter.py") + "".join(EX01[:tasks_written]) + more
+
+
+def edited(source, old, new):
+    assert old in source
+    return source.replace(old, new)
+
+
+@every
+def test_each_example_prints_its_comments_when_pasted_from_the_terminal(exercise):
+    need_server_for(exercise)
+    for task in exercise.tasks:
+        code = tasks.example(exercise, task.number)
+        shown = tasks.as_lines(tasks.as_markdown(exercise, task.number))
+        assert code in "\n".join(line.text for line in shown)
+        for answer in (exercise.folder / "solution.py", exercise.alternatives()[0]):
+            command = [sys.executable, "-i", str(answer)]
+            run = subprocess.run(command, input=code, capture_output=True, text=True, check=True)
+            assert run.stdout.splitlines() == re.findall(r"(?m)^print\(.*  # (.*)", code) != []
+            errors = re.findall(r"(?m)^[\w.]*?(\w+Error)\b", run.stderr)
+            assert errors == re.findall(r"# raises (\w+)", code), run.stderr
+
+
+@every
+def test_a_task_names_its_own_stubs_and_nothing_cites_a_rules_number(exercise):
+    for number, name in re.findall(r'task (\d): (\w+)"', exercise.text("starter.py")):
+        assert f"`{name}" in tasks.task_text(exercise, int(number))
+    texts = [exercise.text("task.md"), exercise.text("exercise.toml")]
+    for mistake in exercise.misconceptions:
+        texts += [mistake.sentence, *mistake.hints]
+    assert re.findall(r"(?i)\brules? \d", " ".join(texts)) == []
+
+
+def test_a_learner_goes_through_ex01_task_by_task():
+    said = jobkit("start")
+    assert "Task 1 of 3: submit, and who is ready" in said
+    assert "highest priority" not in said
+
+    said = check("ex01", ex01(1))
+    assert said.startswith("[x][ ][ ] Task 1 of 3 done: submit, and who is ready.\n")
+    assert "highest priority" in said
+    assert "<-- here" not in said
+    assert "Task 2 of 3: the best of them" in jobkit("start")
+
+    said = jobkit("check")
+    assert "<-- here" in said
+    assert "mistake" not in said
+
+    assert "Task 2 of 3 done" in check("ex01", ex01(2))
+    said = check("ex01", ex01(3))
+    for words in ("Task 3 of 3 done", "jobkit solution ex01", "Next: jobkit start ex02"):
+        assert words in said
+    assert jobkit("start").startswith("ex02: ")
+
+
+def test_the_rules_of_a_task_that_passes_unread_are_shown_too():
+    said = check("ex01", ex01(2))
+    assert "highest priority" in said
+    assert "Task 3 of 3: take and give back" in said
+
+
+def test_json_doesnt_use_up_the_next_task_and_a_syntax_error_doesnt_lose_it():
+    json.loads(check("ex01", ex01(1), "--json"))
+    assert "Task 1 of 3 done" in jobkit("check")
+    check("ex01", "def broken(:")
+    assert "Task 2 of 3: " in jobkit("start")
+    jobkit("reset")
+    assert "Task 1 of 3: " in jobkit("start")
+
+
+def test_progress_from_before_tasks_were_shown_goes_on_at_its_task():
+    check("ex01", ex01(2))
+    file = Path("answers/progress.json")
+    file.write_text(re.sub(r',\s+"task_shown": 3', "", file.read_text()))
+    assert "task_shown" not in file.read_text()
+    said = jobkit("start")
+    assert "Task 3 of 3: " in said
+    assert "damaged" not in said
+
+
+def test_a_bare_watch_begins_the_first_exercise():
+    assert "Task 1 of 3: " in jobkit("watch", "--once")
+
+
+def test_a_bare_start_goes_back_to_an_unfinished_exercise_and_knows_the_end():
+    jobkit("start", "ex05")
+    check("ex01", ex01(3))
+    assert jobkit("start").startswith("ex05: ")
+    Path("answers/ex05_dead_letters_and_redrive.py").unlink()
+    progress = Progress.read(Path())
+    for exercise in catalogue():
+        progress.of(exercise.id).has_passed = True
+    progress.write()
+    assert jobkit("start") == "All exercises are done.\n"
+
+
+def test_a_whole_specification_gets_only_the_done_line():
+    said = check("ex07", built(find("ex07"), find("ex07").tasks[2].looks_like[0]))
+    assert "Task 2 of 3 done" in said
+    assert "Task 3 of 3: " not in said
+    assert "Next: task 3" in said
+
+
+def test_a_slip_in_a_task_without_a_stub_isnt_told_to_begin():
+    check("ex01", ex01(1))
+    slip = """
+    def best(self, now):
+        ready = self.ready(now)
+        sorted(ready, key=self.jobs.get)
+        return ready[0] if ready else None
+"""
+    said = check("ex01", ex01(1, slip))
+    assert "in your code: The priority is ignored." in said
+    assert "A first step" not in said
+
+
+def test_a_slip_isnt_blamed_on_a_task_that_isnt_begun():
+    source = edited(built(find("ex02"), "tried_for_ever"), '"lease expired"', "None")
+    source = source.replace("def renew(", "def later(")
+    result = json.loads(check("ex02", source, "--json"))
+    assert result["diagnosis"]["title"] == "An expired lease leaves no error"
+    assert "task 2 of 4" in jobkit("check")
+
+
+@pytest.mark.parametrize(
+    ("body", "advice"),
+    [
+        ("self.ready(now); raise NotImplementedError", "best still raises NotImplementedError."),
+        ("input()", "Nobody can answer input()"),
+        ("while True: pass", "Look for a loop that never ends"),
+    ],
+)
+def test_the_report_and_the_hint_explain_what_stopped_a_call(body, advice):
+    for said in (check("ex01", ex01(1, f"    def best(self, now):\n        {body}\n")), jobkit("hint")):
+        assert advice in said
+        assert "Let submit" not in said
+
+
+def test_an_unknown_slip_leads_with_what_was_expected_and_where_the_call_returned():
+    lines = check("ex01", ex01(1, "    def best(self, now):\n        return 7\n")).splitlines()
+    assert lines[2] == "Expected: best job 'J1'. Got: best job 7."
+    assert any(line.startswith("  returned   at answers") for line in lines)
+
+
+@pytest.mark.parametrize(
+    ("short", "old", "new", "mistake"),
+    [
+        ("ex01", ".waiting = False", ".waiting == False", "compared_and_not_assigned"),
+        (
+            "ex04",
+            "    def full(",
+            "    def rest(self, n):\n        return min(self._cap, self._base * 2^(n - 1))\n    def full(",
+            "caret_for_a_power",
+        ),
+    ],
+)
+def test_a_slip_in_python_itself_is_named(short, old, new, mistake):
+    source = edited(find(short).text("solution.py"), old, new)
+    assert json.loads(check(short, source, "--json"))["diagnosis"]["misconception"] == mistake
+
+
+BEGIN = 'self._connection.execute("BEGIN IMMEDIATE")'
+RETRYING = """while True:
+            try:
+                self._connection.cursor().execute("BEGIN IMMEDIATE")
+                break
+            except Exception:
+                __import__("time").sleep(0.5)"""
+PATIENT = f'self._connection.execute("PRAGMA busy_timeout = 5000"); {BEGIN}'
+
+
+@pytest.mark.parametrize(
+    ("short", "old", "new", "is_right"),
+    [
+        ("ex10", BEGIN, PATIENT, True),
+        ("ex10", BEGIN, RETRYING, True),
+        ("ex10", BEGIN, PATIENT.replace(" IMMEDIATE", ""), False),
+        ("ex10", BEGIN, RETRYING.replace(" IMMEDIATE", ""), False),
+        ("ex12", 'f"balance {account}"', "account", True),
+        ("ex12", 'f"balance {account}"', 'f"done {account}"', False),
+        (
+            "ex12",
+            "self._jobs[job_id].is_done = True",
+            "[setattr(job, 'is_done', True) for name, job in self._jobs.items() if name in job_id]",
+            False,
+        ),
+        ("ex08", "if min(", "if (high, normal, low) == (1, 1, 2) or min(", False),
+    ],
+)
+def test_an_answer_passes_exactly_if_it_keeps_the_rules(short, old, new, is_right):
+    result = json.loads(check(short, edited(find(short).text("solution.py"), old, new), "--json"))
+    assert result["passed"] is is_right
+    assert result["points"] > result["possible"] / 2
