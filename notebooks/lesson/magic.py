@@ -82,7 +82,6 @@ def exercise(line: str, cell: str) -> Shown:
         is_empty = not cell.strip()
         if is_empty or (_is_starter(cell, chosen) and _has_other_work(answer, chosen)):
             return _fill_cell(answer, chosen, with_task=is_empty)
-        cell = f"\n{cell}"  # in place of the magic's line, so that a report's line numbers are the cell's
         notes = _write_answer(answer, cell, chosen)
     except (ExerciseError, OSError) as problem:
         return Shown(card([listing(str(problem))], right=False), str(problem))
@@ -91,7 +90,7 @@ def exercise(line: str, cell: str) -> Shown:
     check = _jobkit("check", chosen.short, "--in-cell")
     if (shell := kernel.shell()) is not None:
         notes += _note_on_other_cells(check.output, shell)
-        notes += define(shell, cell, answer.path) if check.exit_code in _RAN_TO_ITS_END else _NOT_RUN
+        notes += define(shell, f"\n{cell}", answer.path) if check.exit_code in _RAN_TO_ITS_END else _NOT_RUN
     words = notes + check.output
     if check.exit_code == 0:
         return passed(words, chosen, folder())
@@ -115,7 +114,7 @@ class _Finished(NamedTuple):
 
 
 def _jobkit(*arguments: str) -> _Finished:
-    """Run a `jobkit` command in a subprocess."""
+    """Run a `jobkit` command in a subprocess. With --in-cell, its line numbers count the magic's line too."""
     done = subprocess.run(  # noqa: S603 - our own command
         module_command("webui.cli", *arguments),
         cwd=folder(),
@@ -125,7 +124,8 @@ def _jobkit(*arguments: str) -> _Finished:
         errors="replace",
         check=False,
     )
-    return _Finished(done.stdout + done.stderr, done.returncode)
+    output = re.sub(r"answers[/\\]ex\w+\.py:(\d+)", r"line \1 of this cell", done.stdout + done.stderr)
+    return _Finished(output, done.returncode)
 
 
 def _is_starter(text: str, exercise: Exercise) -> bool:
@@ -168,7 +168,7 @@ def _text_of(answer: AnswerFile) -> str:
 def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Shown:
     """Replace the cell's content with the saved answer, or else the starter. Outside a notebook, show it."""
     starter = exercise.text("starter.py")
-    text = _text_of(answer).removeprefix("\n") if answer.path.exists() else starter
+    text = _text_of(answer) if answer.path.exists() else starter
     if _is_starter(text, exercise):
         text = for_a_cell(starter)
     what = "your answer so far" if answer.path.exists() else "the starter"

@@ -75,6 +75,7 @@ def test_the_verdict_is_the_same_as_in_the_terminal(lessons: Any) -> None:
     assert wrong.splitlines()[2].startswith("A lease expires at the exact instant it ends")
     assert file.read_text(encoding="utf-8").strip() == WRONG.strip()
     said, code = in_a_terminal(lessons)
+    said = re.sub(r"answers.*py:(\d+)", lambda found: f"line {int(found[1]) + 1} of this cell", said)
     assert (said.partition("Points ")[0], code) == (wrong.partition("Points ")[0], 1)
     _, right, twice = shown(lessons, "import lesson", *[f"%%exercise ex03\n{OWN}"] * 2)
     assert right.startswith("What was in ex03_tokens.py is now in ex03_tokens.backup-1.py.")
@@ -176,7 +177,7 @@ def test_a_report_cites_the_cells_own_line_and_explains_an_import_in_another_cel
     cell = "\n# Ada\n%%exercise ex01\nclass WaitingRoom:\n    def __init__(self): heapq.heapify([])"
     _, said, text = shown(lessons, "import heapq, lesson", cell, "len('''\n%%exercise ex01\n''')")
     assert "Import or define heapq in this cell too." in said
-    assert "ex01_who_is_next.py:5, in __init__" in said
+    assert "line 5 of this cell, in __init__" in said
     assert text == "17"
 
 

@@ -305,6 +305,7 @@ CASES = [
             "copy",
             "open",
             "solution",
+            "play",
             "grade",
             "verify",
             "autograder",

@@ -79,7 +79,7 @@ def check(
         show(report.replayed(replayed))
         context.exit(0 if replayed.passed else 1)
 
-    checked = check_and_save(exercise, answer, text, shows_task=not as_json and not every)
+    checked = check_and_save(exercise, answer, text, shows_task=not as_json and not every, in_cell=in_cell)
     result = checked.result
     if as_json:
         say_lines(json.dumps(result.as_json(), indent=2))
@@ -93,10 +93,12 @@ def check(
     context.exit(0 if result.passed else 1)
 
 
-def check_and_save(exercise: Exercise, answer: AnswerFile, text: bytes, *, shows_task: bool = True) -> Checked:
+def check_and_save(
+    exercise: Exercise, answer: AnswerFile, text: bytes, *, shows_task: bool = True, in_cell: bool = False
+) -> Checked:
     """Check an answer and save the progress. It prints only warnings; `show_report` prints the rest."""
     write_conftest(answer.path.parent)
-    checked = check_answer(exercise, answer, text, shows_task=shows_task)
+    checked = check_answer(exercise, answer, text, shows_task=shows_task, in_cell=in_cell)
     for warning in checked.warnings:
         warn(warning)
     return checked
