@@ -180,6 +180,32 @@ def test_a_slip_in_a_task_without_a_stub_isnt_told_to_begin():
     assert "A first step" not in said
 
 
+def test_a_task_that_fails_unread_is_no_mistake_yet():
+    source = """
+def sync_contact(change, crm):
+    if crm.get(change.contact).version < change.version:
+        crm.put(change.contact, change.email, change.version)
+"""
+    said = check("ex16", source)
+    assert "Task 2 of 3: zombies" in said
+    assert "<-- here" not in said
+    assert "Mistakes" not in jobkit("progress")
+    assert jobkit("hint").startswith("Task 2. ")
+    assert "<-- here" in jobkit("check")
+    assert "Task 1 has passed before" in check("ex16", source.replace("<", "!="))
+
+
+def test_a_mistake_isnt_named_if_it_would_give_another_value():
+    source = edited(
+        find("ex05").text("solution.py"), "_revive(name, run_at)", "_revive(name, run_at - self._clock.now())"
+    )
+    assert json.loads(check("ex05", source, "--json"))["diagnosis"] is None
+
+
+def test_a_forgotten_commit_gets_advice():
+    assert "is rolled back" in check("ex15", edited(find("ex15").text("solution.py"), "db.commit()", "pass"))
+
+
 def test_a_slip_isnt_blamed_on_a_task_that_isnt_begun():
     source = edited(built(find("ex02"), "tried_for_ever"), '"lease expired"', "None")
     source = source.replace("def renew(", "def later(")

@@ -11,10 +11,9 @@ from contextlib import suppress
 import click
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.answers import AnswerFile, source_of, workplace
+from exercises.grader.judging.answers import AnswerFile, workplace
 from exercises.grader.judging.catalogue import Exercise, folders, option_for
 from exercises.grader.judging.records import WITHOUT_END, Result, Verdict
-from exercises.grader.judging.stubs import furthest_task_written
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
@@ -117,8 +116,8 @@ def show_report(checked: Checked, *, every: bool = False, commands: bool = True,
         _show_next_task(checked, commands=commands)
     else:
         show(checked.report(every=every, commands=commands))
-    if checked.breakpoint_note:
-        say(checked.breakpoint_note)
+    for note in filter(None, [checked.setback_note, checked.breakpoint_note]):
+        say(note)
     say_clock(checked.progress, checked.exercise)
     if checked.result.passed:
         _show_interview(checked, pauses=pauses)
@@ -129,7 +128,7 @@ def _show_next_task(checked: Checked, *, commands: bool) -> None:
     """Say that a task is done, and print the next one. A notebook has no `commands`, and renders it itself."""
     exercise = checked.exercise
     number = checked.result.open_task
-    has_written_ahead = _has_written_ahead(checked)
+    has_written_ahead = checked.has_written_ahead
     show([*report.task_done(checked.result, exercise), Line()])
     if exercise.task_by_task and commands:
         shown_before = None if has_written_ahead else checked.shown_before
@@ -139,21 +138,7 @@ def _show_next_task(checked: Checked, *, commands: bool) -> None:
         show(checked.report(commands=commands))
     elif commands:
         show([Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")])
-        say("Check now to see where your code falls short of it.")
-
-
-def _has_written_ahead(checked: Checked) -> bool:
-    """Return whether the answer seems to have code for the task that it has just reached."""
-    result = checked.result
-    if furthest_task_written(checked.exercise, source_of(checked.text)) >= result.open_task:
-        return True
-    if result.named(Verdict.NOT_ATTEMPTED):
-        return False
-    # Not every task has a stub, so go by what passes.
-    passes_later = any(
-        check.task > result.open_task and check.verdict is Verdict.PASS for check in result.checks
-    )
-    return passes_later or result.open_task > checked.shown_before + 1
+        say(f"For a first step: jobkit hint {exercise.as_argument}")
 
 
 def _show_offers(checked: Checked, *, commands: bool) -> None:
@@ -197,5 +182,5 @@ def _next_step(progress: Progress, done: Exercise) -> str:
     short = following.partition("_")[0]  # "ex03" for "ex03_tokens"
     next_step = f"Next: jobkit start {short}{option_for(following)}"
     if lesson := progress.course.lesson_between(done.short, short):
-        return f"Read lesson {lesson.number}, {lesson.title}, first (jobkit lab). {next_step}"
+        return f"First read lesson {lesson.number}, “{lesson.title}” (jobkit lab). {next_step}"
     return next_step

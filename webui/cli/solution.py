@@ -41,8 +41,8 @@ def solution(context: click.Context, name: str | None, other: int | None) -> Non
     path = others[other - 1] if other else exercise.folder / "solution.py"
     say_lines(path.read_text(encoding="utf-8").rstrip("\n"))
     if other is None and others:
-        numbers = "1" if len(others) == 1 else f"1 to {len(others)}"
-        say_to_stderr(f"Others, built differently: jobkit solution {exercise.as_argument} --other {numbers}")
+        command = f"jobkit solution {exercise.as_argument} --other 1"
+        say_to_stderr(f"Others, built differently: {command}  # of {len(others)}")
 
 
 def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:

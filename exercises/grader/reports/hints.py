@@ -9,7 +9,7 @@ from exercises.grader.judging.stubs import LEFTOVER
 from exercises.grader.lines import Line, wrapped
 from exercises.grader.progress.progress_file import ExerciseProgress
 
-# By a part of the message: advice on what can stop an answer in any exercise.
+# By a part of the message: advice on failures that no known mistake explains.
 _ADVICE = {
     "gave no answer within": (
         "Look for a loop that never ends: does each round change what its condition asks? "
@@ -18,6 +18,7 @@ _ADVICE = {
     ),
     "for all checks together are used up": "Look for a sleep, or for slow work that every call repeats.",
     "more memory than it may": "Look for a loop that keeps adding to a list, or for a huge number.",
+    "the table is empty": "What isn't committed is rolled back. Does your job insert the rows, and commit?",
     "EOFError": (
         "Nobody can answer input() during a check, so remove that call. "
         "To stop and look around, use breakpoint() and `jobkit check --debug`."
@@ -26,7 +27,7 @@ _ADVICE = {
 
 
 def advice_on(message: str) -> str:
-    """Return advice on a failure that has nothing to do with the exercise's rules; else ""."""
+    """Return advice on a failure that its message alone explains; else ""."""
     return next((advice for sign, advice in _ADVICE.items() if sign in message), "")
 
 

@@ -39,7 +39,7 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     else:
         above = [*_what_went_wrong(check, result.diagnosis, exercise), *_note_on_earlier_task(result, check)]
         below = []
-        if hints and (advice := advice_on(check.reason or check.got)):
+        if hints and not result.diagnosis and (advice := advice_on(check.reason or check.got)):
             below = [Line(), *wrapped(advice, "strong")]
         elif hints and _breaks_its_promise(check):
             below = [Line(), *_diagnosis(result.diagnosis, check)]
