@@ -1,4 +1,4 @@
-"""The API and the live pages for a production server: `gunicorn --threads 32 webui.wsgi:application`.
+"""The API and the live pages in production: `gunicorn --preload --threads 32 webui.wsgi:application`.
 
 The environment configures it. JOBKIT_TOKEN_FILE is required, and so is JOBKIT_QUEUE or JOBKIT_DB.
 JOBKIT_PREFIX, and the variables that `jobkit board --help` names, such as JOBKIT_MAX_ATTEMPTS, are optional.

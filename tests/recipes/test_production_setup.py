@@ -14,6 +14,7 @@ from http.client import HTTPSConnection
 import pytest
 
 from jobqueue import open_queue
+from tests.databases import need_postgres
 from tests.recipes.blocks import page, printed
 from tests.recipes.processes import PATIENCE
 from tests.recipes.test_commands import Shell, make_tokens
@@ -40,10 +41,11 @@ CERTIFICATE = """openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime25
 class Site:
     """The running set-up. `flags` are added to gunicorn's."""
 
-    def __init__(self, processes, database, flags=""):
+    def __init__(self, processes, database, flags="", *, preloads=True):
         need_program("gunicorn"), need_program("openssl")
         self.processes = processes
         self.flags = flags
+        self.preloads = preloads
         folder = processes.folder
         processes.environment |= {"URL": database, "SSL_CERT_FILE": str(folder / "jobs.crt")}
         (folder / "shop.py").write_text(printed(RUNNING, "# shop.py"))
@@ -75,6 +77,8 @@ class Site:
 
     def serve(self, server):
         line = re.sub(":800[01]", f":{self.ports[server]}", printed(RUNNING, server).splitlines()[-1])
+        if not self.preloads:
+            line = line.replace(" --preload", "")
         self.servers[server] = self.start(f"{line} {self.flags}")
         for words in ("Listening at", "rules of shop:queue"):
             self.processes.wait_for(self.servers[server], words)
@@ -117,10 +121,10 @@ def test_an_operator_signs_in_and_out_and_other_sites_are_refused(processes, dat
     assert "Max-Age=0" in site.send("/live/sign-out", "", Cookie=cookie, Origin=site.url).headers["Set-Cookie"]
 
 
-@pytest.mark.parametrize("flags", ["", "--preload"])
-def test_open_requests_leave_threads_free_and_end_with_the_server(processes, database, flags):
+@pytest.mark.parametrize("preloads", [False, True])
+def test_open_requests_leave_threads_free_and_end_with_the_server(processes, database, preloads):
     """A request that held up the stop would be killed before its 30 s are over, and get nginx's 502."""
-    site = Site(processes, database, f"--workers 1 --graceful-timeout 15 {flags}")
+    site = Site(processes, database, "--workers 1 --graceful-timeout 15", preloads=preloads)
     streams = [site.stream() for _ in range(9)]
     assert [stream.status for stream in streams] == [200] * 8 + [503]
     with ThreadPoolExecutor(34) as threads:
@@ -135,6 +139,27 @@ def test_open_requests_leave_threads_free_and_end_with_the_server(processes, dat
     assert [server.wait(PATIENCE) for server in site.servers.values()] == [0, 0]
     assert "Worker exiting" in processes.said(site.servers[PAGES])
     assert "SIGKILL" not in processes.said(site.servers[PAGES])
+
+
+def test_the_servers_survive_children_that_restart_during_an_outage(processes, database):
+    site = Site(processes, database)
+    assert site.send("/live/sign-in").status == 200
+    name = database.rpartition("dbname=")[2]
+    admin = processes.enter_context(need_library("psycopg").connect(need_postgres(), autocommit=True))
+    admin.execute(f"ALTER DATABASE {name} ALLOW_CONNECTIONS false")
+    admin.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = %s", [name])
+
+    children = []
+    for server in site.servers.values():
+        children += need_library("psutil").Process(server.pid).children()
+    for child in children:
+        child.kill()
+    until(lambda: not any(child.is_running() for child in children), PATIENCE)
+    assert site.call("P", "/jobs", type="mail")[0] == 503
+    assert site.send("/live/sign-in").status == 200
+
+    admin.execute(f"ALTER DATABASE {name} ALLOW_CONNECTIONS true")
+    until(lambda: site.call("P", "/jobs", type="mail")[0] == 201, PATIENCE)
 
 
 TASKS = """
