@@ -1,5 +1,6 @@
 """`--queue shop:queue`: the commands run a project's own queue, or say why they can't."""
 
+import re
 import sys
 
 import pytest
@@ -19,7 +20,7 @@ text = "sqlite:///jobs.db"
 def make(): return queue
 def forgets(): pass
 def unreachable(): return open_queue("sqlite:///missing/jobs.db")
-def misspelt(): return open_queue("postgress://bo:hunter@db/shop")
+def unsupported(): return open_queue("oracle://bo:hunter@db/shop")
 async def later(): return queue
 @handler("greet")
 def greet(context): pass
@@ -74,6 +75,7 @@ def test_a_worker_over_http_leaves_the_variable_to_the_board_but_never_runs_the_
     line = "worker --url http://board.invalid/ --token t"
     assert "works on fax from http" in run(f"{line} --handlers shop_tasks", JOBKIT_QUEUE="shop:queue").output
     assert "JOBKIT_QUEUE: it opens its own store" in run(line, JOBKIT_QUEUE="shop:queue").output
+    assert "--handlers MODULE" in run(line, JOBKIT_QUEUE="shop:queue").output
 
 
 @pytest.mark.parametrize("command", ["worker", "board"])
@@ -84,11 +86,11 @@ def test_a_worker_over_http_leaves_the_variable_to_the_board_but_never_runs_the_
         ("postgresql://bo:hunter@db/shop", "use --db"),
         ("nowhere:queue", "no module 'nowhere'"),
         ("shop_broken:queue", 'shop_broken.py", line 1'),
-        ("shop:qeue", "shop has no 'qeue'"),
+        ("shop:absent", "shop has no 'absent'"),
         ("shop:text", "of type str"),
         ("shop:forgets", "of type NoneType"),
         ("shop:greet", "calling shop:greet failed: TypeError"),
-        ("shop:misspelt", "names no store"),
+        ("shop:unsupported", "names no store"),
         ("shop:later", "is async"),
         ("shop:manual", "has a ManualClock"),
         ("shop:queue --db memory:", "combined with --db"),
@@ -113,6 +115,7 @@ def test_a_mistake_is_named(run, command, flags, words):
         ("worker --queue shop:in_memory", 2, "is in memory"),
         ("worker --queue shop_bare:queue", 2, "--handlers: shop_bare has no handlers"),
         ("worker --queue shop:queue --handlers shop --url http://board.invalid/", 2, "combined with --url"),
+        ("worker --queue shop_bare:queue", 2, "pass --handlers MODULE"),
         ("worker --queue shop:unreachable", 1, "missing"),
         ("board --queue shop:queue --timeout 8", 2, "--timeout is 8"),
         ("board --queue shop:queue --prefix /q", 1, "needs --token-file"),
@@ -132,3 +135,16 @@ def test_a_server_names_the_variable_at_fault(tmp_path, monkeypatch, name, words
     monkeypatch.setenv("JOBKIT_BACKOFF", "3")
     with pytest.raises(ValueError, match=f"JOBKIT_QUEUE: .*{words}"):
         wsgi.from_environment()
+
+
+@pytest.mark.parametrize("name", ["shop_broken:queue", "shop:unsupported"])
+def test_a_traceback_keeps_its_lines(run, tmp_path, monkeypatch, capsys, name):
+    (tmp_path / "tokens.toml").write_text(token_table("ops", Role.OPERATOR, None, "secret"))
+    monkeypatch.setenv("JOBKIT_TOKEN_FILE", "tokens.toml")
+    monkeypatch.setenv("JOBKIT_QUEUE", name)
+    with pytest.raises(ValueError, match="JOBKIT_QUEUE"):
+        wsgi.from_environment()
+
+    for output in (capsys.readouterr().out, run("worker").output, run("board").output):
+        assert re.search(r'^  File ".*shop\w*\.py", line \d+, in \S+$', output, re.MULTILINE), output
+        assert "hunter" not in output

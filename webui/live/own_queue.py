@@ -14,6 +14,7 @@ from jobqueue import JobQueue, StoreError, StrictPriority, SystemClock
 from jobqueue.arguments import error_text
 from jobqueue.wording import masked
 from jobqueue.worker.handler_calls import traceback_of
+from webui.cli.terminal import say_lines
 from webui.handlers.importing import HandlersError, explaining_clashes, import_own
 
 _NAME = re.compile(r"(?P<module>\w[\w.-]*?)(\.py)?:(?P<attribute>\w+)(\(\))?")
@@ -51,7 +52,10 @@ def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQue
     """
     for flag in ("db", "url", "token"):
         if _source_of(flag) is ParameterSource.COMMANDLINE:
-            raise _refusal(f"it opens its own store, so it can't be combined with --{flag}; give one of them")
+            remedy = "give one of them"
+            if flag == "url":
+                remedy = "to work through a board, name your handlers with --handlers MODULE instead"
+            raise _refusal(f"it opens its own store, so it can't be combined with --{flag}; {remedy}")
 
     queue = _import_queue(name)
     if not isinstance(queue._time, SystemClock):
@@ -75,7 +79,9 @@ def _import_queue(name: str) -> JobQueue:
     except HandlersError as error:
         if isinstance(error.__cause__, StoreError):  # no wrong usage: it exits with 1, as it does for --db
             raise click.ClickException(f"{name}: {error.__cause__}") from error
-        raise _refusal(f"{masked(str(error))}\n{error.traceback}".rstrip()) from error
+        if error.traceback:
+            say_lines(error.traceback)
+        raise _refusal(masked(str(error))) from error
     if not isinstance(found, JobQueue):
         raise _refusal(
             f"{name} gives an object of type {type(found).__name__}; "
