@@ -417,3 +417,31 @@ def test_in_an_outage_a_page_marks_its_numbers_and_comes_back(page, live, compla
     expect(page.locator("#row-J6")).to_have_count(0 if fault == "store" else 1)
     expect(page.locator("#outage")).to_be_empty()
     complaints[:] = [text for text in complaints if not re.search("50[23]|ERR_|htmx", text)]
+
+
+def test_an_outage_greys_the_numbers_but_not_the_alert(page, live, complaints, monkeypatch):
+    def fail():
+        raise StoreError("it is down")
+
+    is_grey = """element => {
+        while (element && getComputedStyle(element).filter === "none") element = element.parentElement;
+        return element !== null;
+    }"""
+    monkeypatch.setattr(live.service.health, "complaints", lambda: ["the last sweep failed"])
+    page.goto(f"{live.url}/")
+    monkeypatch.setattr(live.store, "stats", fail)
+    expect(page.locator("#outage")).to_contain_text("these numbers are old", timeout=120_000)
+    assert not page.get_by_text("The queue has a problem").evaluate(is_grey)
+    assert page.locator(".tile.ok").evaluate(is_grey)
+    complaints[:] = [text for text in complaints if not re.search("503|htmx", text)]
+
+
+def test_on_a_phone_the_navigation_takes_two_rows(page, live):
+    live.service.access = Access([(hash_of("secret"), Grant("ada", Role.OPERATOR))], is_configured=True)
+    page.set_viewport_size({"width": 390, "height": 800})
+    page.goto(f"{live.url}/")
+    page.get_by_label("Token").fill("secret")
+    page.get_by_role("button", name="Sign in").click()
+    expect(page.locator("#pulse")).to_have_text("live")
+    row = page.get_by_role("link", name="Overview").bounding_box()
+    assert page.get_by_role("navigation", name="Live queue").bounding_box()["height"] < 2.5 * row["height"]
