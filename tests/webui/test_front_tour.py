@@ -116,6 +116,7 @@ def test_interfering_ends_the_comparison_and_looking_does_not(visitor, trouble, 
     discover(visitor, trouble)
     visitor.press(visitor.offer, "again")
     visitor.post(move)
+    assert ("ended the replay" in visitor.caption) != is_compared
     visitor.world.run(100)
     visitor.post("tick")
     assert bool(visitor.comparison) == is_compared

@@ -52,7 +52,7 @@ TROUBLES = {
         cure=Cure.KEY,
         cure_title="Idempotency key",
         cure_does="The job still runs twice, but the bank pays once.",
-        measures=(Measure("payments", "payments"), Measure("keys", "keys the bank must store")),
+        measures=(Measure("payments", "payments"), Measure("keys", "keys stored, one per invoice")),
         head_start=86_400_000,  # the first payment needs the key too, however long ago it was
     ),
     "crash": Trouble(
