@@ -137,11 +137,19 @@ def test_json_doesnt_use_up_the_next_task_and_a_syntax_error_doesnt_lose_it():
 def test_progress_from_before_tasks_were_shown_goes_on_at_its_task():
     check("ex01", ex01(2))
     file = Path("answers/progress.json")
-    file.write_text(re.sub(r',\s+"task_shown": 3', "", file.read_text()))
+    file.write_text(re.sub(r',\s+"(task_shown|open_task)": 3', "", file.read_text()))
     assert "task_shown" not in file.read_text()
     said = jobkit("start")
     assert "Task 3 of 3: " in said
     assert "damaged" not in said
+
+
+def test_a_task_that_breaks_again_is_the_current_one():
+    check("ex01", ex01(2))
+    assert "task 1 of 3" in check("ex01", edited(ex01(3), "min(self.ready(now),", "min(self.ready(now)[::-1],"))
+    said = jobkit("start")
+    assert "[ ] Task 1: " in said
+    assert "Task 1 of 3: " in said
 
 
 def test_a_bare_watch_begins_the_first_exercise():
@@ -238,6 +246,8 @@ def test_an_unknown_slip_leads_with_what_was_expected_and_where_the_call_returne
     ("short", "old", "new", "mistake"),
     [
         ("ex01", ".waiting = False", ".waiting == False", "compared_and_not_assigned"),
+        ("ex02", "raise LeaseOverError", "LeaseOverError", "statement_without_effect"),
+        ("ex02", "self.sweep()", "self.sweep", "statement_without_effect"),
         (
             "ex04",
             "    def full(",
@@ -266,6 +276,7 @@ PATIENT = f'self._connection.execute("PRAGMA busy_timeout = 5000"); {BEGIN}'
     [
         ("ex10", BEGIN, PATIENT, True),
         ("ex10", BEGIN, RETRYING, True),
+        ("ex10", f"{BEGIN}\n        try:", f"try:\n            {BEGIN}", True),
         ("ex10", BEGIN, PATIENT.replace(" IMMEDIATE", ""), False),
         ("ex10", BEGIN, RETRYING.replace(" IMMEDIATE", ""), False),
         ("ex12", 'f"balance {account}"', "account", True),

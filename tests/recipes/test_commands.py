@@ -180,6 +180,7 @@ def test_an_exercise_goes_from_start_to_solution(shell):
 def test_under_pytest_the_readmes_exercise_shows_the_readmes_report(shell):
     _activate, start, check = printed(page("README.md"), "pytest answers").splitlines()
     shell.run(start)
+    (shell.folder / "answers/ex01_who_is_next.py").write_text(RIGHT)
     trusts_the_zombie = find("ex03").text("solution.py").replace(" or token != job.token", "")
     (shell.folder / "answers/ex03_tokens.py").write_text(trusts_the_zombie)
     said = shell.run(f"! {check}")

@@ -138,7 +138,8 @@ def _show_next_task(checked: Checked, *, commands: bool) -> None:
         show(checked.report(commands=commands))
     elif commands:
         show([Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")])
-        say(f"For a first step: jobkit hint {exercise.as_argument}")
+        if checked.hints:
+            say(f"For a first step: jobkit hint {exercise.as_argument}")
 
 
 def _show_offers(checked: Checked, *, commands: bool) -> None:

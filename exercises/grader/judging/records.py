@@ -155,6 +155,11 @@ class Result:
         return bool(self.checks) and all(check.verdict is Verdict.PASS for check in self.checks)
 
     @property
+    def is_unloadable(self) -> bool:
+        """Whether all checks ended for one reason, as they do if the file can't be executed."""
+        return len({check.reason for check in self.checks}) == 1 and bool(self.checks[0].reason)
+
+    @property
     def open_task(self) -> int:
         """The first task with a check that doesn't pass; 0 if all pass."""
         return min((check.task for check in self.checks if check.verdict is not Verdict.PASS), default=0)

@@ -72,6 +72,18 @@ class _AssignInsteadOfComparing(ast.NodeTransformer):
         return node
 
 
+class _RaiseAndCall(ast.NodeTransformer):
+    """Completes statements that do nothing: `StaleTokenError(...)` gets its `raise`, `self.sweep` its `()`."""
+
+    def visit_Expr(self, node: ast.Expr) -> ast.stmt:
+        named = node.value.func if isinstance(node.value, ast.Call) else node.value
+        if last_name(named).endswith("Error"):
+            return ast.Raise(node.value)
+        if isinstance(node.value, ast.Attribute):
+            return ast.Expr(ast.Call(node.value, [], []))
+        return node
+
+
 def _unshare_class_containers(tree: ast.Module) -> None:
     """Give each instance its own container, where a class body says `jobs = {}` and so shares one."""
     classes = [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]
@@ -107,6 +119,7 @@ def _access_through_self(class_node: ast.ClassDef, names: set[str]) -> None:
 REPAIRS = (
     Repair("compared_with_is", _compare_by_value),
     Repair("compared_and_not_assigned", _AssignInsteadOfComparing().visit),
+    Repair("statement_without_effect", _RaiseAndCall().visit),
     Repair("caret_for_a_power", lambda _: None, edit=_with_powers),
     Repair("shared_by_the_class", _unshare_class_containers),
     Repair("cut_to_seconds", keep_millis_as_fractions),

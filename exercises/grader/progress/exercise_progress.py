@@ -42,6 +42,7 @@ class ExerciseProgress:
         no_hints: Whether the timer was started for a rehearsal.
         minutes: The time limit, if the learner chose one.
         task_shown: The furthest task that the learner was shown.
+        open_task: The first task that didn't pass in the last check that could run the file; else 0.
     """
 
     points: int = 0
@@ -62,6 +63,7 @@ class ExerciseProgress:
     no_hints: bool = False
     minutes: int = 0
     task_shown: int = 1
+    open_task: int = 0
 
     def __post_init__(self) -> None:
         """Derive `has_passed` from the scores, since older progress files lack it."""
@@ -162,8 +164,19 @@ IS_VALID: dict[str, Callable[[object], bool]] = {
     "no_hints": lambda saved: isinstance(saved, bool),
     "minutes": lambda saved: type(saved) is int and 0 <= saved <= MOST_MINUTES,
     "task_shown": lambda saved: type(saved) is int and 1 <= saved <= MOST_POINTS,
+    "open_task": _is_points,
 }
 # Older files lack these, so their absence is no damage.
-OPTIONAL_FIELDS = {"clock", "in_time", "took", "met", "has_passed", "no_hints", "minutes", "task_shown"}
+OPTIONAL_FIELDS = {
+    "clock",
+    "in_time",
+    "took",
+    "met",
+    "has_passed",
+    "no_hints",
+    "minutes",
+    "task_shown",
+    "open_task",
+}
 SCORE_FIELDS = ("points", "best", "possible", "passed")
 ALL_FIELDS = tuple(declared.name for declared in fields(ExerciseProgress))

@@ -198,6 +198,8 @@ class Progress:
         state.has_passed = state.has_passed or result.passed
         state.answer = mark(answer)
         state.finding = list(result.finding)
+        if not result.is_unloadable:
+            state.open_task = result.open_task
 
         reported = result.reported_check  # the one check that the report explains, if any
         diagnosis = result.diagnosis
@@ -210,11 +212,12 @@ class Progress:
                 state.note_mistakes(state.misconception)
 
     def current_task(self, exercise: Exercise) -> int:
-        """Return the furthest task that the learner has reached."""
+        """Return the task to work on."""
         state = self.exercises.get(exercise.id, ExerciseProgress())
-        # pytest and `--json` check an answer without showing the next task.
-        reported = [check.task for check in exercise.checks if check.name == state.check]
-        return min(max([state.task_shown, *reported]), exercise.tasks[-1].number)
+        if any(task.number == state.open_task for task in exercise.tasks):
+            return state.open_task
+        # An older file knows only the check that was reported.
+        return next((check.task for check in exercise.checks if check.name == state.check), 1)
 
     def next_open(self, exercises: Sequence[Exercise], after: Exercise) -> Exercise | None:
         """Return the next unfinished exercise on the learner's path, else any unfinished one, else None."""

@@ -81,6 +81,8 @@ def text_problems(exercise: Exercise) -> Iterator[str]:
     titles = [f"Task {task.number}: {task.title}" for task in exercise.tasks]
     yield from (f"task.md does not say '{title}'" for title in titles if title not in task_text)
     if exercise.task_by_task:
+        if tasks.section(exercise, "## The rules"):
+            yield "with task_by_task, no task shows '## The rules': move them into the tasks or '## Reference'"
         for number in range(1, len(exercise.tasks) + 1):
             if not tasks.task_text(exercise, number):
                 yield f"with task_by_task, task.md needs a section '## Task {number}: ...'"

@@ -91,10 +91,12 @@ class Database(Interleaving):
             self._careless.append(text)
         self.statement(name, text)
 
-    def after_action(self) -> None:
+    def end_waiting_call(self) -> bool:
         """Roll back what a call had begun before it had to wait. The check makes that call again later."""
+        has_waited = bool(self.waiting)
         while self.waiting:
             self.waiting.pop().rollback()
+        return has_waited
 
     def careless(self) -> list[str]:
         """Return the PRAGMA statements with which the answer weakened durability, like `synchronous = OFF`."""
@@ -123,8 +125,6 @@ class Database(Interleaving):
 
     def is_waiting(self, error: BaseException) -> bool:
         """Whether an error means that another connection holds the lock."""
-        if isinstance(error, _WouldWait):
-            return True
         return isinstance(error, sqlite3.OperationalError) and LOCKED in str(error)
 
 
