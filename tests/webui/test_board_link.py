@@ -18,7 +18,7 @@ from webui.server import listen, serving
 
 EX03 = find("ex03")
 FAILED = Result(EX03.id, "x.py", (CheckResult("made_up_token", 1, 1, "", Verdict.FAIL, trace=("A polls",)),))
-NO_LINK = "Watch it: run `jobkit board` in another terminal, then check again to get the link"
+NO_LINK = "Watch it: jobkit play ex03"
 
 
 @pytest.fixture(autouse=True)
