@@ -54,6 +54,7 @@ WITH_A_WORKER = {
     ("232a99b3", "00_start_here"): "Ready: Ada.txt",
     ("bb3a49b7", "00_start_here"): "Ready: report-J1.txt",
     ("be4e273b", "00_start_here"): "Ready: report-J1.txt",
+    ("5924fe5d", "00_start_here"): "Ready: report-J1.txt",
 }
 
 
