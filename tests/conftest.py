@@ -18,6 +18,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
     from pathlib import Path
 
+pytest_plugins = ["tests.children", "tests.patience"]
+
 # jsonschema takes it for the formats of addresses where it is there, and nobody here checks those. It builds 38
 # parsers when it is imported: four seconds in each process that reads a notebook.
 sys.modules["rfc3987_syntax"] = None  # type: ignore[assignment]  # so that importing it fails, as if it were absent

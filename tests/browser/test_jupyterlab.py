@@ -19,6 +19,8 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
+from tests.children import Child
+from tests.patience import PATIENCE
 from webui import create_app
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
@@ -40,7 +42,7 @@ def ask(url: str, data: bytes | None = None) -> tuple[int, str, str]:
     """Return status, address and text of an answer; redirects are followed as a browser does."""
     request = urllib.request.Request(url, data, {"Authorization": f"token {TOKEN}"})
     try:
-        with urllib.request.urlopen(request, timeout=30) as answer:
+        with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
             return answer.status, answer.url, answer.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.url, error.read().decode(errors="replace")
@@ -66,7 +68,7 @@ def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     environment = os.environ | dict.fromkeys(places, str(folder))
     environment |= {"JUPYTER_TOKEN": TOKEN, "PYTHONPATH": os.pathsep.join(map(str, [ROOT, ROOT / "notebooks"]))}
     with (folder / "log").open("wb") as log:
-        process = subprocess.Popen(command, env=environment, stdout=log, stderr=log)
+        process = Child(command, env=environment, stdout=log, stderr=log)
         try:
             yield wait_for(f"http://127.0.0.1:{port}/user/ada/", process, folder / "log")
         finally:
@@ -79,7 +81,7 @@ def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
             process.wait()
 
 
-def wait_for(url: str, process: subprocess.Popen[bytes], log: Path) -> str:
+def wait_for(url: str, process: Child, log: Path) -> str:
     """Return the address once it answers."""
     end = monotonic() + LONGEST_SECONDS
     while monotonic() < end and process.poll() is None:

@@ -14,7 +14,9 @@ import pytest
 from click.testing import CliRunner
 from playwright.sync_api import expect
 
-from tests.worker.boards import ROOT, own_data, said_at_start, until
+from tests.children import Child
+from tests.patience import PATIENCE, until
+from tests.worker.boards import ROOT, own_data, said_at_start
 from webui import browser
 from webui.cli import main, serve
 from webui.server import listen
@@ -36,7 +38,7 @@ def lab_in_a_terminal(folder):
     ours, theirs = os.openpty()
     command = [sys.executable, "-m", "webui.cli", "lab"]
     with (
-        subprocess.Popen(command, cwd=folder, env=environment, stdout=theirs) as process,
+        Child(command, cwd=folder, env=environment, stdout=theirs) as process,
         os.fdopen(ours) as terminal,
     ):
         os.close(theirs)
@@ -45,7 +47,7 @@ def lab_in_a_terminal(folder):
             yield said_at_start(process), until(lambda: noted.exists() and noted.read_text().strip())
         finally:
             process.terminate()
-            process.wait(30)
+            process.wait(PATIENCE)
 
 
 def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):

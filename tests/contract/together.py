@@ -7,11 +7,13 @@ import sys
 import threading
 from typing import TYPE_CHECKING, Any
 
+from tests.patience import PATIENCE
+
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def run_together(threads: int, work: Callable[[int], Any], timeout: float = 60) -> list[Any]:
+def run_together(threads: int, work: Callable[[int], Any], timeout: float = PATIENCE) -> list[Any]:
     """Run `work(0)`, `work(1)`, ... in threads that meet at a barrier first, and return their results.
 
     The threads are daemons and are waited for with a limit, so that a deadlock fails the test, not the run.

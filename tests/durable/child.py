@@ -9,21 +9,16 @@ from __future__ import annotations
 import json
 import os
 import signal
-import subprocess
 import sys
 import threading
 from collections import Counter
 from dataclasses import dataclass
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from jobqueue import ManualClock, RetryPolicy, SystemClock, UnknownJobError, open_queue
 
 if TYPE_CHECKING:
     from jobqueue import JobQueue
-    from tests.databases import Place
-
-ROOT = Path(__file__).parents[2]
 
 
 def tell(*words: object) -> None:
@@ -129,31 +124,6 @@ def main() -> None:
 
 
 # -- for the test that starts it -----------------------------------------------------------------------------
-
-
-def started(place: Place, do: str, **reported: Any) -> subprocess.Popen[str]:
-    """Start a child at work on a place."""
-    what = json.dumps({"url": place.url, "options": place.options, "do": do, **reported})
-    command = [sys.executable, "-m", "tests.durable.child", what]
-    return subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-
-
-def lines_of(child: subprocess.Popen[str], timeout: float = 120) -> list[list[str]]:
-    """Wait for the end of a child, and return the words that it printed."""
-    out, err = child.communicate(timeout=timeout)
-    assert "Traceback" not in err, err
-    return [line.split() for line in out.splitlines()]
-
-
-def rest_of(process: subprocess.Popen[str]) -> list[list[str]]:
-    """Return what a process had printed when it was killed, beyond the lines that were read already."""
-    assert process.stdout is not None
-    assert process.stderr is not None
-    words = [line.split() for line in process.stdout]
-    process.wait(60)
-    process.stdout.close()
-    process.stderr.close()
-    return words
 
 
 @dataclass(frozen=True)

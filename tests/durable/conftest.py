@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+import json
+import subprocess
+import sys
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from jobqueue import ManualClock, RetryPolicy
 from jobqueue.stores.rows import COLUMNS
+from tests.children import Child
 from tests.databases import PLACES, Place, opened_places
+from tests.patience import PATIENCE
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
-    from pathlib import Path
 
 POLICY = RetryPolicy(3, 1000, 60_000)
 
@@ -55,3 +60,30 @@ def fill(queue: Any, jobs: int) -> None:
         {},
     )
     database.commit()
+
+
+def started(place: Place, do: str, **reported: Any) -> Child:
+    """Start the program child.py on a place."""
+    what = json.dumps({"url": place.url, "options": place.options, "do": do, **reported})
+    command = [sys.executable, "-m", "tests.durable.child", what]
+    return Child(
+        command, cwd=Path(__file__).parents[2], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+    )
+
+
+def lines_of(child: Child, timeout: float = PATIENCE) -> list[list[str]]:
+    """Wait for the end of a child, and return the words that it printed."""
+    out, err = child.communicate(timeout=timeout)
+    assert "Traceback" not in err, err
+    return [line.split() for line in out.splitlines()]
+
+
+def rest_of(process: Child) -> list[list[str]]:
+    """Return what a process had printed when it was killed, beyond the lines that were read already."""
+    assert process.stdout is not None
+    assert process.stderr is not None
+    words = [line.split() for line in process.stdout]
+    process.wait(60)
+    process.stdout.close()
+    process.stderr.close()
+    return words

@@ -15,7 +15,7 @@ from tests.contract.observations import everything, outcome, polled
 from tests.databases import Place, postgres_url
 from tests.durable.conftest import POLICY
 from tests.durable.test_statements import statements_of
-from tests.worker.boards import until
+from tests.patience import until
 
 EVERYTHING = {
     "scheduler": WeightedBands(aging_millis=10**6),

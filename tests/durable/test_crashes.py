@@ -15,8 +15,8 @@ from tests.contract.observations import polled
 from tests.contract.together import is_struck, run_together
 from tests.databases import PLACES, Place
 from tests.durable import child
-from tests.durable.child import balance, lines_of, rest_of, started
-from tests.durable.conftest import POLICY
+from tests.durable.child import balance
+from tests.durable.conftest import POLICY, lines_of, rest_of, started
 
 if TYPE_CHECKING:
     from pathlib import Path

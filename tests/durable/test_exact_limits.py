@@ -11,6 +11,7 @@ from itertools import product
 import pytest
 
 from jobqueue import DispatchLimit, Limits, WeightedBands, open_queue
+from tests.children import Child
 from tests.durable import racer
 from tests.durable.racer import LIMITS, POLICY
 from tests.durable.test_failing_network import database, pgbouncer, url_of  # noqa: F401 - a fixture
@@ -119,7 +120,7 @@ def test_ten_racing_processes_take_exactly_the_free_places(database, tmp_path, f
             url = stack.enter_context(pgbouncer(database, sessions=5))
         racers = []
         for source in sources:
-            process = subprocess.Popen(
+            process = Child(
                 [sys.executable, racer.__file__, url],
                 env=os.environ | {"PYTHONPATH": str(source)},
                 stdin=subprocess.PIPE,

@@ -4,7 +4,6 @@ import os
 import select
 import shutil
 import socket
-import subprocess
 import tempfile
 import threading
 from contextlib import contextmanager, suppress
@@ -17,12 +16,14 @@ from psycopg.conninfo import conninfo_to_dict
 from exercises.installed_postgres import SERVICE
 from jobqueue import Lease, Limits, ManualClock, StoreError, SystemClock, WeightedBands, Worker, open_queue
 from jobqueue.stores.postgres import connection as postgres_connection
+from tests.children import Child
 from tests.contract.observations import outcome
 from tests.contract.together import run_together
 from tests.durable.conftest import POLICY
 from tests.durable.test_connections import whole_life
+from tests.patience import until
 from tests.systems import need_program
-from tests.worker.boards import lasting_port, until
+from tests.worker.boards import lasting_port
 
 pytestmark = pytest.mark.slow
 
@@ -130,7 +131,7 @@ def test_a_spare_connection_makes_room_for_the_one_that_polls(one_connection):
             lambda: outcome(queue.submit, "mail") == "J1"
         )  # the server takes a moment to see the other one go
         assert [connection.is_open for connection in pool.all] == [False, True]
-        until(lambda: isinstance(outcome(queue.poll, "w", 60_000), Lease))
+        until(lambda: isinstance(outcome(queue.poll, "w", 60_000), Lease), seconds=30)
 
 
 @pytest.mark.parametrize(
@@ -236,7 +237,7 @@ def pgbouncer(database, sessions):
         is_root = os.geteuid() == 0  # PgBouncer refuses to run as root
         if is_root:
             shutil.chown(folder, SERVICE)
-        with subprocess.Popen([program, "-q", config], user=SERVICE if is_root else None) as process:
+        with Child([program, "-q", config], user=SERVICE if is_root else None) as process:
             try:
                 until(lambda: _is_listening(port))
                 yield url_of(database, host="127.0.0.1", port=port)

@@ -18,8 +18,10 @@ from click.testing import CliRunner
 from exercises import installed_postgres, postgres_server
 from jobqueue import ManualClock, StoreError, open_queue
 from tests.cases import one_in
+from tests.children import Child
 from tests.databases import need_postgres
 from tests.durable.conftest import POLICY
+from tests.patience import PATIENCE
 from webui.cli import main
 
 if TYPE_CHECKING:
@@ -44,7 +46,7 @@ def folder() -> Iterator[Any]:
 def begun(folder: Any, name: str = "data") -> Any:
     """Start the command."""
     command = [sys.executable, "-W", "ignore", "-m", "webui.cli", "postgres", "--data", str(folder / name)]
-    return subprocess.Popen(
+    return Child(
         command, cwd=ROOT, stdout=subprocess.PIPE, text=True, env={**os.environ, "PYTHONUNBUFFERED": "1"}
     )
 
@@ -70,7 +72,7 @@ def test_a_server_runs_until_it_is_stopped_and_keeps_its_data(folder: Any, name:
                 assert [view.id for view in queue.list_jobs()] == ids
         finally:
             process.send_signal(getattr(signal, name))
-            out, _ = process.communicate(timeout=60)
+            out, _ = process.communicate(timeout=PATIENCE)
         assert (process.returncode, out.splitlines()[-1]) == (0, "Stopped.")
         with pytest.raises(StoreError):
             open_queue(url, ManualClock(), POLICY)
@@ -87,7 +89,7 @@ def test_a_second_server_in_the_same_folder_is_refused(folder: Any) -> None:
         open_queue(url, ManualClock(), POLICY).close()
     finally:
         process.send_signal(signal.SIGTERM)
-        process.communicate(timeout=60)
+        process.communicate(timeout=PATIENCE)
 
 
 @INSTALLED
@@ -103,7 +105,7 @@ def test_one_that_comes_too_late_leaves_the_other_server_alone(folder: Any, monk
         open_queue(url, ManualClock(), POLICY).close()
     finally:
         process.send_signal(signal.SIGTERM)
-        process.communicate(timeout=60)
+        process.communicate(timeout=PATIENCE)
     with pytest.raises(StoreError):
         open_queue(url, ManualClock(), POLICY)
 
@@ -117,7 +119,7 @@ def test_ctrl_c_while_the_data_is_made_leaves_no_half_of_it(folder: Any) -> None
     while not (data / "PG_VERSION").exists():
         assert process.poll() is None
     process.send_signal(signal.SIGINT)
-    process.communicate(timeout=60)
+    process.communicate(timeout=PATIENCE)
     assert [*data.iterdir()] == []
 
 

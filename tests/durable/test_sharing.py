@@ -20,8 +20,8 @@ from jobqueue import (
 from jobqueue.store import CHANGING, Access
 from tests.contract.observations import outcome, polled, polled_ids, submit_as, tenants_served
 from tests.contract.together import run_together
-from tests.durable.child import lines_of, started
-from tests.durable.conftest import POLICY, fill
+from tests.durable.conftest import POLICY, fill, lines_of, started
+from tests.patience import PATIENCE
 
 if TYPE_CHECKING:
     from tests.databases import Place
@@ -241,7 +241,7 @@ def test_threads_get_in_between_batches(
         if not any(thread.name == "renewing" for thread in threading.enumerate()):
             thread = threading.Thread(target=lambda: renewed.append(CALLS["renew"](queue)), name="renewing")
             thread.start()
-            thread.join(60)
+            thread.join(PATIENCE)
             assert not thread.is_alive(), "it waits for the whole sweep"
 
     monkeypatch.setattr(type(queue._database), "let_others_in", let_others_in)

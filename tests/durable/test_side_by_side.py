@@ -19,7 +19,7 @@ from tests.contract.together import run_together
 from tests.databases import Place, postgres_url, restart_server
 from tests.durable.conftest import POLICY
 from tests.durable.stranger import no_deadlock, stranger
-from tests.worker.boards import until
+from tests.patience import until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -191,7 +191,7 @@ def working(place: Place) -> Iterator[Any]:
     def submit_and_wait() -> None:
         assert rests.acquire(timeout=30)
         job_id = producer.submit("mail")
-        until(lambda: producer.view(job_id).result == "sent")
+        until(lambda: producer.view(job_id).result == "sent", seconds=30)
 
     try:
         yield submit_and_wait

@@ -1,6 +1,5 @@
 """What must be true after every check of an answer: nothing is left of it."""
 
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -18,10 +17,10 @@ def no_help_from_outside(no_board: None) -> None:
 def nothing_left(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     """Every process that the grader started has been waited for, and its temporary folder is empty."""
     folder = tmp_path_factory.mktemp("temporary")
-    started: list[subprocess.Popen[bytes]] = []
+    started = []
     spawn = interpreter.spawn
 
-    def remembering(working_folder: Path, mark: str) -> subprocess.Popen[bytes]:
+    def remembering(working_folder: Path, mark: str):
         started.append(spawn(working_folder, mark))
         return started[-1]
 

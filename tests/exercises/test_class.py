@@ -22,6 +22,7 @@ from exercises.grader.classroom.owners.submissions import sort_out
 from exercises.grader.judging import catalogue
 from tests.exercises.classes import EX01, RIGHT, table_in
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
+from tests.patience import PATIENCE
 from tests.systems import needs_symlinks
 from webui.cli.classroom import grade
 
@@ -195,7 +196,12 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     )
     environment = {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONUTF8": "1", "GRADES": f"{folder}-grades"}
     ended = subprocess.run(
-        [sys.executable, "-c", code], env=environment, capture_output=True, text=True, timeout=60, check=False
+        [sys.executable, "-c", code],
+        env=environment,
+        capture_output=True,
+        text=True,
+        timeout=PATIENCE,
+        check=False,
     )
     assert ended.returncode == 130
     assert "Stopped. 1 of 2 graded." in ended.stdout

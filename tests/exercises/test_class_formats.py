@@ -33,6 +33,7 @@ from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.provenance import shape_of
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
+from tests.patience import PATIENCE
 from webui.cli.handouts import notebook as command
 
 EVIL = "</script><script>alert(1)</script>\"'&<b>"
@@ -328,7 +329,7 @@ def test_running_it_gives_the_points(
         made.cells[-2].source = answer
     NotebookClient(
         made,
-        timeout=60,
+        timeout=PATIENCE,
         allow_errors=True,
         resources={"metadata": {"path": str(tmp_path)}},
         shutdown_kernel="immediate",

@@ -176,6 +176,13 @@ def test_a_large_module_is_let_go_before_the_next_one_comes() -> None:
     assert [(check.name, check.reason) for check in result.checks if check.verdict is not Verdict.PASS] == []
 
 
+def test_the_wall_clock_limit_blames_the_machine_and_not_the_answer(monkeypatch):
+    monkeypatch.setattr(answer_session, "NET", 0.0)
+    first, *_ = runner.run(EXERCISE, with_fail("pass").encode(), SHOWN_PATH).checks
+    assert first.verdict is Verdict.INCONCLUSIVE
+    assert first.reason.startswith("The machine was too busy to run your code: 0 of ")
+
+
 def test_time_for_all_checks_that_ends_inside_a_call_is_named_as_such(monkeypatch: pytest.MonkeyPatch) -> None:
     """The call had its second left, so its checks are inconclusive and nobody says that it gave no answer."""
     monkeypatch.setattr(

@@ -10,7 +10,9 @@ from click.testing import CliRunner, Result
 from exercises.grader.judging.catalogue import catalogue
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
+from tests.children import Child
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION
+from tests.patience import PATIENCE
 from webui.cli import editor as open_command
 from webui.cli import main
 
@@ -154,12 +156,10 @@ def test_a_result_is_kept_although_nobody_reads_it() -> None:
     """`jobkit check ex03 | head -1` closes the pipe after the first line."""
     ANSWER.parent.mkdir()
     ANSWER.write_text(OWN_ANSWER, encoding="utf-8")
-    with subprocess.Popen(
-        [sys.executable, "-m", "webui.cli", "check", "ex03"], stdout=subprocess.PIPE
-    ) as check:
+    with Child([sys.executable, "-m", "webui.cli", "check", "ex03"], stdout=subprocess.PIPE) as check:
         assert check.stdout is not None
         check.stdout.close()
-        check.wait(60)
+        check.wait(PATIENCE)
     assert Progress.read(Path()).of("ex03_tokens").best == EXERCISE.points
 
 

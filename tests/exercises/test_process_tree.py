@@ -13,6 +13,7 @@ import pytest
 from exercises.grader.process import process_tree, stopwatch
 from exercises.grader.process.answer_process import AnswerProcess, Limits
 from exercises.grader.process.interpreter import close_quietly
+from tests.children import Child
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="processes are found in /proc")
 
@@ -33,7 +34,7 @@ def ended(monkeypatch: pytest.MonkeyPatch) -> list[int]:
 
 def test_nobody_else_is_ended_when_the_answer_has_ended(ended: list[int]) -> None:
     """Without a root only the mark tells; a process without it is left alone, and so is everybody else."""
-    with subprocess.Popen(SLEEPER, stdin=subprocess.PIPE) as stranger:
+    with Child(SLEEPER, stdin=subprocess.PIPE) as stranger:
         process_tree.end_process_tree("a mark that nobody has", None)
         assert ended == []
         stranger.kill()
@@ -43,7 +44,7 @@ def test_a_marked_process_is_ended_wherever_it_went(ended: list[int]) -> None:
     """A process that moved to a session of its own still carries the mark."""
     mark = "a mark of this one test"
     environment = os.environ | {process_tree.MARK: mark}
-    with subprocess.Popen(SLEEPER, stdin=subprocess.PIPE, env=environment, start_new_session=True) as marked:
+    with Child(SLEEPER, stdin=subprocess.PIPE, env=environment, start_new_session=True) as marked:
         process_tree.end_process_tree(mark, None)
         assert ended == [marked.pid]
         marked.kill()

@@ -37,7 +37,7 @@ def start(answer: str, *flags: str) -> None:
 
 def run_pytest(*words: str, typed: str = "", cwd: Path = Path()) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        [sys.executable, "-P", "-m", "pytest", "--disable-plugin-autoload", *words],
+        [sys.executable, "-P", "-m", "pytest", "--disable-plugin-autoload", "-p", "tests.patience", *words],
         cwd=cwd,
         env=os.environ | {"COLUMNS": "200", "PYTHONUTF8": "1"},
         input=typed,

@@ -18,7 +18,9 @@ from exercises.grader.judging.catalogue import catalogue
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from tests.cases import one_in
+from tests.children import Child
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
+from tests.patience import PATIENCE
 from webui.cli import file_changes as watching
 from webui.cli import main
 from webui.cli import watch as watch_command
@@ -193,7 +195,7 @@ class _Watching:
     def __init__(self, *words: str) -> None:
         command = [sys.executable, "-m", "webui.cli", "watch", *words]
         environment = {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONUTF8": "1"}
-        self.process = subprocess.Popen(
+        self.process = Child(
             command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment, encoding="utf-8"
         )
         self.lines: queue.SimpleQueue[str] = queue.SimpleQueue()
@@ -208,12 +210,12 @@ class _Watching:
     def until(self, words: str) -> str:
         said = ""
         while words not in said:
-            said += self.lines.get(timeout=30)
+            said += self.lines.get(timeout=PATIENCE)
         return said
 
     def close(self) -> None:
         self.process.kill()
-        self.process.wait(10)
+        self.process.wait(PATIENCE)
         self.reader.join(10)
         if self.process.stdout is not None:
             self.process.stdout.close()
@@ -243,7 +245,7 @@ def test_saves_are_seen_as_they_happen(watching_process: _Watching) -> None:
     fresh.write_text(OWN_ANSWER, encoding="utf-8")
     fresh.replace(ANSWER)
     assert "All 39 checks pass" in watching_process.until("All exercises are done.")
-    assert watching_process.process.wait(10) == 0
+    assert watching_process.process.wait(PATIENCE) == 0
 
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGINT for one process")
@@ -252,7 +254,7 @@ def test_ctrl_c_ends_watching_cleanly(watching_process: _Watching) -> None:
     watching_process.until(WAITING)
     watching_process.process.send_signal(signal.SIGINT)
     assert watching_process.until("Stopped.") == "Stopped.\n"
-    assert watching_process.process.wait(10) == 0
+    assert watching_process.process.wait(PATIENCE) == 0
 
 
 def test_without_the_library_watching_says_that_it_looks_itself(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -50,7 +50,9 @@ class Api:
     def serve(self, store: Any, clock: Any, **options: Any) -> None:
         """Serve another queue from now on."""
         self.store = store
-        self.service = Service(store, Given(), wall=clock, **({"tick_millis": 0} | options))
+        # Nothing sweeps here, so on a real clock /healthz would report an outage after 30 s.
+        defaults = {"tick_millis": 0, "monotonic": ManualClock()}
+        self.service = Service(store, Given(), wall=clock, **(defaults | options))
         if hasattr(self, "app"):
             self.app.extensions["service"] = self.service
             self.client = self.app.test_client()

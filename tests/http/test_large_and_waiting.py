@@ -14,7 +14,7 @@ import pytest
 from jobqueue import JobQueue, ManualClock, RetryPolicy, SystemClock, Worker
 from jobqueue.client import QueueClient
 from tests.http.api_calls import Api
-from tests.worker.boards import until
+from tests.patience import until
 from webui.server import listen, serving
 
 if TYPE_CHECKING:
@@ -227,7 +227,7 @@ def test_a_client_that_is_gone_gets_no_job() -> None:
             connection.sendall(head.encode() + body)
             until(lambda: api.service.claims.open == 1)
         queue.submit("mail")
-        until(lambda: api.service.claims.open == 0)
+        until(lambda: api.service.claims.open == 0, seconds=20)  # before the claim's wait ends
         assert (queue.view("J1").status, queue.view("J1").generation) == ("PENDING", 0)
 
 

@@ -8,7 +8,7 @@ import pytest
 from jobqueue import StrictPriority, SystemClock, WeightedBands
 from tests.durable.conftest import place  # noqa: F401 - a fixture
 from tests.http.api_calls import Api
-from tests.worker.boards import until
+from tests.patience import until
 
 ORDERS = pytest.mark.parametrize("scheduler", [StrictPriority(), WeightedBands()], ids=["strict", "fair"])
 

@@ -29,7 +29,8 @@ class Live:
     def __init__(self, store: Any, clock: Any, *, with_tokens: bool = False, **options: Any) -> None:
         self.store, self.clock = store, clock
         access = Given() if with_tokens else Access([], is_configured=False)
-        self.service = Service(store, access, wall=clock, **({"tick_millis": 0} | options))
+        defaults = {"tick_millis": 0, "monotonic": ManualClock()}
+        self.service = Service(store, access, wall=clock, **(defaults | options))
         self.app = shared_app()
         self._client = self.app.test_client()
 

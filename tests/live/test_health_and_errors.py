@@ -16,7 +16,6 @@ from tests.live.conftest import Live
 from tests.webui.pages import Parsed, words
 from webui.api.metrics import MOST_TENANTS, OTHERS
 from webui.live.health import LONGEST_WITHOUT_SWEEP
-from webui.live.service import Service
 
 
 def scraped(api: Api) -> dict[tuple[str, ...], float]:
@@ -104,10 +103,7 @@ def test_the_root_has_them_too(api: Api) -> None:
 def watched(store: JobQueue, clock: ManualClock) -> Any:
     """Return an API whose monotonic clock is a manual one, too."""
     monotonic = ManualClock()
-    api = Api(store, clock)
-    api.service = Service(store, api.service.access, wall=clock, monotonic=monotonic)
-    api.app.extensions["service"] = api.service
-    return api, monotonic
+    return Api(store, clock, monotonic=monotonic), monotonic
 
 
 def test_a_sweep_that_does_not_come_is_reported(watched: Any) -> None:

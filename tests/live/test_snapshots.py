@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from jobqueue import JobQueue, ManualClock, RetryPolicy, open_queue
+from jobqueue import JobQueue, ManualClock, MonotonicClock, RetryPolicy, open_queue
 from tests.live.conftest import BEGIN, Live
+from tests.patience import PATIENCE, until
 from tests.webui.pages import spaced, words
 from webui.live.recent import Recent
 from webui.live.trend import Sample, trend_of
@@ -279,17 +280,9 @@ def test_the_page_names_a_gap(live, clock):
         assert ("not recorded</span>" in live.page()) == has_gap
 
 
-def until(condition: Any, seconds: Any = 10.0) -> None:
-    """Wait for a condition, with a bound."""
-    end = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < end, "it did not come about in time"
-        time.sleep(0.01)
-
-
 def opened(port: Any) -> Any:
     """Return a connection that has asked for the stream and got its first bytes."""
-    connection = socket.create_connection(("127.0.0.1", port), timeout=10)
+    connection = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE)
     connection.sendall(b"GET /live/stream HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n")
     head = b""
     while b"\r\n\r\n" not in head:
@@ -300,7 +293,7 @@ def opened(port: Any) -> Any:
 @contextmanager
 def served(store: JobQueue, clock: ManualClock, most_streams: Any) -> Iterator[Any]:
     """Serve pages that tick fast and have room for so many streams, at a port."""
-    live = Live(store, clock, tick_millis=20, most_streams=most_streams)
+    live = Live(store, clock, monotonic=MonotonicClock(), tick_millis=20, most_streams=most_streams)
     live.app.extensions["service"] = live.service
     with closing(listen("127.0.0.1", 0)) as sock, serving(live.app, sock):
         yield live, sock.getsockname()[1]
@@ -372,7 +365,6 @@ def test_streams_end_with_the_program(quick: Any) -> None:
     connection, _ = opened(port)
     with connection:
         live.service.health.stop()
-        connection.settimeout(10)
         while connection.recv(4096):
             pass
     until(lambda: live.service.streams.open == 0)

@@ -9,7 +9,7 @@ import pytest
 
 from tests.databases import need_postgres
 from tests.notebooks.test_design_round import STAGES, seconds_until_dead
-from tests.worker.boards import until
+from tests.patience import until
 
 pytestmark = [pytest.mark.store, pytest.mark.slow]
 

@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 
 from tests.notebooks.conftest import ROOT
+from tests.patience import PATIENCE
 from webui.jupyter import embed
 from webui.jupyter.embed import EmbeddedBoard, board_address
 
@@ -28,7 +29,7 @@ def embedded() -> Iterator[Any]:
 
 
 def get(address: Any) -> Any:
-    with urllib.request.urlopen(address, timeout=5) as answer:
+    with urllib.request.urlopen(address, timeout=PATIENCE) as answer:
         return answer.status, answer.headers, answer.read().decode()
 
 
@@ -55,7 +56,7 @@ def test_there_is_only_one(embedded: Any) -> None:
     barrier, found = threading.Barrier(8), []
 
     def ask() -> None:
-        barrier.wait(timeout=5)
+        barrier.wait(timeout=PATIENCE)
         found.append(embedded.address())
 
     before = threading.active_count()
@@ -63,7 +64,7 @@ def test_there_is_only_one(embedded: Any) -> None:
     for thread in threads:
         thread.start()
     for thread in threads:
-        thread.join(timeout=5)
+        thread.join(timeout=PATIENCE)
     assert len(found) == 8
     assert len(set(found)) == 1
     assert threading.active_count() == before + 1
@@ -122,7 +123,7 @@ def test_it_ends_with_the_process() -> None:
         env=environment,
         capture_output=True,
         text=True,
-        timeout=20,
+        timeout=PATIENCE,
         check=False,
     )
     assert (done.returncode, done.stderr) == (0, "")

@@ -21,6 +21,8 @@ from exercises.escaping import plain_text
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.trace import trace
+from tests.children import Child
+from tests.patience import PATIENCE
 from tests.worker.boards import own_data, said_at_start
 from webui.auth import Role
 from webui.cli import main
@@ -152,16 +154,16 @@ def test_the_board_answers_and_stops_at_once(name: Any, tmp_path: Path) -> None:
     command = [sys.executable, "-u", "-m", "webui.cli", "board", "--db", "memory:"]
     environment = os.environ | own_data(tmp_path)
     heard = signal.signal(sort, signal.SIG_DFL)  # under nohup, the board would inherit that it's ignored
-    process = subprocess.Popen(command, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True)
+    process = Child(command, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True)
     signal.signal(sort, heard)
     with process:
         lines = said_at_start(process)
         url = lines[0].split()[-1]
         assert [line.split()[0] for line in lines[4:]] == ["producer", "worker", "operator"]
-        with urllib.request.urlopen(url, timeout=10) as answer:
+        with urllib.request.urlopen(url, timeout=PATIENCE) as answer:
             assert b"This is a job queue" in answer.read()
         process.send_signal(sort)
-        assert process.wait(10) == 0
+        assert process.wait(PATIENCE) == 0
         assert process.stdout.read() == "Stopped.\n"  # type: ignore[union-attr]
 
 
@@ -170,7 +172,7 @@ def test_two_boards_take_two_ports(tmp_path: Path) -> None:
     """Without --port, the second board finds a free port by itself."""
     command = [sys.executable, "-u", "-m", "webui.cli", "board", "--db", "memory:"]
     more = {"cwd": ROOT, "env": os.environ | own_data(tmp_path), "stdout": subprocess.PIPE, "text": True}
-    with subprocess.Popen(command, **more) as one, subprocess.Popen(command, **more) as two:
+    with Child(command, **more) as one, Child(command, **more) as two:
         urls = {process.stdout.readline().split()[-1] for process in (one, two)}  # type: ignore[union-attr]
         for process in (one, two):
             process.terminate()
@@ -208,9 +210,7 @@ class _Lab:
         self.scratch.mkdir()
         environment = os.environ | {"TMPDIR": str(self.scratch), "PYTHONPATH": str(ROOT)}
         command = [sys.executable, "-u", "-m", "webui.cli", "lab"]
-        self.process = subprocess.Popen(
-            command, cwd=self.work, env=environment, stdout=subprocess.PIPE, text=True
-        )
+        self.process = Child(command, cwd=self.work, env=environment, stdout=subprocess.PIPE, text=True)
         # It gives up by itself after a minute, and then there is no further line.
         self.lines = said_at_start(self.process)
         noted = next(self.scratch.glob("jobkit-*/jpserver-*.json"))
@@ -246,10 +246,10 @@ ON_LINUX = pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="waiting for
 @pytest.mark.slow
 def test_the_lab_leaves_nothing_behind(lab: Any, name: str) -> None:
     """It ends with code 0, JupyterLab with it, and of its temporary folder nothing is left; the copies stay."""
-    with urllib.request.urlopen(lab.address(), timeout=20) as answer:
+    with urllib.request.urlopen(lab.address(), timeout=PATIENCE) as answer:
         assert answer.status == 200
     lab.process.send_signal(getattr(signal, name))
-    assert lab.process.wait(30) == 0
+    assert lab.process.wait(PATIENCE) == 0
     assert lab.ended(0)
     assert list(lab.scratch.glob("jobkit-*")) == []
     assert (lab.work / "answers" / "lessons" / "00_start_here.ipynb").exists()
@@ -260,7 +260,7 @@ def test_the_lab_leaves_nothing_behind(lab: Any, name: str) -> None:
 def test_a_lab_that_is_killed_takes_jupyter_along(lab: Any) -> None:
     """Nobody can tell JupyterLab of a kill -9: it notices that the pipe to its parent is closed."""
     lab.process.kill()
-    assert lab.process.wait(10) == -signal.SIGKILL
+    assert lab.process.wait(PATIENCE) == -signal.SIGKILL
     assert lab.ended(30)
 
 

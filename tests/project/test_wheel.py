@@ -15,6 +15,8 @@ from typing import Any
 
 import pytest
 
+from tests.children import Child
+from tests.patience import PATIENCE
 from tests.project.readme_blocks import ROOT
 from tests.worker.boards import own_data, said_at_start
 
@@ -105,13 +107,13 @@ def test_the_installed_command_runs_from_an_empty_folder(installed: Any, tmp_pat
     code, output = jobkit("check", "ex01")
     assert (code, "Task 1" in output) == (1, True)
     board = [installed / "jobkit", "board"]
-    with subprocess.Popen(board, stdout=subprocess.PIPE, **more) as process:  # type: ignore[call-overload]
+    with Child(board, stdout=subprocess.PIPE, **more) as process:  # type: ignore[call-overload]
         try:
             lines = said_at_start(process)
             url = lines[0].split()[-1]
             pages = ("", "live/", "scenarios/zombie", "exercises/ex01", "static/vendor/htmx.min.js")
             for page in (*pages, "manual", "manual/docs/limits", "manual/docs/front-page.gif"):
-                with urllib.request.urlopen(url + page, timeout=30) as answer:
+                with urllib.request.urlopen(url + page, timeout=PATIENCE) as answer:
                     assert answer.status == 200
         finally:
             process.send_signal(getattr(signal, "SIGTERM", signal.SIGINT))

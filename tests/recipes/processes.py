@@ -11,12 +11,11 @@ from pathlib import Path
 
 import pytest
 
+from tests.children import Child
+from tests.patience import PATIENCE, until
 from tests.project.readme_blocks import ROOT
 from tests.systems import need_library, need_program
-from tests.worker.boards import own_data, until
-
-PATIENCE = 180
-"""Seconds to wait for an event. It only ends a test that would hang."""
+from tests.worker.boards import own_data
 
 
 class Processes(ExitStack):
@@ -34,7 +33,7 @@ class Processes(ExitStack):
     def start(self, *command, **variables):
         log = self.folder / f"{len(self._logs)}.log"
         with log.open("wb") as file:
-            process = subprocess.Popen(
+            process = Child(
                 command,
                 cwd=self.folder,
                 env=self.environment | variables,

@@ -9,10 +9,10 @@ from subprocess import TimeoutExpired
 
 import pytest
 
+from tests.patience import PATIENCE, until
 from tests.recipes.blocks import page, printed
-from tests.recipes.processes import PATIENCE, Processes, rabbitmq, redis
+from tests.recipes.processes import Processes, rabbitmq, redis
 from tests.systems import need_library
-from tests.worker.boards import until
 
 PAGE = page("docs/other-queues.md")
 BLOCKS = {

@@ -15,10 +15,10 @@ from exercises.grader.judging.catalogue import find
 from jobqueue import open_queue
 from tests.exercises.classes import RIGHT, packed
 from tests.notebooks.conftest import NAMES, prose
+from tests.patience import PATIENCE, until
 from tests.recipes.blocks import blocks_in, page, printed
-from tests.recipes.processes import PATIENCE, free_ports
+from tests.recipes.processes import free_ports
 from tests.systems import need_program
-from tests.worker.boards import until
 
 pytestmark = pytest.mark.slow
 

@@ -15,11 +15,11 @@ import pytest
 
 from jobqueue import open_queue
 from tests.databases import need_postgres
+from tests.patience import PATIENCE, until
 from tests.recipes.blocks import page, printed
-from tests.recipes.processes import PATIENCE
 from tests.recipes.test_commands import Shell, make_tokens
 from tests.systems import need_library, need_program
-from tests.worker.boards import lasting_port, until
+from tests.worker.boards import lasting_port
 
 pytestmark = [pytest.mark.slow, pytest.mark.store]
 

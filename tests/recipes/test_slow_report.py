@@ -10,10 +10,10 @@ from importlib import import_module
 import pytest
 
 from jobqueue import ManualClock, RetryPolicy, Worker, open_queue
+from tests.patience import PATIENCE, until
 from tests.recipes.blocks import page, printed
-from tests.recipes.processes import PATIENCE, free_ports
+from tests.recipes.processes import free_ports
 from tests.systems import need_library, need_program
-from tests.worker.boards import until
 
 PAGE = page("docs/before-you-ship.md")
 POLICY = RetryPolicy(*map(int, re.search(r"RetryPolicy\((.*?)\)", PAGE)[1].split(",")))

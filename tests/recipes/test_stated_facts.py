@@ -8,10 +8,10 @@ from unittest.mock import Mock
 
 import pytest
 
+from tests.patience import PATIENCE, until
 from tests.recipes.blocks import page, printed
-from tests.recipes.processes import PATIENCE, free_ports
+from tests.recipes.processes import free_ports
 from tests.systems import need_library, need_program
-from tests.worker.boards import until
 from webui.compare.systems import STORIES, SYSTEMS
 
 PAGE = page("docs/other-queues.md")

@@ -9,8 +9,8 @@ from configparser import ConfigParser
 import pytest
 
 from jobqueue import open_queue
+from tests.patience import PATIENCE
 from tests.recipes.blocks import page, printed
-from tests.recipes.processes import PATIENCE
 
 pytestmark = pytest.mark.slow
 

@@ -15,6 +15,7 @@ from click.testing import CliRunner
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
+from tests.children import Child
 from tests.webui.pages import Parsed, words
 from webui import cli, create_app
 from webui.answers.runs import MOST_RECORDINGS, Recordings
@@ -246,7 +247,7 @@ def test_one_command_opens_the_answer_on_a_new_board_or_on_the_running_one(folde
     monkeypatch.delenv("JOBKIT_BOARD", raising=False)
     monkeypatch.setenv("XDG_DATA_HOME", str(folder / "data"))
     assert "Watch it: jobkit play ex03" in CliRunner().invoke(cli.main, ["check", "ex03"]).output
-    with subprocess.Popen([sys.executable, "-m", "webui", "play"], stdout=subprocess.PIPE, text=True) as board:
+    with Child([sys.executable, "-m", "webui", "play"], stdout=subprocess.PIPE, text=True) as board:
         try:
             line = board.stdout.readline()
             address = line.split()[-1]

@@ -10,6 +10,7 @@ import pytest
 
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, Result, Verdict
+from tests.children import Child
 from tests.worker.boards import own_data, said_at_start
 from webui import create_app
 from webui.cli import board_link
@@ -64,7 +65,7 @@ def test_a_killed_boards_port_is_not_linked_when_another_board_takes_it(tmp_path
     with listen("127.0.0.1", 0) as sock:
         port = sock.getsockname()[1]
     command = [sys.executable, "-u", "-m", "webui.cli", "board", "--db", "memory:", "--port", str(port)]
-    with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as ours:
+    with Child(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as ours:
         try:
             said_at_start(ours)
             running = board_link.watch_line(EX03, FAILED, tmp_path)

@@ -7,7 +7,6 @@ import re
 import socket
 import subprocess
 import sys
-import time
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -18,6 +17,8 @@ import pytest
 
 from jobqueue import open_queue
 from jobqueue.client import QueueClient
+from tests.children import Child
+from tests.patience import PATIENCE
 from tests.webui.pages import words
 
 ROOT = Path(__file__).parents[2]
@@ -38,15 +39,6 @@ def lasting_port() -> Any:
                 continue
         return port
     raise AssertionError("no port is free")
-
-
-def until(condition: Any, seconds: Any = 30.0) -> Any:
-    """Wait for a condition, with a bound."""
-    end = time.monotonic() + seconds
-    while not (found := condition()):
-        assert time.monotonic() < end, "it did not come about in time"
-        time.sleep(0.02)
-    return found
 
 
 def said_at_start(process: Any) -> list[str]:
@@ -82,7 +74,8 @@ class Board:
         reported = {line.split(":")[0].strip(): line.split()[-1] for line in lines}
         self.url = reported["The board"]
         self.tokens = {line.split()[0]: line.split()[1] for line in lines if line.startswith("  ")}
-        self.producer, self.operator = (QueueClient(self.url, self.tokens[r]) for r in ("producer", "operator"))
+        self.producer = QueueClient(self.url, self.tokens["producer"], timeout=PATIENCE)
+        self.operator = QueueClient(self.url, self.tokens["operator"], timeout=PATIENCE)
 
     def serve(self, *arguments: Any) -> Any:
         """Start the board, and return what it says."""
@@ -90,7 +83,7 @@ class Board:
         return said_at_start(self.process)
 
     def start(self, *arguments: Any) -> Any:
-        process = subprocess.Popen(
+        process = Child(
             [*COMMAND, *arguments],
             cwd=self.folder,
             env=self.environment,
@@ -101,7 +94,7 @@ class Board:
         self.processes.append(process)
         return process
 
-    def worker(self, *arguments: Any, name: Any = "w", lease: Any = "2", over_http: Any = True) -> Any:
+    def worker(self, *arguments: Any, name: Any = "w", lease: Any = "600", over_http: Any = True) -> Any:
         """Start a worker and wait until it says that it works."""
         way = ["--url", self.url, "--token", self.tokens["worker"]] if over_http else self.db
         process = self.start("worker", "--pace", "0", *way, "--id", name, "--lease", lease, *arguments)
@@ -114,7 +107,7 @@ class Board:
     def page(self, path: Any = "") -> Any:
         """Return the status of a live page, and its words."""
         try:
-            with urlopen(f"{self.url}live/{path}", timeout=30) as answer:
+            with urlopen(f"{self.url}live/{path}", timeout=PATIENCE) as answer:
                 return answer.status, words(answer.read().decode().replace("><", "> <"))
         except HTTPError as error:
             return error.code, words(error.read().decode())
@@ -139,7 +132,7 @@ def says(process: Any, words: Any) -> Any:
 
 def ends_with(process: Any, signal_: Any) -> Any:
     process.send_signal(signal_)
-    output, _ = process.communicate(timeout=30)
+    output, _ = process.communicate(timeout=PATIENCE)
     if os.name == "nt":
         pytest.skip("on Windows a signal ends a process at once, so a polite stop can't be tested")
     return process.returncode, untimed(output)
@@ -165,7 +158,7 @@ def worker_process(folder, source, *flags, before=()):
     environment = os.environ | {"PYTHONPATH": str(ROOT)}
     with (
         open_queue(f"sqlite:///{folder}/jobs.db") as queue,
-        subprocess.Popen(command, cwd=folder, env=environment, text=True, **pipes) as process,
+        Child(command, cwd=folder, env=environment, text=True, **pipes) as process,
     ):
         try:
             yield queue, process

@@ -22,6 +22,7 @@ from jobqueue.handlers import PermanentError
 from jobqueue.installation import install_command, module_command
 from jobqueue.stores.urls import POLICY
 from jobqueue.worker import Worker
+from tests.children import Child
 from tests.worker.boards import COMMAND, ROOT, ends_with, says
 from webui.cli import main
 from webui.handlers import handlers, own_handlers
@@ -174,7 +175,7 @@ def test_what_the_readme_shows_works(tmp_path: Path) -> None:
         [sys.executable, *submit[1:]], cwd=tmp_path, env=environment, capture_output=True, text=True, check=True
     )
     assert submitted.stdout == "J1\n"
-    with subprocess.Popen(
+    with Child(
         [*COMMAND, *work[1:]], cwd=tmp_path, env=environment, stdout=subprocess.PIPE, text=True
     ) as worker:
         assert says(worker, "J1 done")

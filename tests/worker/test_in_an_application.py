@@ -24,8 +24,9 @@ from jobqueue import (
     open_queue,
 )
 from tests.databases import need_postgres, sqlite_place
+from tests.patience import until
 from tests.systems import need_library, need_program
-from tests.worker.boards import ROOT, ends_with, says, until, untimed, worker_process
+from tests.worker.boards import ROOT, ends_with, says, untimed, worker_process
 from webui.live.opening import without_secrets
 
 POLICY = RetryPolicy(3, 1000, 60_000)

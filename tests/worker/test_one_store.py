@@ -13,7 +13,8 @@ from urllib.request import Request, urlopen
 
 import pytest
 
-from tests.worker.boards import Board, ends_with, lasting_port, until
+from tests.patience import PATIENCE, until
+from tests.worker.boards import Board, ends_with, lasting_port
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -49,7 +50,7 @@ def test_the_board_shows_what_a_worker_did_that_it_never_heard_of(board: Any) ->
 def test_a_worker_that_holds_no_lease_any_more_was_seen(board: Any) -> None:
     """It was seen with one, although it never asked the board."""
     board.producer.submit("mail", MAIL)
-    board.worker("--types", "mail", "--pace", "2.5", name="anna", over_http=False)
+    board.worker("--types", "mail", "--pace", "2.5", name="anna", lease="2", over_http=False)
     until(lambda: "anna working" in board.page()[1])
     until(lambda: board.status() == "SUCCEEDED")
     assert until(lambda: re.search(r"anna idle Last job [\d.]+ s ago\.", board.page()[1]))
@@ -59,7 +60,7 @@ def test_a_worker_that_holds_no_lease_any_more_was_seen(board: Any) -> None:
 def test_the_job_of_a_killed_worker_is_done_by_the_other(board: Any) -> None:
     """Kill -9; the page shows the lease that runs out, then two attempts, and the whole way."""
     board.producer.submit("mail", MAIL)
-    anna = board.worker("--types", "mail", "--behave", "slow", name="anna", over_http=False)
+    anna = board.worker("--types", "mail", "--behave", "slow", name="anna", lease="2", over_http=False)
     until(lambda: board.status() == "RUNNING")
     anna.kill()
     anna.wait()
@@ -101,7 +102,7 @@ def test_a_worker_outlives_a_restart_of_the_board(board: Any) -> None:
     board.worker("--types", "mail", "--pace", "2", lease="60")
     until(lambda: board.status() == "RUNNING")
     board.process.terminate()
-    board.process.communicate(timeout=30)
+    board.process.communicate(timeout=PATIENCE)
     lines = board.serve("--port", board.url.rsplit(":", 1)[1].strip("/"))
     assert not any(line.startswith("  ") for line in lines)
     assert "the ones shown when" in lines[-1]
@@ -140,7 +141,7 @@ def test_who_names_no_queue_has_one_of_their_own(tmp_path: Path) -> None:
     board = Board(tmp_path, None)
     try:
         load = board.start("demo-load", "--jobs", "20")
-        assert load.wait(60) == 0
+        assert load.wait(PATIENCE) == 0
         board.worker("--types", "mail,invoice", over_http=False)
         until(lambda: board.operator.list_jobs(status="SUCCEEDED"))
         assert (tmp_path / "jobkit" / "jobkit.db").exists() or os.name == "nt"

@@ -10,7 +10,9 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from tests.worker.boards import COMMAND, ROOT, Board, ends_with, says, until, untimed
+from tests.children import Child
+from tests.patience import PATIENCE, until
+from tests.worker.boards import COMMAND, ROOT, Board, ends_with, says, untimed
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -88,7 +90,7 @@ def test_a_worker_whose_output_nobody_reads_goes_on(board: Any) -> None:
         board.producer.submit("mail")
     until(lambda: board.status("J2") == "SUCCEEDED")
     worker.send_signal(signal.SIGTERM)
-    assert worker.wait(30) == 0
+    assert worker.wait(PATIENCE) == 0
 
 
 @pytest.mark.long
@@ -114,7 +116,7 @@ def test_a_crash_is_noticed_by_the_end_of_the_lease(board: Any) -> None:
     """A worker of the same name cannot keep the dead one's job alive; it gets it by a new lease."""
     board.producer.submit("mail")
     crashed = board.worker("--types", "mail", "--behave", "crash", lease="1")
-    assert crashed.wait(30) == 1
+    assert crashed.wait(PATIENCE) == 1
     worker = board.worker("--types", "mail", lease="60")
     until(lambda: board.status() == "SUCCEEDED")
     history = board.operator.history("J1")
@@ -141,7 +143,7 @@ def test_without_a_board_a_worker_waits_for_one(tmp_path: Path) -> None:
     """It says that nobody answers, and stops on request."""
     environment = os.environ | {"PYTHONPATH": str(ROOT)}
     command = [*COMMAND, "worker", "--url", "http://127.0.0.1:9/", "--token", "x", "--id", "w"]
-    with subprocess.Popen(
+    with Child(
         command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
     ) as process:
         assert untimed(process.stdout.readline()).startswith("w: works on")  # type: ignore[union-attr]
@@ -155,7 +157,7 @@ def test_a_bad_token_ends_a_worker_with_one_line(board: Any) -> None:
     """Trying again would not help."""
     board.tokens["worker"] = board.tokens["operator"]
     worker = board.worker()
-    output, _ = worker.communicate(timeout=30)
+    output, _ = worker.communicate(timeout=PATIENCE)
     assert worker.returncode == 1
     assert output.startswith(
         "Error: the board does not accept this worker's token: this is for a token of the role worker, and "
@@ -168,7 +170,7 @@ def test_a_bad_token_ends_a_worker_with_one_line(board: Any) -> None:
 def test_a_mixture_is_submitted(board: Any) -> None:
     """`jobkit demo-load` over HTTP: it says what it did, and the jobs are there."""
     load = board.start("demo-load", "--url", board.url, "--token", board.tokens["producer"], "--jobs", "30")
-    output, _ = load.communicate(timeout=60)
+    output, _ = load.communicate(timeout=PATIENCE)
     assert load.returncode == 0
     assert output.splitlines()[-1].startswith("Submitted 30 jobs: ")
     assert len(board.operator.list_jobs(limit=100)) == 30

@@ -13,9 +13,11 @@ from werkzeug.test import Client
 from jobqueue import JobQueue, StoreError, SystemClock, open_queue
 from jobqueue.client import QueueClient
 from jobqueue.stores.urls import POLICY
+from tests.children import Child
 from tests.databases import need_postgres, restart_server
+from tests.patience import PATIENCE, until
 from tests.systems import need_program
-from tests.worker.boards import COMMAND, ROOT, lasting_port, until, untimed
+from tests.worker.boards import COMMAND, ROOT, lasting_port, untimed
 from webui import wsgi
 from webui.auth import Role
 from webui.cli.untaken_types import UntakenTypes
@@ -46,9 +48,7 @@ def start(tmp_path):
         def started(*command, **variables):
             log = stack.enter_context((tmp_path / "log").open("a"))
             env = os.environ | {"PYTHONPATH": str(ROOT)} | variables
-            process = subprocess.Popen(
-                command, cwd=tmp_path, env=env, stdout=log, stderr=log, start_new_session=True
-            )
+            process = Child(command, cwd=tmp_path, env=env, stdout=log, stderr=log, start_new_session=True)
             stack.callback(end, process)
             return process
 
@@ -115,7 +115,7 @@ def test_nothing_is_lost_or_completed_twice_when_a_server_dies_and_the_database_
             start(gunicorn, *flags, "webui.wsgi:application", **environment | rules, HOME=str(tmp_path))
         )
         producers.append(QueueClient(f"http://127.0.0.1:{port}/", TOKENS[Role.PRODUCER]))
-        until(lambda: _answer(producers[-1].list_jobs) is not None, 60)
+        until(lambda: _answer(producers[-1].list_jobs) is not None)
         over_http = ["--url", f"http://127.0.0.1:{port}/", "--token", TOKENS[Role.WORKER]]
         workers.append(start(*work, *over_http, "--id", f"http-{number}", **rules))
     workers.append(start(*work, "--db", db, "--id", "direct", **rules))
@@ -136,21 +136,21 @@ def test_nothing_is_lost_or_completed_twice_when_a_server_dies_and_the_database_
                 attempts = [attempt for job_id in ids[first:] for attempt in queue.history(job_id)]
                 return {attempt.worker_id for attempt in attempts if attempt.outcome == "succeeded"}
 
-            until(lambda: holders() >= {*names}, 90)
+            until(lambda: holders() >= {*names})
 
         submit_until_done_by("direct", "http-0", "http-1")
         os.killpg(servers[0].pid, signal.SIGKILL)
         submit_until_done_by("direct", "http-1")
         restart_server()
         submit_until_done_by("direct", "http-1")
-        until(lambda: queue.stats().by_status["SUCCEEDED"] == len(ids), 60)
+        until(lambda: queue.stats().by_status["SUCCEEDED"] == len(ids))
         assert sum(queue.stats().by_status.values()) == len({*ids}) == len(ids)
         for job_id in ids:
             (done,) = [attempt for attempt in queue.history(job_id) if attempt.outcome == "succeeded"]
             assert queue.view(job_id).result == f'{{"token":"{job_id}:{done.generation}"}}'
     for worker in workers:
         worker.terminate()
-    assert [worker.wait(30) for worker in workers] == [0, 0, 0]
+    assert [worker.wait(PATIENCE) for worker in workers] == [0, 0, 0]
     assert (tmp_path / "log").read_text().count("http-0: unanswered") <= 3, "an outage is said once a minute"
     with psycopg.connect(base, autocommit=True) as connection:
         connection.execute(f"DROP DATABASE {name} WITH (FORCE)")
@@ -178,14 +178,15 @@ def test_a_handlers_child_processes_end_on_sigterm(start, environment, tmp_path)
         worker = start(*COMMAND, "worker", "--handlers", "tasks", "--db", environment["JOBKIT_DB"])
         assert until(lambda: queue.view("J1").result) == str(-signal.SIGTERM)
     worker.terminate()
-    assert worker.wait(30) == 0
+    assert worker.wait(PATIENCE) == 0
 
 
+# The sleeps outlast `PATIENCE`, so no process ends by itself while the test waits.
 BUSY_TASKS = """
 import asyncio, concurrent.futures as futures, multiprocessing, pathlib, subprocess, sys, threading, time
 def nap(name):
     pathlib.Path(name).touch()
-    time.sleep(100)
+    time.sleep(1000)
 def in_executor(kind):
     def work(context):
         with kind(1) as pool:
@@ -203,7 +204,7 @@ handlers = {
     "pool": in_pool,
     "process": in_process,
     "to_thread": lambda _: asyncio.to_thread(nap, "to_thread"),
-    "shell": lambda _: subprocess.run("sleep 100 & touch shell; wait", shell=True),
+    "shell": lambda _: subprocess.run("sleep 1000 & touch shell; wait", shell=True),
     "left_thread": lambda _: threading.Thread(target=nap, args=["left_thread"], daemon=False).start(),
     "left_process": lambda _: multiprocessing.Process(target=nap, args=["left_process"]).start(),
 }
@@ -225,7 +226,7 @@ def test_a_stopped_worker_exits_and_leaves_no_process(start, environment, tmp_pa
             until((tmp_path / type_).exists)
     children = psutil.Process(worker.pid).children(recursive=True)
     worker.terminate()
-    assert worker.wait(30) == 0
+    assert worker.wait(PATIENCE) == 0
 
     def has_ended(child):
         with suppress(psutil.NoSuchProcess):

@@ -3,14 +3,15 @@
 import ctypes
 import os
 import signal
-import subprocess
 import threading
 from contextlib import suppress
 
 import pytest
 
 from jobqueue import JobQueue, RetryPolicy, SystemClock, Worker, open_queue
-from tests.worker.boards import COMMAND, ROOT, says, until, worker_process
+from tests.children import Child
+from tests.patience import PATIENCE, until
+from tests.worker.boards import COMMAND, ROOT, says, worker_process
 from webui.cli import backlog as backlogs
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="Windows has no such signals and pipes")
@@ -27,7 +28,7 @@ def start(tmp_path):
         queue.submit_many(["mail"] * jobs)
         flags = ["worker", "--handlers", "tasks", "--db", "sqlite:///jobs.db", "--grace", "0"]
         command = ["sh", "-c", f'exec "$@" {shell}', "sh", *(one for one in COMMAND if one != "-u"), *flags]
-        processes.append(subprocess.Popen(command, cwd=tmp_path, env=environment, **pipes))
+        processes.append(Child(command, cwd=tmp_path, env=environment, **pipes))
         return queue, processes[-1]
 
     with open_queue(f"sqlite:///{tmp_path}/jobs.db") as queue:
@@ -75,7 +76,7 @@ def test_closed_streams_cost_no_attempt(start, pipe, shell):
     until(lambda: queue.history("J2") and queue.history("J2")[0].outcome)
     assert [queue.view(job_id).last_error for job_id in ("J1", "J2")] == [None, None]
     process.terminate()
-    assert process.wait(30) == 0
+    assert process.wait(PATIENCE) == 0
 
 
 WRAPS_THE_BUFFER = """
@@ -92,7 +93,7 @@ def test_a_handlers_own_wrapper_leaves_stdout_open_for_later_jobs(start, tmp_pat
         queue, process = start(WRAPS_THE_BUFFER, 2, stdout=log, stderr=log)
     assert until(lambda: queue.history("J2") and queue.history("J2")[0].outcome) == "succeeded"
     process.terminate()
-    assert process.wait(30) == 0
+    assert process.wait(PATIENCE) == 0
     printed = (tmp_path / "log").read_text()
     assert "sent J2" in printed
     assert "J2 done" in printed
@@ -114,7 +115,7 @@ def test_the_streams_are_still_pythons_own_and_a_traceback_is_printed_once(start
         queue, process = start(LOOKS_AT_STREAMS, 1, stdout=log, stderr=log)
     assert until(lambda: queue.view("J1").last_error) == "RuntimeError: <stdout> <stderr> True"
     process.terminate()
-    assert process.wait(30) == 0
+    assert process.wait(PATIENCE) == 0
     failures = [attempt for attempt in queue.history("J1") if attempt.outcome == "failed"]
     assert (tmp_path / "log").read_text().count("raise RuntimeError") == len(failures)
 
@@ -135,7 +136,7 @@ def test_with_a_full_pipe_a_worker_does_its_jobs_and_ends_on_sigterm(tmp_path, s
     queue, process = start(PRINTS_AT_LAST.format(last), 3, stdout=pipe[1], stderr=pipe[1])
     until((tmp_path / "begun").exists)
     process.terminate()
-    assert process.wait(30) == 0
+    assert process.wait(PATIENCE) == 0
     assert [queue.view(f"J{number}").status for number in (1, 2, 3)] == ["SUCCEEDED", "SUCCEEDED", status]
 
 
@@ -187,7 +188,7 @@ def test_a_supervisors_stop_loses_no_job(tmp_path, signals_children, outcome):
         with (tmp_path / "go").open("w"):
             (os.killpg if signals_children else os.kill)(process.pid, signal.SIGTERM)
             says(process, "J2 released")
-        assert process.wait(30) == 0
+        assert process.wait(PATIENCE) == 0
         assert [attempt.outcome for attempt in queue.history("J1")] == [outcome]
         assert queue.view("J1").status == ("PENDING" if signals_children else "SUCCEEDED")
         assert (queue.view("J2").status, queue.view("J2").attempts) == ("PENDING", 0)
