@@ -20,8 +20,8 @@ CSS_BEAUTIFY := $(BIN)/css-beautify --indent-size 2 --end-with-newline
 unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
-SAID := plan-fast plan-test plan-check plan-check-long
-.PHONY: $(SAID) help lab fast test check check-long coverage format lint types notebooks-clean verify docs picture bench constraints clean
+SAID := plan-fast plan-test plan-check-commit plan-check plan-check-long
+.PHONY: $(SAID) help lab fast test slow check-commit check check-long coverage format lint types notebooks-clean verify docs picture bench constraints clean
 
 help: ## list what make can do
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1|\2/' | awk -F'|' '{printf "%-22s %s\n", $$1, $$2}'
@@ -36,7 +36,15 @@ fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of 
 test: | plan-test $(READY) ## the quicker tests, in about 4 minutes (browser tests are skipped where there is no Chromium)
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long and not slow"
 
-check: | plan-check $(OTHER_QUEUES) ## what continuous integration runs: all but the heavy runs
+slow: $(OTHER_QUEUES) ## the slow tests, which make test leaves out; or some: TESTS=tests/http
+	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "slow and not long" $(TESTS)
+
+check-commit: | plan-check-commit $(OTHER_QUEUES) ## CI's check of each commit: lint, types, make test, then a part of the slow tests
+	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean
+	@$(MAKE) --no-print-directory test
+	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "slow and not weekly and not long" --durations=25
+
+check: | plan-check $(OTHER_QUEUES) ## CI's check of each week and release: all but the heavy runs
 	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean
 	@$(BIN)/jobkit verify
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long" --durations=25
@@ -53,8 +61,10 @@ plan-fast:
 	@echo "The core, the contract in memory and the project's rules: about 30 seconds on two processors."
 plan-test:
 	@echo "The tests: about 4 minutes on two processors. They are collected first, then each is a dot."
+plan-check-commit:
+	@echo "Form, lint, types, notebooks, make test, then a part of the slow tests: about 20 minutes on two processors."
 plan-check:
-	@echo "Form, lint, types, notebooks, exercises, then all tests but the heavy runs: about 45 minutes on two processors."
+	@echo "Form, lint, types, notebooks, exercises, then all tests but the heavy runs: about 50 minutes on two processors."
 plan-check-long:
 	@echo "The heavy runs: about 90 minutes on two processors. Each is named with its rule."
 

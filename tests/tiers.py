@@ -1,8 +1,12 @@
-"""Which tests `make test` leaves to `make check`.
+"""Which tests `make test` leaves out as `slow`, and which of those `make check-commit` leaves out as `weekly`.
 
-It keeps what most people use: the queue and its stores, lessons 02 to 04 in a kernel, an exercise under pytest,
-the front page in a browser, the live pages, and the released names. Of the other costly places, it keeps a
-sample. To see what a test costs, run `pytest --durations=50`.
+`make test` keeps what most people use: the queue and its stores, lessons 02 to 04 in a kernel, an exercise
+under pytest, the front page in a browser, the live pages, and the released names. Of the other costly places,
+it keeps a sample.
+
+A file is weekly if its slow tests take about 40 s or more. But each commit keeps the contract, the stores, the
+worker, HTTP, both promises, the wheel, each lesson, each page's browser story, and each exercise's starter and
+right answers. To see what a test costs, run `pytest --durations=50` on its file.
 """
 
 SLOW = {
@@ -25,11 +29,51 @@ SLOW = {
 }
 """Each slow place under tests/, and how the ids of the tests that stay in `make test` go on from there."""
 
+WEEKLY = {
+    "browser/": ("test_everywhere.py::test_every_page_has_a_story", "test_way_in.py"),
+    "exercises/test_class.py::": (),
+    "exercises/test_coding_round.py::": (),
+    "exercises/test_crowds.py::": (),
+    "exercises/test_debugging.py::": (),
+    "exercises/test_every_exercise.py::": (),
+    "exercises/test_hostile_answers.py::": (),
+    "exercises/test_job_exercises.py::": (),
+    "exercises/test_later_slips.py::": (),
+    "exercises/test_learners_tests.py::": (),
+    "exercises/test_own_exercises.py::": (),
+    "exercises/test_pytest.py::": (),
+    "exercises/test_repairs.py::": (),
+    "exercises/test_right_work.py::": (),
+    "exercises/test_rosters.py::": (),
+    "exercises/test_tasks.py::": (),
+    "notebooks/test_changes.py::": (),
+    "notebooks/test_real_job.py::": (),
+    "recipes/test_commands.py::": (),
+    "recipes/test_production_setup.py::": (),
+    "testing/test_libraries.py::": (),
+    "webui/test_compare.py::": (),
+    "webui/test_course.py::": (),
+    "webui/test_front_tour.py::": (),
+    "webui/test_site.py::": (),
+}
+"""Each weekly place, and its samples that stay in `make check-commit`. A test with a `pages` mark stays too."""
+
 
 def is_slow(test_id: str) -> bool:
     """Return whether a test is in a slow place, and isn't one of its samples."""
+    return _is_listed(test_id, SLOW)
+
+
+def is_weekly(test_id: str, marks: set[str]) -> bool:
+    """Return whether a test with these marks runs only in `make check`."""
+    if "slow" not in marks or "long" in marks or "pages" in marks:
+        return False
+    return _is_listed(test_id, WEEKLY)
+
+
+def _is_listed(test_id: str, places: dict[str, tuple[str, ...]]) -> bool:
     name = test_id.removeprefix("tests/")
     return any(
         name.startswith(place) and not name.removeprefix(place).startswith(samples)
-        for place, samples in SLOW.items()
+        for place, samples in places.items()
     )

@@ -6,7 +6,7 @@ on:
   pull_request:
   workflow_dispatch:
   schedule:
-    - cron: "17 3 * * 1" # Mondays, for the heavy runs
+    - cron: "17 3 * * 1" # Mondays, for the full and the long run
 
 permissions:
   contents: read
@@ -47,12 +47,12 @@ jobs:
       - name: Verify the exercise with threads
         run: jobkit verify ex06
 
-  # `make check` for each push. Once a week, and when started by hand, also `make check-long`.
+  # The short run for each push. Once a week, and when started by hand, the full and the long run.
   everything:
     strategy:
       fail-fast: false
       matrix:
-        run: ${{ fromJSON(contains('schedule workflow_dispatch', github.event_name) && '["check", "long"]' || '["check"]') }}
+        run: ${{ fromJSON(contains('schedule workflow_dispatch', github.event_name) && '["full", "long"]' || '["commit"]') }}
     runs-on: ubuntu-latest
     container:
       image: python:3.13-bookworm # Debian, whose packages .ci/run installs

@@ -81,7 +81,7 @@ def test_axe_finds_nothing(page: Page, site: str, name: str) -> None:
 
 
 def test_every_page_has_a_story() -> None:
-    """Each template that is a whole page is in the `pages` mark of a test that `make check` runs."""
+    """Each template that is a whole page is in the `pages` mark of a test that `make check-commit` runs."""
     folder = Path(webui.__file__).parent / "templates"
     pages = {
         path.relative_to(folder).as_posix()

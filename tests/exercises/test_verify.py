@@ -43,7 +43,6 @@ def edit(path: Path, old: str, new: str) -> None:
 QUICK = ("files", "texts", "starter", "right answers", "hints")
 
 
-@pytest.mark.long  # `make check` does the same through `jobkit verify`
 @pytest.mark.parametrize("exercise", catalogue(), ids=lambda exercise: exercise.id)
 def test_every_exercise_is_sound(exercise: Exercise) -> None:
     """Files, texts, starter, right answers and hints do what they promise.

@@ -46,7 +46,7 @@ def test_each_make_target_exists(target: Any) -> None:
     assert known.returncode == 0
 
 
-@pytest.mark.parametrize("target", ["fast", "test", "check", "check-long"])
+@pytest.mark.parametrize("target", ["fast", "test", "check-commit", "check", "check-long"])
 @needs_make
 def test_a_target_that_takes_long_begins_with_how_long(target: str) -> None:
     """Nobody waits without knowing for what, not even while the tests are collected."""

@@ -1,4 +1,4 @@
-"""`make test` keeps a real run of each part of the kit."""
+"""`make test` and `make check-commit` keep a real run of each part of the kit."""
 
 import subprocess
 import sys
@@ -6,10 +6,18 @@ from pathlib import Path
 
 import pytest
 
+from exercises.grader.judging.catalogue import catalogue
 from tests.systems import need_library
-from tests.tiers import SLOW, is_slow
+from tests.tiers import SLOW, WEEKLY, is_slow
 
 ROOT = Path(__file__).parents[2]
+
+
+def collected(marks, *places):
+    """Return the ids of the tests that `pytest -m MARKS PLACES` runs."""
+    command = [sys.executable, "-m", "pytest", "--collect-only", "--verbosity=-1", "-m", marks, *places]
+    listed = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True)
+    return [line for line in listed.stdout.splitlines() if "::" in line]
 
 
 @pytest.mark.slow
@@ -17,12 +25,27 @@ def test_make_test_has_each_sample_and_nothing_else_of_the_slow_places():
     """A sample that is renamed, or marked slow, would drop out without a word."""
     need_library("playwright")
     places = [f"tests/{place.removesuffix('::')}" for place, samples in SLOW.items() if samples]
-    command = [sys.executable, "-m", "pytest", "--collect-only", "-m", "not long and not slow", *places]
-    listed = subprocess.run([*command, "--verbosity=-1"], cwd=ROOT, capture_output=True, text=True, check=True)
-    kept = [line for line in listed.stdout.splitlines() if "::" in line]
+    kept = collected("not long and not slow", *places)
     samples = [f"tests/{place}{sample}" for place, samples in SLOW.items() for sample in samples]
     assert [sample for sample in samples if not any(test.startswith(sample) for test in kept)] == []
     assert [test for test in kept if is_slow(test)] == []
+
+
+def test_each_weekly_place_exists():
+    """A costly file that is renamed would run for each commit again."""
+    assert [place for place in WEEKLY if not (ROOT / "tests" / place.removesuffix("::")).exists()] == []
+
+
+@pytest.mark.slow
+def test_each_commit_checks_each_exercise_and_page_but_not_the_layout_tables():
+    need_library("playwright")
+    each_commit = collected("not long and not weekly", "tests/browser", "tests/exercises/test_verify.py")
+    for exercise in catalogue():
+        assert f"tests/exercises/test_verify.py::test_every_exercise_is_sound[{exercise.id}]" in each_commit
+    for sample in WEEKLY["browser/"]:
+        assert any(test.startswith(f"tests/browser/{sample}") for test in each_commit)
+    assert set(collected("pages and not long", "tests/browser")) <= set(each_commit)
+    assert [test for test in each_commit if "test_layout.py" in test] == []
 
 
 @pytest.mark.slow
