@@ -36,8 +36,8 @@ fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of 
 test: | plan-test $(READY) ## the quicker tests, in about 4 minutes (browser tests are skipped where there is no Chromium)
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long and not slow"
 
-slow: $(OTHER_QUEUES) ## the slow tests, which make test leaves out; or some: TESTS=tests/http
-	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "slow and not long" $(TESTS)
+slow: $(OTHER_QUEUES) ## the tests of a folder or a file, with the slow ones: TESTS=tests/http
+	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long" $(TESTS)
 
 check-commit: | plan-check-commit $(OTHER_QUEUES) ## CI's check of each commit: lint, types, make test, then a part of the slow tests
 	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean
@@ -74,7 +74,7 @@ format: $(READY) ## put the code in its usual form
 	@$(BIN)/djlint --reformat --quiet --warn webui/templates
 	@$(CSS_BEAUTIFY) --replace $(STYLE_SHEETS) >/dev/null
 
-lint: $(READY) $(ESLINT)
+lint: $(READY) $(ESLINT) ## check formatting and spelling, and run the linters; needs npm
 	@$(BIN)/ruff format --check --quiet . || { echo "Not in its usual form: run 'make format'."; exit 1; }
 	@$(BIN)/ruff check --quiet .
 	@$(BIN)/djlint --check webui/templates || { echo "Not in its usual form: run 'make format'."; exit 1; }
@@ -84,10 +84,10 @@ lint: $(READY) $(ESLINT)
 	@NODE_PATH=$(abspath $(ESLINT)) $(ESLINT)/.bin/eslint --no-error-on-unmatched-pattern jobqueue webui notebooks exercises tests
 	@$(BIN)/codespell
 
-types: $(READY)
+types: $(READY) ## run mypy
 	@$(BIN)/mypy --no-error-summary
 
-notebooks-clean: $(READY)
+notebooks-clean: $(READY) ## check that the notebooks have no outputs
 	@$(BIN)/nbstripout --keep-id --verify notebooks/*.ipynb || { echo "Notebooks are kept without outputs: run 'nbstripout --keep-id notebooks/*.ipynb'."; exit 1; }
 
 verify: $(READY) ## prove that each exercise tells right answers from wrong ones; or some: EXERCISES=ex06
@@ -119,6 +119,7 @@ clean: ## remove the virtual environment and what tools left behind
 
 # Celery and the others are large, and only the slow tests of `jobkit compare`, the crash test and the worker need them.
 $(OTHER_QUEUES): $(READY)
+	@echo "Adding the libraries for the slow tests to $(VENV), once ..."
 	@$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -e '.[compare,django]' --group libraries -c constraints.txt
 	@touch $@
 

@@ -4,7 +4,7 @@
 under pytest, the front page in a browser, the live pages, and the released names. Of the other costly places,
 it keeps a sample.
 
-A file is weekly if its slow tests take about 40 s or more. But each commit keeps the contract, the stores, the
+A file is weekly if its slow tests take about 45 s or more. But each commit keeps the contract, the stores, the
 worker, HTTP, both promises, the wheel, each lesson, each page's browser story, and each exercise's starter and
 right answers. To see what a test costs, run `pytest --durations=50` on its file.
 """
@@ -35,7 +35,6 @@ WEEKLY = {
     "exercises/test_coding_round.py::": (),
     "exercises/test_crowds.py::": (),
     "exercises/test_debugging.py::": (),
-    "exercises/test_every_exercise.py::": (),
     "exercises/test_hostile_answers.py::": (),
     "exercises/test_job_exercises.py::": (),
     "exercises/test_later_slips.py::": (),
@@ -47,7 +46,6 @@ WEEKLY = {
     "exercises/test_rosters.py::": (),
     "exercises/test_tasks.py::": (),
     "notebooks/test_changes.py::": (),
-    "notebooks/test_real_job.py::": (),
     "recipes/test_commands.py::": (),
     "recipes/test_production_setup.py::": (),
     "testing/test_libraries.py::": (),

@@ -1,4 +1,4 @@
-# The README's lines without make, on each system. It needs no secret, so it runs in a fork as it is.
+# The lines of docs/install.md without make, on each system. It needs no secret, so it runs in a fork as it is.
 name: tests
 
 on:
