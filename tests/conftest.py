@@ -11,14 +11,13 @@ from typing import TYPE_CHECKING
 import pytest
 
 from exercises.grader.process.interpreter import usable_processors
+from tests import children, patience
 from tests.missing_tools import MissingTools, ModuleWithTools
 from tests.tiers import is_slow, is_weekly
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from pathlib import Path
-
-pytest_plugins = ["tests.children", "tests.patience"]
 
 # jsonschema takes it for the formats of addresses where it is there, and nobody here checks those. It builds 38
 # parsers when it is imported: four seconds in each process that reads a notebook.
@@ -83,8 +82,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Watch for missing tools, pass `--rewrite` on to xdist's processes, and say how examples are drawn."""
+    """Register our plugins, pass `--rewrite` on to xdist's processes, and say how examples are drawn."""
     config.pluginmanager.register(MissingTools(config))
+    config.pluginmanager.register(children)
+    config.pluginmanager.register(patience)
     if config.getoption("--rewrite"):
         os.environ["JOBKIT_WRITE_GOLDEN"] = "1"
     if config.pluginmanager.has_plugin("hypothesispytest"):

@@ -164,5 +164,8 @@ def test_other_threads_go_on_after_real_signals(times: int) -> None:
     """Each Python handles signals at other places. It needs its own process, since pytest uses the timer."""
     child = multiprocessing.get_context("spawn").Process(target=interrupt_each_call, args=(times,), daemon=True)
     child.start()
-    child.join()
+    try:
+        child.join()
+    finally:
+        child.kill()
     assert child.exitcode == 0

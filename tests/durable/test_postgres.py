@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import os
+import signal
 import threading
 import time
 from typing import TYPE_CHECKING, Any
@@ -22,10 +23,12 @@ from jobqueue import (
     WeightedBands,
 )
 from jobqueue.store import Access
+from tests.children import in_a_child
 from tests.contract.observations import outcome, polled
 from tests.contract.together import run_together
 from tests.databases import Place, restart_server
 from tests.durable.conftest import POLICY
+from tests.patience import PATIENCE
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -254,16 +257,16 @@ def test_a_child_after_a_fork_has_a_connection_of_its_own(place: Place, clock: M
     for _ in range(60):
         queue.submit("mail")
     reading, writing = os.pipe()
-    child = os.fork()
-    if child == 0:  # pragma: no cover - in the child
+
+    def poll_all():
         found = outcome(lambda: [lease.job_id for lease in iter(lambda: queue.poll("child", 10**6), None)])
         os.write(writing, repr(found).encode())
-        os._exit(0)
-    os.close(writing)
-    own = [lease.job_id for lease in iter(lambda: queue.poll("parent", 10**6), None)]
+
+    with in_a_child(poll_all):
+        os.close(writing)
+        own = [lease.job_id for lease in iter(lambda: queue.poll("parent", 10**6), None)]
     with os.fdopen(reading) as pipe:
         theirs = eval(pipe.read())  # noqa: S307 - the repr of a list that this file wrote
-    os.waitpid(child, 0)
     assert sorted(own + theirs) == sorted(f"J{number}" for number in range(1, 61))
     holders = [queue.view(job_id).worker_id for job_id in theirs]
     assert holders == ["child"] * len(theirs)
@@ -279,15 +282,17 @@ def test_what_a_child_was_told_is_kept_outlives_its_parents_connection(
     queue = place.open(clock, POLICY)
     queue.submit("parent")
     (hearing, saying), (waiting, telling) = os.pipe(), os.pipe()
-    child = os.fork()
-    if child == 0:  # pragma: no cover - in the child
+
+    def submit_before_and_after():
         os.write(saying, queue.submit("child").encode())
         os.read(waiting, 1)
-        os._exit(outcome(lambda: [queue.submit("child") for _ in range(20)]) != [f"J{n}" for n in range(3, 23)])
-    assert os.read(hearing, 10) == b"J2"
-    queue.close()
-    os.write(telling, b"x")
-    assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 0
+        assert [queue.submit("child") for _ in range(20)] == [f"J{n}" for n in range(3, 23)]
+
+    with in_a_child(submit_before_and_after):
+        os.close(saying)
+        assert os.read(hearing, 10) == b"J2"
+        queue.close()
+        os.write(telling, b"x")
     again = place.open(clock, POLICY)
     assert [view.id for view in again.list_jobs()] == [f"J{number}" for number in range(22, 0, -1)]
     assert again.submit("parent") == "J23"
@@ -304,9 +309,13 @@ def test_a_child_is_heard_though_the_parent_was_just_delivering(place: Place, cl
         if event.job_id == "J1":
             child = os.fork()
             if child == 0:  # pragma: no cover - in the child
-                heard.clear()
-                queue.submit("child")
-                os._exit(heard != ["J2"])
+                try:
+                    signal.alarm(PATIENCE)
+                    heard.clear()
+                    queue.submit("child")
+                    os._exit(heard != ["J2"])
+                finally:
+                    os._exit(1)  # a child that went on would run the other tests, too
             codes.append(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
 
     queue.subscribe(fork_once)
@@ -320,16 +329,14 @@ def test_a_child_is_another_session_of_the_server(postgres: Place, clock: Manual
     queue = postgres.open(clock, POLICY)
     (own,) = on_the_server(queue, "SELECT pg_backend_pid()")[0]
     reading, writing = os.pipe()
-    child = os.fork()
-    if child == 0:  # pragma: no cover - in the child
-        try:
-            os.write(writing, str(on_the_server(queue, "SELECT pg_backend_pid()")[0][0]).encode())
-        finally:
-            os._exit(0)  # whatever happens: a child that went on would run the other tests, too
-    os.close(writing)
+
+    def send_backend_pid():
+        os.write(writing, str(on_the_server(queue, "SELECT pg_backend_pid()")[0][0]).encode())
+
+    with in_a_child(send_backend_pid):
+        os.close(writing)
     with os.fdopen(reading) as pipe:
         theirs = int(pipe.read())
-    os.waitpid(child, 0)
     assert theirs != own
     assert on_the_server(queue, "SELECT pg_backend_pid()") == [(own,)]
 

@@ -6,6 +6,7 @@ import gc
 import os
 import shutil
 import sqlite3
+from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -13,6 +14,7 @@ import pytest
 
 from jobqueue import ManualClock, StoreError, open_queue
 from jobqueue.stores.sqlite.connection import SqliteDatabase
+from tests.children import in_a_child
 from tests.durable.conftest import POLICY
 
 if TYPE_CHECKING:
@@ -135,19 +137,20 @@ def test_a_child_forked_beside_a_listener_outlives_its_parents_connections(sqlit
     """With an inherited connection the child holds no file lock, and the parent deletes its WAL."""
     queue = sqlite.open(clock, POLICY)
     (from_child, to_parent), (from_parent, to_child) = os.pipe(), os.pipe()
-    with queue.listening() as wait:
-        wait(1)
-        if not (child := os.fork()):
-            try:
-                os.write(to_parent, queue.submit("mail").encode())
-                os.read(from_parent, 1)
-                os._exit(queue.submit("mail") != "J2")
-            finally:
-                os._exit(1)
-        assert os.read(from_child, 2) == b"J1"
-    queue.close()
-    os.write(to_child, b".")
-    assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 0
+
+    def submit_before_and_after():
+        os.write(to_parent, queue.submit("mail").encode())
+        os.read(from_parent, 1)
+        assert queue.submit("mail") == "J2"
+
+    with ExitStack() as stack:
+        with queue.listening() as wait:
+            wait(1)
+            stack.enter_context(in_a_child(submit_before_and_after))
+            os.close(to_parent)
+            assert os.read(from_child, 2) == b"J1"
+        queue.close()
+        os.write(to_child, b".")
 
 
 def test_a_queue_that_nobody_closed_closes_its_file_when_it_is_collected(tmp_path):

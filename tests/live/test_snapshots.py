@@ -280,6 +280,9 @@ def test_the_page_names_a_gap(live, clock):
         assert ("not recorded</span>" in live.page()) == has_gap
 
 
+SOON = 25  # seconds; the server drops an idle connection after 30
+
+
 def opened(port: Any) -> Any:
     """Return a connection that has asked for the stream and got its first bytes."""
     connection = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE)
@@ -332,14 +335,14 @@ def test_streams_that_are_dropped_leave_nothing(store: JobQueue, clock: ManualCl
     """No thread, no place taken: what is closed is noticed at the next beat, without any event."""
     with served(store, clock, 100) as (live, port):
         opened(port)[0].close()
-        until(lambda: live.service.streams.open == 0)
+        until(lambda: live.service.streams.open == 0, SOON)
         threads = threading.active_count()
         for _ in range(hundreds):
             connections = [opened(port) for _ in range(100)]
             assert all(b"200 OK" in head for _, head in connections)
             for connection, _ in connections:
                 connection.close()
-            until(lambda: live.service.streams.open == 0)
+            until(lambda: live.service.streams.open == 0, SOON)
         until(lambda: threading.active_count() <= threads)
 
 
@@ -353,7 +356,7 @@ def test_there_is_room_for_so_many(quick: Any) -> None:
     late.close()
     for connection in kept:
         connection.close()
-    until(lambda: live.service.streams.open == 0)
+    until(lambda: live.service.streams.open == 0, SOON)
     connection, head = opened(port)
     assert b"200 OK" in head
     connection.close()
@@ -365,9 +368,10 @@ def test_streams_end_with_the_program(quick: Any) -> None:
     connection, _ = opened(port)
     with connection:
         live.service.health.stop()
+        connection.settimeout(SOON)
         while connection.recv(4096):
             pass
-    until(lambda: live.service.streams.open == 0)
+    until(lambda: live.service.streams.open == 0, SOON)
 
 
 def test_a_head_takes_no_place(live: Any) -> None:
@@ -388,4 +392,4 @@ def test_many_listeners_are_one_query_each_tick(quick: Any, monkeypatch: pytest.
     assert gaps[0] >= 0.015
     for connection in connections:
         connection.close()
-    until(lambda: live.service.streams.open == 0)
+    until(lambda: live.service.streams.open == 0, SOON)

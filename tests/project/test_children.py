@@ -1,12 +1,15 @@
 """A test that fails leaves no process behind, and fails no other test."""
 
+import multiprocessing
 import os
+import signal
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
+from tests.children import in_a_child
 from tests.patience import PATIENCE
 
 TESTS = """
@@ -30,7 +33,6 @@ def start():
 def shared():
     with start() as child:
         yield child
-        child.end()
 
 @pytest.fixture
 def broken():
@@ -67,3 +69,13 @@ def test_a_failed_test_ends_its_children(tmp_path, monkeypatch):
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE, check=False)
     assert "2 failed, 1 passed, 1 error" in done.stdout
     assert done.stderr == ""
+
+
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="there is no fork")
+def test_a_fork_fails_its_test_and_ends_with_a_failed_one():
+    with pytest.raises(AssertionError, match="exit code is 1"), in_a_child(lambda: 1 / 0):
+        pass
+    before = set(multiprocessing.active_children())
+    with pytest.raises(LookupError), in_a_child(signal.pause):
+        raise LookupError
+    assert set(multiprocessing.active_children()) <= before

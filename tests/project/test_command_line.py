@@ -163,7 +163,7 @@ def test_the_board_answers_and_stops_at_once(name: Any, tmp_path: Path) -> None:
         with urllib.request.urlopen(url, timeout=PATIENCE) as answer:
             assert b"This is a job queue" in answer.read()
         process.send_signal(sort)
-        assert process.wait(PATIENCE) == 0
+        assert process.wait(25) == 0  # before the server's 30 s for an idle connection
         assert process.stdout.read() == "Stopped.\n"  # type: ignore[union-attr]
 
 
@@ -174,8 +174,6 @@ def test_two_boards_take_two_ports(tmp_path: Path) -> None:
     more = {"cwd": ROOT, "env": os.environ | own_data(tmp_path), "stdout": subprocess.PIPE, "text": True}
     with Child(command, **more) as one, Child(command, **more) as two:
         urls = {process.stdout.readline().split()[-1] for process in (one, two)}  # type: ignore[union-attr]
-        for process in (one, two):
-            process.terminate()
     assert len(urls) == 2
 
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import os
 import re
+import signal
 import socket
 import subprocess
 import sys
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 from urllib.error import HTTPError
@@ -163,4 +164,7 @@ def worker_process(folder, source, *flags, before=()):
         try:
             yield queue, process
         finally:
+            if os.name == "posix":
+                with suppress(ProcessLookupError, PermissionError):  # it has a group only if `before` made one
+                    os.killpg(process.pid, signal.SIGKILL)
             process.kill()
