@@ -37,6 +37,7 @@ test: | plan-test $(READY) ## the quicker tests, in about 4 minutes (browser tes
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long and not slow"
 
 slow: $(OTHER_QUEUES) ## the tests of a folder or a file, with the slow ones: TESTS=tests/http
+	@ls -d tests $(filter tests/%,$(subst ::, ,$(TESTS))) >/dev/null   # xdist would not name a mistyped path
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long" $(TESTS)
 
 check-commit: | plan-check-commit $(OTHER_QUEUES) ## CI's check of each commit: lint, types, make test, then a part of the slow tests
