@@ -4,7 +4,7 @@ With `task_by_task = true` in its exercise.toml, an exercise's task.md has these
 
     # ex02: leases and expiry    a sentence or two, shown at the start
     ## Reference                 optional, and shown with every task
-    ## Task 1: its title         a story, an example in a fenced block, and the rules as a list
+    ## Task 1: its title         a story, then an example in a fenced block and a list of rules, in either order
 
 Any other section stands only in the whole text.
 """
@@ -44,7 +44,8 @@ def as_markdown(exercise: Exercise, number: int, *, shown_before: int | None = N
     parts = []
     for task in exercise.tasks:
         if shown_before is not None and shown_before < task.number < number:
-            rules = _FENCE.split(task_text(exercise, task.number))[-1].strip()
+            pieces = _FENCE.split(task_text(exercise, task.number))
+            rules = (pieces[-1] or pieces[0]).strip()  # nothing follows an example that comes last
             parts += [f"### Task {task.number}: {task.title}", "Your code passes this task already:", rules]
     parts += [f"### {heading_of(exercise, number)}", task_text(exercise, number)]
     if reference := section(exercise, "## Reference"):
