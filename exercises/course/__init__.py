@@ -8,6 +8,11 @@ import tomllib
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
+
+OWN_QUEUE = "ex18"
+"""The exercise that a learner writes task by task, between the lessons."""
+OWN_QUEUE_ID = "ex18_your_own_queue"
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,6 +27,7 @@ class Idea:
         needs: the numbers of the lessons that it builds on. A path that has this idea has those too.
         exercises: short names, such as "ex03".
         load_preset: the preset of the load lab that goes with it.
+        tasks: the tasks of `OWN_QUEUE` that follow its lesson, on the path that builds a queue.
     """
 
     chapter: str
@@ -35,6 +41,7 @@ class Idea:
     exercises: Sequence[str] = ()
     load_preset: str = ""
     needs: Sequence[str] = ()
+    tasks: Sequence[int] = ()
 
     @property
     def number(self) -> str:
@@ -48,7 +55,6 @@ class CoursePath:
 
     Args:
         ends_with: the exercise that closes the path; empty if none does.
-        one_exercise: whether only that exercise belongs to the path, and not all those of its ideas.
         can_now: what a learner can do at its end. Each entry goes on from "You can now".
         then: the name of the path to take next.
     """
@@ -57,9 +63,13 @@ class CoursePath:
     for_whom: str
     ideas: tuple[Idea, ...]
     ends_with: str = ""
-    one_exercise: bool = False
     can_now: Sequence[str] = ()
     then: str = "all"
+
+    @property
+    def builds_queue(self) -> bool:
+        """Whether its ideas' tasks belong to it. Their exercises are then optional."""
+        return self.ends_with == OWN_QUEUE
 
     @property
     def duration(self) -> str:
@@ -73,18 +83,20 @@ _DECLARED = tomllib.loads(Path(__file__).with_name("course.toml").read_text(enco
 IDEAS = {idea.number: idea for idea in (Idea(**fields) for fields in _DECLARED["ideas"])}
 """All topics of the course by their lesson's number, in order."""
 
-PATHS = {
-    name: CoursePath(
-        path["title"],
-        path["for_whom"],
-        tuple(IDEAS[number] for number in path.get("lessons", IDEAS)),
-        path.get("ends_with", ""),
-        path.get("one_exercise", False),
-        tuple(path["can_now"]),
-        path["then"],
+
+def _path(declared: dict[str, Any]) -> CoursePath:
+    return CoursePath(
+        declared["title"],
+        declared["for_whom"],
+        tuple(IDEAS[number] for number in declared.get("lessons", IDEAS)),
+        declared.get("ends_with", ""),
+        tuple(declared["can_now"]),
+        declared["then"],
     )
-    for name, path in _DECLARED["paths"].items()
-}
+
+
+PATHS = {name: _path(declared) for name, declared in _DECLARED["paths"].items()}
+RELEASED_FIRST = _path(_DECLARED["released_first"])
 READ_AT_THE_END: dict[str, str] = _DECLARED["read_at_the_end"]
 """The titles of the manual's pages that each path's end links to, by their files."""
 
@@ -98,4 +110,26 @@ FIRST_HOUR = "first"
 
 def idea_of(exercise: str) -> Idea | None:
     """Return the first course topic that includes this exercise; None for a teacher's own exercise."""
+    if exercise == OWN_QUEUE:
+        return idea_for_task(1)
     return next((idea for idea in IDEAS.values() if exercise in idea.exercises), None)
+
+
+def idea_for_task(number: int) -> Idea:
+    """Return the topic whose lesson comes right before this task of `OWN_QUEUE`."""
+    for idea in IDEAS.values():
+        if number in idea.tasks:
+            return idea
+    raise LookupError(f"{OWN_QUEUE} has no task {number}")
+
+
+def task_words(numbers: Sequence[int]) -> str:
+    """Name one task, or several in a row.
+
+    >>> task_words([2]), task_words([6, 7]), task_words([5, 6, 7])
+    ('task 2', 'tasks 6 and 7', 'tasks 5 to 7')
+    """
+    first, *others = numbers
+    if not others:
+        return f"task {first}"
+    return f"tasks {first} {'and' if len(others) == 1 else 'to'} {others[-1]}"

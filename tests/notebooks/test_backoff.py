@@ -8,7 +8,7 @@ import pytest
 from jobqueue.simulation import find_scenario
 from jobqueue.simulation.animation.animation import animation_of
 from jobqueue.simulation.saved_runs.recipe import Recipe
-from tests.notebooks.conftest import first_job
+from tests.notebooks.conftest import Session, code_cells, first_job
 
 NAME = "04_backoff_and_jitter"
 
@@ -113,3 +113,15 @@ def test_wrong_rules_of_the_learner_are_reported_where(in_order: Any, wrong: Any
 def test_the_right_rule_of_the_learner_is_praised(in_order: Any) -> None:
     """One line is enough."""
     assert lesson.own(rule, in_order.names["queue_backoff"], in_order.names["cases"]).text.startswith("✓ All 6")
+
+
+def test_with_jitter_the_busiest_second_is_not_just_the_last_one():
+    cells = code_cells("04_backoff_and_jitter")
+    session = Session()
+    for name in ("imports", "many", "crowd"):
+        session.run(name, cells[name])
+    session.run("wave", cells["together-run"].replace("crowd()", "crowd(Jitter.full(4))"))
+    session.run("counts", "print(max(alone), alone[-1])")
+    busiest, last = session.shown["counts"][-1].split()
+    assert busiest != last
+    assert f"Your run's answer is “{busiest}”" in session.text("wave")

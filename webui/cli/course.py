@@ -9,14 +9,13 @@ from pathlib import Path
 
 import click
 
-from exercises.course import PATHS, READ_AT_THE_END
+from exercises.course import PATHS, READ_AT_THE_END, RELEASED_FIRST, Idea, task_words
 from exercises.grader.judging.answers import workplace
 from exercises.grader.judging.catalogue import catalogue
 from exercises.grader.lines import Line
 from exercises.grader.progress import portable
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
-from exercises.grader.progress.standing import Standing
 from exercises.grader.reports.progress_table import progress_table
 from webui.cli.checking import is_rehearsed
 from webui.cli.common import one_line_errors, warn
@@ -68,13 +67,14 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
     # The exercises that the learner is doing right now against the clock, with --no-hints.
     rehearsed = [exercise.id for exercise in catalogue() if is_rehearsed(saved, exercise)]
     show(progress_table(catalogue(), saved, rehearsed))
-    show(_lessons(saved.course))
+    show(_lessons(saved))
     show(_next_step(outlook(saved)))
     warn(saved.warning)
 
 
-def _lessons(standing: Standing) -> Iterator[Line]:
+def _lessons(saved: Progress) -> Iterator[Line]:
     """List the lessons of the learner's path, each with its state and its exercises."""
+    standing = saved.course
     path = standing.chosen
     yield Line()
     yield Line(f"Your path: {path.title}. {standing.done_of(path)} of {len(path.ideas)} lessons.", "strong")
@@ -85,21 +85,41 @@ def _lessons(standing: Standing) -> Iterator[Line]:
             state = "begun"
         else:
             state = "-"
-        row = f"{lesson.number:<4} {lesson.title:<28}{state:<7}{' '.join(lesson.exercises)}".rstrip()
+        row = f"{lesson.number:<4} {lesson.title:<28}{state:<7}{_to_build(lesson, saved)}".rstrip()
         yield Line(row, "good" if state == "done" else "plain")
     if missed_questions(standing):
         yield Line("If you like, try a few guesses again: jobkit review")
 
 
+def _to_build(lesson: Idea, saved: Progress) -> str:
+    """Name what follows a lesson on the learner's path: its exercises, or tasks of their own queue."""
+    exercises = " ".join(lesson.exercises)
+    if not (saved.course.chosen.builds_queue and lesson.tasks):
+        return exercises
+    state = "-"
+    if saved.has_built(lesson.tasks[-1]):
+        state = "done"
+    elif saved.has_built(lesson.tasks[0]):
+        state = "begun"
+    return f"{task_words(lesson.tasks):<14}{state:<7}optional: {exercises}"
+
+
 def _next_step(ahead: Outlook) -> Iterator[Line]:
-    """Say what comes next: a lesson, the path's last exercise, or what to do after the path."""
+    """Say what comes next: a task, a lesson, the path's last exercise, or what to do after the path."""
+    if ahead.tasks:
+        yield Line(f"Continue with {task_words(ahead.tasks)} of your own queue: jobkit build", "strong")
+        return
     if ahead.has_lessons_left and ahead.lesson:
         yield Line(f"Continue with lesson {ahead.lesson.number}, {ahead.lesson.title}: jobkit lab", "strong")
         return
     if ahead.exercise:
         yield Line(f"Your path ends with one exercise: jobkit start {ahead.exercise}", "strong")
         return
-    yield Line("Your path is done. You can now:", "good")
+    if ahead.path is RELEASED_FIRST:
+        yield Line("The path above has replaced the one that you took. To try it: jobkit build")
+        yield Line(f"Your path is done: “{ahead.path.title}”. You can now:", "good")
+    else:
+        yield Line("Your path is done. You can now:", "good")
     yield from (Line(f"  - {skill}") for skill in ahead.path.can_now)
     yield from (Line(f"Read “{title}” in the manual.") for title in READ_AT_THE_END.values())
     if ahead.then:

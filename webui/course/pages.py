@@ -7,18 +7,19 @@ is the part of a learner's progress that is about the course. `learner.py` loads
 from flask import Blueprint, Response, abort, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response as BaseResponse
 
-from exercises.course import FEW_GUESSES, IDEAS, PATHS, READ_AT_THE_END, idea_of
+from exercises.course import FEW_GUESSES, IDEAS, PATHS, READ_AT_THE_END, idea_for_task, idea_of, task_words
 from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.missions import MISSIONS
 from webui.course import learner
-from webui.course.map import beyond_path, exercise_item, exercises, lesson_item, row_of
+from webui.course.map import beyond_path, exercise_item, exercises, lesson_item, row_of, task_item
 from webui.course.questions import Question, find_question, missed_questions
 from webui.reading.prose import prose
 
 course = Blueprint("course", __name__)
+course.add_app_template_global(task_words)
 
 
 @course.app_template_global()
@@ -29,9 +30,17 @@ def pages_at_the_end() -> dict[str, str]:
     }
 
 
+@course.app_template_global()
+def next_task() -> int | None:
+    """Return the task of the learner's own queue that comes before their next lesson, if there is one."""
+    if learner.is_shared():  # it never learns that a task is done, so only the lessons lead on
+        return None
+    return next(iter(outlook(learner.progress()).tasks), None)
+
+
 @course.get("/course", strict_slashes=False)
 def home() -> str:
-    """Show the map of the learner's path, with a link to the next lesson."""
+    """Show the map of the learner's path, with a link to the next lesson or task."""
     return render_map(learner.progress())
 
 
@@ -39,14 +48,18 @@ def render_map(progress: Progress) -> str:
     """Render the course's map for a learner's progress, as HTML."""
     standing = progress.course
     rows = [row_of(idea, progress) for idea in standing.chosen.ideas]
+    ahead = outlook(progress)
+    task = next_task()
     return render_template(
         "course/home.html",
         standing=standing,
         paths=PATHS,
         rows=rows,
         beyond=beyond_path(rows, progress),
-        following=standing.next_idea(),
-        ahead=outlook(progress),
+        following=ahead.lesson if ahead.has_lessons_left else None,
+        task=task_item(task, progress) if task else None,
+        task_idea=idea_for_task(task) if task else None,
+        ahead=ahead,
         missed=len(missed_questions(standing)),
         few=FEW_GUESSES,
         is_shared=learner.is_shared(),
@@ -154,7 +167,7 @@ def watched() -> Response:
 
 @course.post("/progress/finished")
 def finished() -> BaseResponse:
-    """Record that a lesson is finished, and redirect to the map, which shows the next lesson."""
+    """Record that a lesson is finished, and redirect to the map, which shows the next step."""
     idea = IDEAS.get(request.form.get("lesson", ""))
     if idea is None:
         abort(422, "There is no such lesson.")

@@ -6,17 +6,18 @@ itself. An `Idea` is a lesson's entry in the course.
 """
 
 import json
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
 
-from exercises.course import IDEAS, PATHS, idea_of
+from exercises.course import IDEAS, OWN_QUEUE, PATHS, idea_of
 from exercises.grader.judging.catalogue import folders
 from exercises.grader.progress.outlook import outlook
 from jobqueue.simulation import Scenario
 from webui.course import learner
+from webui.course.map import task_item
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.proxy import running_lesson
 from webui.jupyter.terms import as_link, with_terms_marked
@@ -67,7 +68,11 @@ def lesson(name: str) -> Response:
     if name not in _LESSONS:
         abort(404, "There is no such lesson.")
     idea = _LESSONS[name]
-    standing = learner.progress().course
+    progress = learner.progress()
+    standing = progress.course
+    ahead = outlook(progress, after=idea)
+    if ahead.tasks and learner.is_shared():  # it can't see which earlier tasks are done
+        ahead = replace(ahead, tasks=tuple(idea.tasks))
     run = _run_of(name)
 
     cells = json.loads((NOTEBOOKS / f"{name}.ipynb").read_text(encoding="utf-8"))["cells"]
@@ -88,7 +93,8 @@ def lesson(name: str) -> Response:
         is_finished=idea.number in standing.finished,
         path=standing.path,
         all_paths=PATHS,
-        ahead=outlook(learner.progress(), after=idea),
+        ahead=ahead,
+        task=task_item(ahead.tasks[0], progress) if ahead.tasks else None,
         prose=prose,
     )
     response = make_response(page)
@@ -139,6 +145,8 @@ def exercise(name: str) -> str:
         task=html,
         about=first_words(html),
         idea=idea_of(name),
+        is_own_queue=name == OWN_QUEUE,
+        is_shared=learner.is_shared(),
     )
 
 

@@ -14,6 +14,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any, Self
 
+from exercises.course import OWN_QUEUE_ID
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import FOLDER, read_regular
@@ -219,6 +220,11 @@ class Progress:
         # An older file knows only the check that was reported.
         return next((check.task for check in exercise.checks if check.name == state.check), 1)
 
+    def has_built(self, task: int) -> bool:
+        """Return whether this task of the learner's own queue is done, with all the tasks before it."""
+        state = self.exercises.get(OWN_QUEUE_ID, ExerciseProgress())
+        return state.has_passed or task < state.open_task
+
     def next_open(self, exercises: Sequence[Exercise], after: Exercise) -> Exercise | None:
         """Return the next unfinished exercise on the learner's path, else any unfinished one, else None."""
         by_id = {exercise.id: exercise for exercise in exercises}
@@ -228,9 +234,11 @@ class Progress:
     def next_open_id(self, ids: Sequence[str], after: Exercise) -> str | None:
         """Like `next_open`, but with exercise ids only, which avoids the cost of loading every exercise."""
         position = ids.index(after.id)
-        # An interview's coding round repeats the exercises before it, so it doesn't lead back to them.
-        earlier = [] if after.interview else ids[:position]
-        open_ids = [name for name in (*ids[position + 1 :], *earlier) if not self._has_passed(name)]
+        # A coding round and the learner's own queue repeat the exercises before them, so they don't lead back.
+        earlier = [] if after.interview or after.id == OWN_QUEUE_ID else ids[:position]
+        # The lessons lead to the learner's own queue, and no exercise does.
+        others = [name for name in (*ids[position + 1 :], *earlier) if name != OWN_QUEUE_ID]
+        open_ids = [name for name in others if not self.has_passed(name)]
         if not open_ids:
             return None
         by_short_name = {name.partition("_")[0]: name for name in open_ids}
@@ -239,11 +247,12 @@ class Progress:
 
     def closing_words(self, ids: Sequence[str]) -> str:
         """Return what to say when there is no next exercise."""
-        if all(self._has_passed(name) for name in ids):
+        if all(self.has_passed(name) for name in ids):
             return "All exercises are done."
         return "That was the last exercise. For what comes next: jobkit progress"
 
-    def _has_passed(self, exercise: str) -> bool:
+    def has_passed(self, exercise: str) -> bool:
+        """Return whether the exercise with this id has ever passed."""
         return exercise in self.exercises and self.exercises[exercise].has_passed
 
     def next_hint(self, exercise: Exercise) -> ExerciseProgress:

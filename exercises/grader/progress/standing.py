@@ -103,7 +103,7 @@ class Standing:
         """Return the exercise to do after `after`, among those `left`, or None. Names look like "ex03"."""
         current = idea_of(after)
         # A path that has only one exercise has none to go on with, so use the whole course.
-        path = PATHS[WHOLE_COURSE] if self.chosen.one_exercise else self.chosen
+        path = PATHS[WHOLE_COURSE] if self.chosen.builds_queue else self.chosen
         ideas = list(_ideas_after(path, current))
         if current is not None:
             ideas.insert(0, current)
