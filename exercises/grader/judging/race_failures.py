@@ -73,6 +73,15 @@ def _locking_at_switch(events: Sequence[Event], switch: int) -> str:
     return "lock taken later" if EventKind.ACQUIRES in after else "no lock"
 
 
+def line_that_raised(wrong: Wrong, seen: Seen) -> int:
+    """Return the number of the line that raised the error that a failure quotes; 0 if it quotes none."""
+    for thread, index in wrong.calls:
+        got = seen.of(thread)[index]
+        if got.kind == "raised" and got.line and f"{got.error}: {got.message}" in wrong.got:
+            return got.line[0]
+    return 0
+
+
 def line_to_blame(test: RaceTest, seen: Seen, events: Sequence[Event], schedule_id: str) -> int:
     """Return the number of the line that a report shows for a failed run; 0 if there is none."""
     waits = seen.end.get("waits") if seen.end else None

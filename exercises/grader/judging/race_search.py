@@ -15,7 +15,12 @@ from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.endings import Stop, Undecided
-from exercises.grader.judging.race_failures import deadlock_failure, label_with_locking, line_to_blame
+from exercises.grader.judging.race_failures import (
+    deadlock_failure,
+    label_with_locking,
+    line_that_raised,
+    line_to_blame,
+)
 from exercises.grader.judging.replies import problem_of, source_line
 from exercises.grader.races.events import Event
 from exercises.grader.races.race_test import Got, Judge, RaceTest, Seen, Wrong
@@ -119,7 +124,8 @@ class RaceSearch:
         wrong = self._failure_in(seen)
         if wrong is not None:
             case.here = max((index for index, row in enumerate(rows) if row.call in wrong.calls), default=None)
-            case.line = source_line((line_to_blame(self.test, seen, events, schedule_id), ""), case.source)
+            number = line_that_raised(wrong, seen) or line_to_blame(self.test, seen, events, schedule_id)
+            case.line = source_line((number, ""), case.source)
             how = wrong.how if seen.end else label_with_locking(wrong, events)
             case.broken(wrong.expected, wrong.got, how)
         self._raise_if_in_doubt()

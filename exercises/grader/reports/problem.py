@@ -17,7 +17,7 @@ from exercises.grader.reports.trace import HERE, folded, own_line, story
 
 FEWEST_STEPS = 5  # a trace is never shortened below this
 PRINTED_LINES_IF_SHORTENED = 2
-LONGEST_VALUE = 80  # characters, in a headline
+LONGEST_VALUE = 160  # characters, in a headline
 
 
 def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
@@ -70,7 +70,7 @@ def _what_went_wrong(check: CheckResult, diagnosis: Diagnosis | None, exercise: 
         yield from headline(replace(check, promise=broken_promise(check, exercise)))
         return
     expected, got = (shorten(text, LONGEST_VALUE, placeholder=" ...") for text in (check.expected, check.got))
-    yield from wrapped(f"Expected: {expected}. Got: {got}.", "bad")
+    yield from wrapped(f"Expected: {expected}. Got: {got.removesuffix('.')}.", "bad")
     yield from wrapped(f"In the check: {check.promise}", "quiet")
 
 

@@ -15,6 +15,7 @@ a race test has a `schedule`, which is the id of its thread switches. A `Line`'s
 """
 
 import re
+import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
@@ -22,12 +23,13 @@ from typing import NamedTuple
 
 from exercises.grader.judging.catalogue import option_for
 from exercises.grader.judging.records import CheckResult, Result, SourceLine
-from exercises.grader.lines import Line
+from exercises.grader.lines import WIDTH, Line
 from jobqueue.wording import plural
 
 HERE = "   <-- here"
 AGAIN = "  again      "
 PRINTED_LINES = 10
+VALUE_LINES = 3  # an expected or actual value is wrapped if it fits into this many
 FEWEST_REPEATS = 3  # this many equal calls in a row become one line
 OPENING_STEPS = 2  # a shortened trace keeps them, since they set the scene
 MOST_FAULTS = 2  # it also keeps the last steps that inject a fault, since later steps depend on them
@@ -65,8 +67,8 @@ def story(
         yield from _step_lines(check, where, most)
     if check.expected:
         yield Line()
-        yield Line(f"  expected   {check.expected}")
-        yield Line(f"  got        {check.got}")
+        yield from _value_lines("  expected   ", check.expected)
+        yield from _value_lines("  got        ", check.got)
     yield from own_line(check.line, result.path, has_returned=check.has_returned)
     if check.schedule:
         argument = result.exercise.partition("_")[0] + option_for(result.exercise)
@@ -74,6 +76,13 @@ def story(
     if check.printed.strip():
         yield Line("  printed")
         yield from (Line(f"    {text}", "quiet") for text in check.printed.strip().splitlines()[:printed])
+
+
+def _value_lines(label: str, value: str) -> list[Line]:
+    """Return a value with its label. It's wrapped, so that a report doesn't cut off an error's message."""
+    line = Line(label + value)
+    texts = textwrap.wrap(line.text, WIDTH, subsequent_indent=" " * len(label), break_on_hyphens=False)
+    return [Line(text) for text in texts] if 1 < len(texts) <= VALUE_LINES else [line]
 
 
 def _step_lines(check: CheckResult, marker: str, most: int | None) -> Iterator[Line]:
