@@ -40,6 +40,7 @@ WEEKLY = {
     "exercises/test_later_slips.py::": (),
     "exercises/test_learners_tests.py::": (),
     "exercises/test_own_exercises.py::": (),
+    "exercises/test_own_queue.py::": ("test_an_example_", "test_it_knows_", "test_a_retry_"),
     "exercises/test_pytest.py::": (),
     "exercises/test_repairs.py::": (),
     "exercises/test_right_work.py::": (),

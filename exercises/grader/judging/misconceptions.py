@@ -174,6 +174,7 @@ def inherited(
     own: Sequence[Table],
     without: Sequence[str],
     renamed: Mapping[str, str],
+    killed_by: Mapping[str, Sequence[str]] | None = None,
 ) -> list[Table]:
     """Merge the mutants.toml entries of a base exercise, first variants only, with this exercise's own.
 
@@ -182,6 +183,7 @@ def inherited(
         own: This exercise's. One with an id from `base` replaces just the keys that it has.
         without: The ids in `base` that don't apply here.
         renamed: Texts of the base solution, each with the text that this exercise's solution has instead.
+        killed_by: Checks of this exercise, each with the ids in `base` that it shows best.
     """
 
     def rename(text: str) -> str:
@@ -195,6 +197,9 @@ def inherited(
             old = [rename(text) for text in _as_list(entry["old"])]
             new = [rename(text) for text in _as_list(entry["new"])]
             found[entry["id"]] = {**entry, "old": old, "new": new, "form": []}
+    for check, ids in (killed_by or {}).items():
+        for name in ids:
+            found[name] = {**found[name], "killed_by": check}
     for entry in own:
         found[entry["id"]] = {**found.get(entry["id"], {}), **entry}
     return list(found.values())

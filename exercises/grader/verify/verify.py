@@ -99,6 +99,8 @@ def _equivalent_problems(exercise: Exercise) -> Iterator[str]:
 def _mutants_of(exercise: Exercise) -> list[Mechanical]:
     """Return the mutants of the solution, and those of each alternative with a heap or a sorted list."""
     mutants = mechanical_mutants(exercise.text("solution.py"))
+    if exercise.ends_as:  # the alternatives are tried there
+        return mutants
     for path in exercise.alternatives():
         source = path.read_text(encoding="utf-8")
         if slips := order_slips(source):

@@ -48,7 +48,7 @@ class Workload:
 
     def fail_often(self, attempts: int, base: int, cap: int) -> Any:
         """Fail one job `attempts` times, and return its last backoff in ms; None if a poll finds nothing."""
-        queue = self._create(attempts + 1, base, cap)
+        queue = self._create(2 * attempts, base, cap)  # a limit that is off by one is another check's business
         job_id = queue.submit("mail", "", 0, None)
         for _ in range(attempts):
             self._instant += cap
