@@ -25,7 +25,13 @@ SLOW = {
     "released/": ("test_stores.py", "test_names.py", "test_moved_names.py"),
     "simulation/": ("test_golden_traces.py", "test_scenario_claims.py"),
     "testing/": ("test_jobs.py", "test_silent_passes.py"),
-    "webui/": ("test_front_page.py", "test_front_tour.py::test_a_", "test_own_board.py", "test_security.py"),
+    "webui/": (
+        "test_front_page.py",
+        "test_front_tour.py::test_a_",
+        "test_own_board.py",
+        "test_security.py",
+        "test_workbench.py::test_a_scene_breaks",
+    ),
 }
 """Each slow place under tests/, and how the ids of the tests that stay in `make test` go on from there."""
 

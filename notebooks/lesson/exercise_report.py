@@ -121,6 +121,14 @@ class FailedCheck(Checked):
         show_widget(ipywidgets.VBox([report, button, hints]), Shown(self.html, self.text), self.metadata)
 
 
+def folded_report(notes: str, report: str, task: str) -> Shown:
+    """Return a short output for an answer whose page shows the task and the checks."""
+    words = "Saved. The pinned page shows your task and its checks."
+    details = _folded("Show the report and the open task here", listing(report) + rendered(task))
+    parts = [listing(notes) if notes else "", tag("div", words), details]
+    return Checked(card(parts), f"{notes}{report}{words}")
+
+
 def passed(words: str, done: Exercise, work: Path) -> Shown:
     """Return the report on a right answer, with a link to what comes next. `work` contains `answers/`."""
     step = _next_step(done, Progress.read(work))

@@ -23,7 +23,8 @@ from jobqueue.installation import module_command
 from lesson import kernel
 from lesson.definitions import define
 from lesson.display import Shown, card
-from lesson.exercise_report import FailedCheck, listing, passed, rendered
+from lesson.embedding import SHOWN_BESIDE
+from lesson.exercise_report import FailedCheck, folded_report, listing, passed, rendered
 from lesson.kernel import not_in_browser
 from lesson.workplace import folder
 
@@ -97,6 +98,8 @@ def exercise(line: str, cell: str) -> Shown:
 
     number = Progress.read(folder()).current_task(chosen)
     task = tasks.as_markdown(chosen, number, shown_before=shown_before) if chosen.task_by_task else ""
+    if chosen.id in SHOWN_BESIDE:
+        return folded_report(notes, check.output, task)
     return FailedCheck(words, chosen.short, hint=lambda: _jobkit("hint", chosen.short).output, task=task)
 
 

@@ -1,4 +1,4 @@
-"""Records the README's pictures in Chromium: the front page, and a notebook. `make picture` runs this."""
+"""Records the README's pictures in Chromium: the front page, a notebook, ex18. `make picture` runs this."""
 
 from io import BytesIO
 from pathlib import Path
@@ -8,8 +8,9 @@ from PIL import Image, ImageDraw
 from playwright.sync_api import sync_playwright
 
 from jobqueue import ManualClock
-from tests.browser.conftest import CHROMIUM, MISSING
+from tests.browser.conftest import CHROMIUM, MISSING, served
 from tests.browser.test_own_board import wake_a_zombie
+from tests.exercises.own_queue_stages import after_task
 from webui import create_app
 from webui.front.visitors import Visitors
 from webui.front.workers import TICK
@@ -142,6 +143,19 @@ def photograph_notebook(page, file):
             Image.open(BytesIO(page.locator(".jp-NotebookPanel").screenshot())).save(file, quality=90)
 
 
+def photograph_build(page, file):
+    """Let an answer to ex18 refuse the zombie, and save the screen."""
+    with TemporaryDirectory() as name, served({"WORK_FOLDER": name}) as site:
+        Path(name, "answers").mkdir()
+        Path(name, "answers/ex18_your_own_queue.py").write_text(after_task(3), encoding="utf-8")
+        page.goto(f"{site}/build?task=3")
+        for button in "Freeze A", "Wake A":
+            page.get_by_role("button", name=button).click()
+        page.get_by_role("link", name="Go on").wait_for()
+        page.evaluate(SETTLE)
+        Image.open(BytesIO(page.locator("main").screenshot())).save(file, quality=90)
+
+
 if __name__ == "__main__":
     if CHROMIUM is None:
         raise SystemExit(MISSING)
@@ -149,3 +163,4 @@ if __name__ == "__main__":
         browser = playwright.chromium.launch(executable_path=CHROMIUM)
         record(browser.new_page(), DOCS)
         photograph_notebook(browser.new_page(viewport={"width": 1200, "height": 870}), DOCS / "notebook.webp")
+        photograph_build(browser.new_page(viewport={"width": 1200, "height": 640}), DOCS / "build.webp")

@@ -1,9 +1,7 @@
 """The parts of the manual that are made from the project itself: `make docs` writes them."""
 
-import os
 import re
 import sqlite3
-import subprocess
 import sys
 import textwrap
 from contextlib import closing
@@ -13,7 +11,7 @@ from types import FrameType
 
 import jobqueue
 from exercises.course import IDEAS, PATHS, idea_of
-from exercises.grader.judging.catalogue import catalogue, find
+from exercises.grader.judging.catalogue import catalogue
 from jobqueue import JobQueue, ManualClock, RetryPolicy, open_queue
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import FINISHED
@@ -23,7 +21,6 @@ from jobqueue.stores.fast_path import leased
 from jobqueue.stores.postgres.sql import claim
 from jobqueue.transitions import TRANSITIONS
 from tests.project import reference
-from webui.cli.pytest_setup import write_conftest
 from webui.compare.recorded import recorded_runs, table
 from webui.compare.systems import STORIES, SYSTEMS
 
@@ -51,7 +48,7 @@ def blocks() -> dict[str, str]:
         "exercises": _exercises(),
         "paths": "".join(
             f"- **{path.title}.** {path.for_whom} Lessons {', '.join(idea.number for idea in path.ideas)}: "
-            f"about {path.duration}{f', then {path.ends_with}' * bool(path.ends_with)}.\n"
+            f"about {path.duration}{f', plus {path.ends_with}' if path.ends_with else ''}.\n"
             for path in PATHS.values()
         ),
         "stories": _other_queues(),
@@ -77,27 +74,6 @@ def _size(row: re.Match[str]) -> str:
     lines = sum(file.read_bytes().count(b"\n") for file in files if "vendor" not in file.parts)
     is_near = abs(int(row[2].replace(",", "")) - lines) <= lines / 10
     return row[0] if is_near else f"{row[1]}about {round(lines, 2 - len(str(lines))):,} |"
-
-
-def with_failing_check(readme: str) -> str:
-    """Return the README with the start of a real report. It takes seconds, so `blocks` leaves it out."""
-    right, wrong = "job.status is not Status.RUNNING or token != job.token", "job.status is not Status.RUNNING"
-    with TemporaryDirectory() as folder:
-        Path(folder, "answers").mkdir()
-        write_conftest(Path(folder, "answers"))
-        answer = find("ex03").text("solution.py").replace(right, wrong)
-        Path(folder, "answers", "ex03_tokens.py").write_text(answer, encoding="utf-8")
-        typed = next(line for line in readme.splitlines() if line.startswith("    pytest answers"))
-        command = [sys.executable, "-m", *typed.split(), "--disable-plugin-autoload"]
-        environment = os.environ | {"PYTHONPATH": str(ROOT), "COLUMNS": "100", "NO_COLOR": "1"}
-        report = subprocess.run(
-            command, cwd=folder, env=environment, capture_output=True, text=True, check=False
-        )
-    assert report.returncode == 1, report.stderr
-    _, _, failure = report.stdout.partition("= FAILURES =")
-    shown = _indented("\n\n".join(failure.replace("\\", "/").split("\n\n")[1:4]))
-    before, _, rest = readme.partition("<!-- check -->")
-    return f"{before}<!-- check -->\n\n{shown}\n{rest[rest.index('<!-- /check -->') :]}"
 
 
 def _states() -> str:
@@ -238,4 +214,3 @@ if __name__ == "__main__":
         path.write_text(text, encoding="utf-8")
     for path in PAGES:
         path.write_text(written(path.read_text(encoding="utf-8")), encoding="utf-8")
-    PAGES[0].write_text(with_failing_check(PAGES[0].read_text(encoding="utf-8")), encoding="utf-8")

@@ -266,7 +266,7 @@ FORGED = "w: J7 done"
 
 HOSTILE = f"x\x1b[2J\x9b31m\x7f\r\u202e\u2066\u200by\n{FORGED}"
 
-WITHOUT_FOREIGN_TEXT = {"review", "list", "lite", "scenarios"}
+WITHOUT_FOREIGN_TEXT = {"build", "review", "list", "lite", "scenarios"}
 
 CASES = [
     [HOSTILE],

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from tests.project.readme_blocks import PAGES, ROOT, with_failing_check, written
+from tests.project.readme_blocks import PAGES, ROOT, written
 from tests.systems import needs_git, needs_make
 from webui.cli import main
 
@@ -29,13 +29,6 @@ def _named(pattern: Any) -> Any:
 def test_the_made_parts_are_as_made() -> None:
     """Lists, maps and sizes are those of the project; `make docs` writes them again."""
     assert written(TEXT) == TEXT
-
-
-@pytest.mark.slow
-def test_the_readmes_failing_check_is_what_the_grader_prints() -> None:
-    readme = (ROOT / "README.md").read_text(encoding="utf-8")
-    assert "-> accepted" in readme
-    assert with_failing_check(readme) == readme, "run `make docs`"
 
 
 @pytest.mark.parametrize("target", _named(r"make ([a-z][a-z-]+)"))

@@ -14,6 +14,7 @@ import pytest
 from exercises.grader.judging.catalogue import find
 from jobqueue import open_queue
 from tests.exercises.classes import RIGHT, packed
+from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NAMES, prose
 from tests.patience import PATIENCE, until
 from tests.recipes.blocks import blocks_in, page, printed
@@ -177,15 +178,17 @@ def test_an_exercise_goes_from_start_to_solution(shell):
     assert "class WaitingRoom" in shell.run("\n".join(rest))
 
 
-def test_under_pytest_the_readmes_exercise_shows_the_readmes_report(shell):
-    _activate, start, check = printed(page("README.md"), "pytest answers").splitlines()
-    shell.run(start)
-    (shell.folder / "answers/ex01_who_is_next.py").write_text(RIGHT)
-    trusts_the_zombie = find("ex03").text("solution.py").replace(" or token != job.token", "")
-    (shell.folder / "answers/ex03_tokens.py").write_text(trusts_the_zombie)
+def test_the_readmes_build_serves_a_board_or_finds_it_and_pytest_checks_the_answer(shell):
+    _activate, build, check = printed(page("README.md"), "pytest answers").splitlines()
+    shell.start(f"jobkit build --port {shell.port}", "Ctrl-C stops it.")
+    answer = shell.folder / "answers/ex18_your_own_queue.py"
+    assert answer.read_text() == after_task(0)
+
+    answer.write_text(after_task(3).replace(" or token != job.token", ""))
+    assert f"http://127.0.0.1:{shell.port}/build" in shell.run(build)
     said = shell.run(f"! {check}")
     assert "1 failed" in said
-    assert "13.0 s  A completes J1 with token J1:1 -> accepted   <-- here" in said
+    assert "-> accepted   <-- here" in said
 
 
 def test_an_exercise_is_checked_with_pytest(shell):

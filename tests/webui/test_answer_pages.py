@@ -297,6 +297,8 @@ def test_every_failure_leads_to_a_page_that_is_there(exercise: Exercise, visitor
         line = watch_line(exercise, failed(exercise, check.name, None))
         assert line is not None
         own = f"Watch it: {STARTED}/answers/{exercise.short}?check={check.name}"
+        if exercise.short == "ex18":
+            own = f"Watch your queue: {STARTED}/build?task={check.task}"
         about = f"Watch a story about this: {STARTED}/scenarios/{{}}"
         scenario = exercise.scenarios.get(check.name, exercise.scenario)
         assert line in {own, about.format(scenario)}

@@ -13,6 +13,7 @@ editor.py          open
 course.py          progress
 mission.py         mission; mission_lines.py has what it prints
 stories.py         trace, scenarios
+play.py            build, play
 serve.py           lab, board
 classroom.py       grade; class_plan.py reads the download, and class_report.py has the printed lines
 handouts.py        notebook, autograder
@@ -23,7 +24,7 @@ worker_log.py      its log; untaken_types.py and worker_warnings.py add to it, a
 worker_output.py   keeps a closed stream from failing its jobs
 leftovers.py       ends a worker whose jobs have left threads or processes behind
 
-bench.py, compare.py, copy.py, demo_load.py, lite.py, new_exercise.py, play.py, postgres.py, review.py,
+bench.py, compare.py, copy.py, demo_load.py, lite.py, new_exercise.py, postgres.py, review.py,
 site.py, solution.py, status.py and tokens.py each have the command of that name.
 """
 

@@ -17,6 +17,7 @@ from urllib.parse import urlsplit
 
 from markupsafe import escape
 
+from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Result, Verdict
@@ -38,6 +39,9 @@ def watch_line(exercise: Exercise, result: Result, work: Path = Path()) -> str |
     failed = result.reported_check
     if failed is None or not failed.trace:
         return None
+    if exercise.id == OWN_QUEUE_ID:
+        board = board_with(exercise, AnswerFile.of(exercise, work))
+        return _link_line("Watch your queue", board, f"build?task={failed.task}", otherwise="jobkit build")
     if shown_check(exercise, failed.name) is not None:
         board = board_with(exercise, AnswerFile.of(exercise, work))
         page = f"answers/{exercise.short}?check={failed.name}"
@@ -65,16 +69,21 @@ def own_queue_line(exercise: Exercise, answer: AnswerFile) -> str | None:
     )
 
 
-def board_with(exercise: Exercise, answer: AnswerFile) -> str | None:
+def page_of(exercise: Exercise) -> str:
+    """Return the path of the board's page that runs an answer to this exercise."""
+    return "build" if exercise.id == OWN_QUEUE_ID else f"answers/{exercise.short}"
+
+
+def board_with(exercise: Exercise, answer: AnswerFile, seconds: float | None = None) -> str | None:
     """Return the address of a running board that plays this very file, whose path its page shows."""
-    return _find_board(f"answers/{exercise.short}", expected=str(escape(answer.whole_path)))
+    return _find_board(page_of(exercise), expected=str(escape(answer.whole_path)), seconds=seconds)
 
 
-def _find_board(page: str, expected: str) -> str | None:
+def _find_board(page: str, expected: str, seconds: float | None = None) -> str | None:
     """Return the address of the first board whose `page` contains `expected`, without a closing slash."""
     named = _named_board()
     # No port is guessed: on a shared server, a click on another user's board would write into their progress.
-    pages = _fetch_from_all([named] if named else noted_addresses(), page)
+    pages = _fetch_from_all([named] if named else noted_addresses(), page, seconds or _PATIENCE_SECONDS)
     return next((address.rstrip("/") for address, text in pages.items() if expected in text), None)
 
 
@@ -90,26 +99,26 @@ def _link_line(label: str, board: str | None, page: str, *, otherwise: str) -> s
     return f"{label}: {otherwise}"
 
 
-def _fetch_from_all(addresses: list[str], page: str) -> dict[str, str]:
+def _fetch_from_all(addresses: list[str], page: str, seconds: float) -> dict[str, str]:
     """Fetch a page from all addresses at once. Return each one's text: "" if it failed or was too slow."""
     pages = dict.fromkeys(addresses, "")
 
     def ask(address: str) -> None:
-        pages[address] = _fetch(address, page)
+        pages[address] = _fetch(address, page, seconds)
 
     threads = [Thread(target=ask, args=(address,), daemon=True) for address in addresses]
     for thread in threads:
         thread.start()
-    deadline = time.monotonic() + _PATIENCE_SECONDS
+    deadline = time.monotonic() + seconds
     for thread in threads:
         thread.join(max(0, deadline - time.monotonic()))
     return dict(pages)  # a copy: a late thread can still write to `pages`
 
 
-def _fetch(address: str, page: str) -> str:
+def _fetch(address: str, page: str, seconds: float) -> str:
     try:
         parts = urlsplit(address)
-        with closing(HTTPConnection(parts.hostname or "", parts.port, timeout=_PATIENCE_SECONDS)) as connection:
+        with closing(HTTPConnection(parts.hostname or "", parts.port, timeout=seconds)) as connection:
             connection.request("GET", f"{parts.path.rstrip('/')}/{page}")
             response = connection.getresponse()
             text = response.read(_MOST_BYTES).decode("utf-8", "replace")

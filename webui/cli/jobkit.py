@@ -25,6 +25,7 @@ class Subcommand(NamedTuple):
 GROUPS = {
     "Learn": {
         "lab": Subcommand("serve", "lab", "Serve the board and the lessons."),
+        "build": Subcommand("play", "build", "Build your own queue, and break it in the picture."),
         "list": Subcommand("exercises", "list_", "List all exercises."),
         "start": Subcommand("exercises", "start", "Start an exercise: write answers/NAME.py."),
         "open": Subcommand("editor", "open_", "Open the task and your answer in your editor."),

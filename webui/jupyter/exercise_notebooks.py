@@ -7,6 +7,7 @@ from importlib.resources import files
 from pathlib import Path
 
 from exercises.cell_starter import for_a_cell
+from exercises.course import OWN_QUEUE_ID
 from exercises.files import write_new
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise, folders, load
@@ -17,6 +18,15 @@ _HOW = """\
 
 Run the next two cells with Shift+Enter. The second one is your answer. Each time you run it, it's saved as
 `answers/{name}.py` and checked, and the report appears below it."""
+_HOW_TO_BUILD = """\
+# ex18: build your own queue
+
+You write one queue, a few lines at a time, and break it after each step.
+
+Run the next two cells with Shift+Enter. The first pins a page beside them, with your task, its picture and its
+checks. The second is your answer: each run saves it as `answers/{name}.py`, and restarts that page.
+
+Ctrl+Enter runs a cell and stays in it. Ctrl+B hides the list of files, which gives the page more room."""
 _TRY = """\
 ## Try it
 
@@ -47,12 +57,18 @@ def _notebook(folder: Path) -> dict[str, object]:
             task = _first_task(exercise)
             example = tasks.example(exercise, 1)
             example_name = "the example of task 1"
-    cells = [
-        _text_cell("task", task),
-        _text_cell("how", _HOW.format(name=folder.name)),
-        _code_cell("import", "import lesson  # turns on %%exercise"),
-        _code_cell("answer", f"%%exercise {short}\n{for_a_cell(starter)}"),
-    ]
+    if folder.name == OWN_QUEUE_ID:
+        cells = [
+            _text_cell("how", _HOW_TO_BUILD.format(name=folder.name)),
+            _code_cell("import", "import lesson  # turns on %%exercise\n\nlesson.build()"),
+        ]
+    else:
+        cells = [
+            _text_cell("task", task),
+            _text_cell("how", _HOW.format(name=folder.name)),
+            _code_cell("import", "import lesson  # turns on %%exercise"),
+        ]
+    cells.append(_code_cell("answer", f"%%exercise {short}\n{for_a_cell(starter)}"))
     if example:
         cells.append(_text_cell("example-intro", _TRY.format(example=example_name)))
         cells.append(_code_cell("example", f"# The worked example from the task.\n{example.strip()}"))

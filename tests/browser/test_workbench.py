@@ -1,0 +1,78 @@
+"""The page "Build your own queue" in a browser: beside an editor, and pinned in JupyterLab."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.conftest import ALL_LOOKS, check_access, served
+from tests.exercises.own_queue_stages import after_task
+from tests.patience import PATIENCE
+from webui.jupyter import lab
+from webui.jupyter.copies import copy_lessons
+from webui.jupyter.exercise_notebooks import write_exercise_notebooks
+
+
+@pytest.fixture
+def own_site(tmp_path, page):
+    with served({"WORK_FOLDER": str(tmp_path)}) as address:
+        yield address
+        page.goto("about:blank")  # or its ticks would fail
+
+
+@pytest.mark.pages("workbench/page.html")
+def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own_site, tmp_path):
+    answer = tmp_path / "answers/ex18_your_own_queue.py"
+    caption = page.locator("#caption")
+    page.set_viewport_size({"width": 683, "height": 768})
+    page.goto(f"{own_site}/build")
+    page.get_by_role("button", name="Create my file").click()
+    expect(caption).to_contain_text("Your submit is still to write")
+
+    answer.write_text(after_task(1), encoding="utf-8")
+    page.get_by_role("link", name="Next task").click()
+    page.get_by_text("Hint: a first step").click()
+    page.get_by_role("button", name="Crash A").click()
+    expect(caption).to_contain_text("J1 is stuck")
+    expect(page.locator(".hint")).to_have_attribute("open", "")
+    for part in "#frame", "#task", "#checks":
+        expect(page.locator(part)).to_be_in_viewport(ratio=1)
+    page.get_by_role("button", name="Follow invoice J1").click()
+    expect(page.locator("#calls")).to_contain_text("view J1 RUNNING")
+
+    answer.write_text(after_task(2), encoding="utf-8")
+    expect(caption).to_contain_text("The checks pass")
+    page.get_by_role("button", name="Crash A").click()
+    expect(caption).to_contain_text("Your queue took J1 back")
+    check_access(page, [*ALL_LOOKS, ("light", 683)])
+    page.get_by_role("link", name="Go on to task 3").click()
+    expect(page.get_by_role("button", name="Freeze A")).to_be_visible()
+
+
+@pytest.mark.pages("workbench/elsewhere.html")
+def test_a_shared_board_leads_to_the_tasks_text(page):
+    page.goto("/build")
+    page.get_by_role("link", name="Read the tasks").click()
+    expect(page.get_by_role("heading", name="Task 8: the lock")).to_be_visible()
+
+
+def test_the_notebook_pins_the_page_and_a_run_of_the_cell_restarts_it(new_context, own_site, tmp_path):
+    lessons = tmp_path / "answers/lessons"
+    copy_lessons(lessons)
+    write_exercise_notebooks(lessons)
+    page = new_context(viewport={"width": 1366, "height": 768}).new_page()
+    page.set_default_timeout(PATIENCE * 1000)
+    with lab.jupyter(f"{own_site}/", lessons, tmp_path, tmp_path) as links:
+        page.goto(links.lessons.replace("/lab?", "/doc/tree/lessons/ex18_your_own_queue.ipynb?"))
+        page.get_by_text("(ipykernel) | Idle").wait_for()
+        page.locator(".cm-content", has_text="lesson.build()").click()
+        page.keyboard.press("Shift+Enter")
+        pinned = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
+        pinned.get_by_role("heading", name="Task 1").wait_for()
+
+        page.locator(".cm-line", has_text="%%exercise ex18").click()
+        page.keyboard.press("Control+a")
+        page.keyboard.insert_text(f"%%exercise ex18\n{after_task(1)}")
+        page.keyboard.press("Control+Enter")
+        pinned.get_by_role("button", name="Start workers").click()
+        expect(pinned.locator("#caption")).to_contain_text("Your queue runs")
+        expect(page.get_by_text("Saved. The pinned page")).to_be_attached()
+        page.close()

@@ -1,0 +1,228 @@
+"""The page "Build your own queue": its scenes on right and wrong answers, and what a save changes."""
+
+import re
+from pathlib import Path
+from threading import Event
+
+import pytest
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.answer_session import Answer
+from exercises.grader.judging.catalogue import find
+from exercises.grader.progress.progress_file import Progress
+from tests.exercises.own_queue_stages import after_task
+from tests.patience import PATIENCE, until
+from webui import create_app
+from webui.workbench import revisions
+from webui.workbench.picture import picture_of
+from webui.workbench.race import record_race
+from webui.workbench.scenes import SCENES, record
+
+EXERCISE = find("ex18")
+FILE = Path("answers/ex18_your_own_queue.py")
+FINISHED = after_task(8) + "\nMINE = True\n"  # an exact copy of the solution is refused
+
+
+def frames_of(source, task):
+    return record(EXERCISE, Answer(source, FILE), task)
+
+
+def ending_of(frames):
+    caption = frames[-1].caption
+    return f"{caption.hue}: {caption.headline} {caption.text}"
+
+
+def changed(task, old, new):
+    source = after_task(task)
+    assert old in source
+    return source.replace(old, new)
+
+
+@pytest.mark.parametrize(
+    ("task", "before", "after"),
+    [
+        (1, "run: Your submit is still to write.", "ok: Your queue runs."),
+        (2, "dead: J1 is stuck.", "ok: Your queue took J1 back."),
+        (
+            3,
+            "dead: Your queue didn't refuse",
+            "ok: Your queue refused the zombie. But the invoice is still paid",
+        ),
+        (4, "dead: Each retry came within 0.2 s. The bank missed 14", "ok: J1 waited 1.0 s, 2.0 s, 4.0 s."),
+        (5, "dead: Your poll has handed J2 out 4 times.", "ok: J2 wasn't lost."),
+        (6, "dead: The urgent J7 went after J4, J5, J6.", "ok: The urgent J7 went first."),
+        (7, "dead: Your poll accepted a lease of 0 ms. J1 was handed out again", "ok: Your poll refused"),
+    ],
+)
+def test_a_scene_breaks_before_its_task_and_holds_after_it(task, before, after):
+    assert ending_of(frames_of(after_task(task - 1), task)).startswith(before)
+    assert ending_of(frames_of(after_task(task), task)).startswith(after)
+
+
+@pytest.mark.parametrize("path", EXERCISE.alternatives(), ids=lambda path: path.stem)
+def test_every_scene_holds_on_another_design(path):
+    for task in SCENES:
+        assert ending_of(frames_of(path.read_text(encoding="utf-8"), task)).startswith("ok: ")
+
+
+def test_the_refused_zombie_has_paid_and_shows_the_answers_own_token():
+    picture = picture_of(frames_of(after_task(3), 3), -1)
+    assert picture["bank"].paid_twice == 1
+    assert picture["rows"][0].tokens == ["T3", "T1"]
+
+
+@pytest.mark.parametrize(("stage", "line"), [(5, ["J4", "J5", "J6", "J7"]), (6, ["J7", "J4", "J5", "J6"])])
+def test_the_line_has_the_order_in_which_the_answer_hands_its_jobs_out(stage, line):
+    frames = frames_of(after_task(stage), 6)
+    position = next(index for index, frame in enumerate(frames) if "J7" in frame.views)
+    waiting = [chip for chip in picture_of(frames, position)["chips"] if chip.place == "line"]
+    assert [chip.job.id for chip in sorted(waiting, key=lambda chip: chip.position)] == line
+
+
+@pytest.mark.parametrize(
+    ("task", "old", "new", "said"),
+    [
+        (1, "job.status = JobStatus.RUNNING", "pass", "Your view says that J1 is PENDING."),
+        (1, "job.status == JobStatus.PENDING", "True", "J1 is leased twice. Your poll gave it to B"),
+        (1, "= JobStatus.SUCCEEDED", "= JobStatus.PENDING", "J2 came back."),
+        (1, "= JobStatus.SUCCEEDED", "== JobStatus.SUCCEEDED", "A has completed J1, but it hasn't succeeded."),
+        (1, "now + lease_millis", "lease_millis", "Your poll returned the lease_until 5000. A polled at 200"),
+        (1, "return job.id", "return", "Your submit returned None."),
+        (4, "(job.attempts - 1)", "job.attempts", "J1 waited 2.0 s, 4.0 s."),
+        (5, "job.attempts >= ", "job.attempts + 1 >= ", "J2 is DEAD after 2 attempts."),
+    ],
+)
+def test_a_caption_says_what_a_wrong_answer_returned(task, old, new, said):
+    assert ending_of(frames_of(changed(task, old, new), task)).startswith(f"dead: {said}")
+
+
+@pytest.mark.parametrize(
+    ("line", "said"),
+    [
+        ("job.tries += 1", "Your poll raised AttributeError."),
+        ("while True: job.attempts += 1", "Your poll didn't return."),
+        ("raise SystemExit", "The call of poll failed."),
+        ("job.attempts +=", "Your queue can't start."),
+    ],
+)
+def test_an_error_or_an_endless_loop_is_shown_with_its_line(line, said):
+    caption = frames_of(changed(1, "job.attempts += 1", line), 1)[-1].caption
+    assert caption.headline == said
+    assert caption.line.text == line
+
+
+@pytest.mark.parametrize(
+    ("source", "said", "leases", "waits"),
+    [(after_task(7), "dead: This run broke a rule", 2, 0), (FINISHED, "ok: Only one thread got the job", 1, 1)],
+    ids=["no lock", "lock"],
+)
+def test_two_polls_race_until_one_has_to_wait_for_the_lock(source, said, leases, waits):
+    frames = record_race(EXERCISE, Answer(source, FILE), runner.run(EXERCISE, source.encode(), FILE))
+    rows = frames[-1].rows
+    assert ending_of(frames).startswith(said)
+    assert len({row.thread for row in rows if row.text.startswith("→ J1")}) == leases
+    assert len([row for row in rows if row.text.startswith("B waits")]) == waits
+
+
+class Tab:
+    """Posts the page's form as htmx does."""
+
+    def __init__(self, work, address="/build?task=1"):
+        self.client = create_app({"WORK_FOLDER": str(work)}).test_client()
+        self.file = work / FILE
+        self.address = address.replace("?", "/moves?")
+        self.html = self.client.get(address).text
+
+    def save(self, source):
+        self.file.parent.mkdir(exist_ok=True)
+        self.file.write_text(source, encoding="utf-8")
+
+    def post(self, move="tick"):
+        fields = dict(re.findall(r'type="hidden" name="(\w+)" value="(.*?)"', self.html))
+        response = self.client.post(self.address, data={**fields, "move": move})
+        assert response.status_code == 200
+        self.html = response.text
+        return self.html
+
+    def wait_for(self, words):
+        until(lambda: words in self.post())
+
+
+def test_only_the_button_creates_the_file_and_it_never_overwrites_one(tmp_path):
+    tab = Tab(tmp_path)
+    assert "Create my file" in tab.post()
+    assert list(tmp_path.iterdir()) == []
+
+    tab.post("start")
+    assert tab.file.read_text(encoding="utf-8") == after_task(0)
+    tab.save(after_task(1))
+    tab.post("start")
+    tab.wait_for("Task 1 passes")
+
+
+def test_a_board_that_others_can_reach_runs_no_answer():
+    client = create_app().test_client()
+    assert "jobkit build" in client.get("/build").text
+    assert client.post("/build/moves", data={"move": "start"}).status_code == 404
+
+
+def test_a_pass_is_saved_and_the_page_stays_with_its_task(tmp_path):
+    tab = Tab(tmp_path)
+    tab.save(after_task(1))
+    tab.wait_for("Task 1 passes")
+    until(lambda: Progress.read(tmp_path).of(EXERCISE.id).open_task == 2)
+
+    assert "Task 1 passes" in tab.post()
+    assert 'hx-post="/build/moves?task=2"' in tab.client.get("/build").text
+
+
+@pytest.mark.parametrize(
+    ("finished", "way_on"), [([], "task 2"), (["01"], "lesson 02"), (["01", "02"], "task 2")]
+)
+def test_a_learner_who_follows_the_lessons_goes_on_to_the_next_one(tmp_path, finished, way_on):
+    progress = Progress.read(tmp_path)
+    progress.course.finished = finished
+    progress.write()
+    tab = Tab(tmp_path)
+    tab.save(after_task(1))
+    tab.wait_for("Start workers")
+    tab.post(re.search(r"press \d+", tab.html)[0])
+    tab.wait_for("Go on to ")
+    assert f"Go on to {way_on}" in tab.html
+
+
+def test_a_save_takes_the_old_verdict_away_before_the_new_one_is_there(tmp_path, monkeypatch):
+    tab = Tab(tmp_path)
+    tab.save(after_task(1))
+    tab.wait_for("Task 1 passes")
+    may_check = Event()
+    check_answer = revisions.check_answer
+
+    def held_check(*args, **options):
+        may_check.wait(PATIENCE)
+        return check_answer(*args, **options)
+
+    monkeypatch.setattr(revisions, "check_answer", held_check)
+    tab.save("class (")
+    meanwhile = tab.post()
+    may_check.set()
+    assert "Checking…" in meanwhile
+    assert "✓" not in meanwhile
+    tab.wait_for("Your file can't be checked")
+
+
+@pytest.mark.parametrize(("address", "number"), [("/build?task=1", 1), ("/build?task=1&bare=1", 2)])
+def test_an_error_stays_text_and_has_the_line_number_of_the_file_or_the_cell(tmp_path, address, number):
+    tab = Tab(tmp_path, address)
+    tab.save("raise ValueError('<blink>')")
+    until(lambda: tab.post().count(f"Line {number}: ") == 2)  # in the caption and in the report
+    assert "<blink>" not in tab.html
+
+
+def test_a_file_that_cannot_be_read_is_named_and_the_page_lives_on(tmp_path):
+    tab = Tab(tmp_path)
+    tab.file.mkdir(parents=True)
+    assert "cannot be read" in tab.post()
+    tab.file.rmdir()
+    tab.save(after_task(1))
+    tab.wait_for("Task 1 passes")

@@ -1,0 +1,230 @@
+"""Passes the simulated workers' calls on to the learner's class, and keeps what it returned.
+
+A half-written queue has few rules, so nothing here expires, retries or refuses anything. `playback.AnswerQueue`
+can't serve for that: it infers events from the kit's rules.
+"""
+
+import re
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple, TypeVar
+
+from exercises.grader.judging.answer_session import AnswerSession
+from exercises.grader.judging.records import SourceLine
+from exercises.grader.judging.replies import problem_of, source_line
+from exercises.grader.judging.syntax import lines_of
+from exercises.grader.process.answer_process import Stopped
+from exercises.grader.wire import Record, unpack
+from exercises.playback.interfaces import INTERFACES
+from exercises.playback.remote_queue import RemoteQueue
+from jobqueue import JobStatus, JobView, Lease, ManualClock, RetryPolicy, StaleTokenError
+from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.display.markup import excerpt
+from jobqueue.ids import token_of
+from webui.front.options import NewJob
+
+T = TypeVar("T")
+
+INTERFACE = INTERFACES["ex17"]  # the finished file is an answer to that exercise too
+LONGEST_VALUE = 60  # characters, in a caption
+
+
+class CallError(Exception):
+    """The scene can't go on after a call. `raised` names the classes of the learner's exception, if any."""
+
+    def __init__(
+        self, headline: str, text: str, line: SourceLine | None = None, raised: tuple[str, ...] = ()
+    ) -> None:
+        super().__init__(headline)
+        self.headline = headline
+        self.text = text
+        self.line = line
+        self.raised = raised
+
+
+class Call(NamedTuple):
+    """A line of "Calls to your code"."""
+
+    words: str
+    result: str
+    hue: str = ""
+
+
+@dataclass
+class HandOut:
+    """A poll that returned a job.
+
+    The worker's `lease` has a token of the kit's form, because the learner's `token` needn't be unique yet.
+    """
+
+    at: int
+    lease: Lease
+    token: str
+    accepted: str = ""  # "complete" or "fail", once the queue has accepted that report
+    reported_at: int = 0
+
+    def is_valid(self, now: int) -> bool:
+        """Return whether its lease has ended neither by time nor by a report."""
+        return not self.accepted and now < self.lease.lease_until
+
+
+class AnswerCalls:
+    """The learner's queue, with the methods that a worker calls. Each method can raise `CallError`."""
+
+    def __init__(self, session: AnswerSession, clock: ManualClock, policy: RetryPolicy) -> None:
+        self._session = session
+        self._clock = clock
+        self._lines = lines_of(session.answer.source)
+        self._line: SourceLine | None = None  # where the last call ended
+        self._remote = RemoteQueue(
+            session.ask, clock, session.answer.source, INTERFACE, INTERFACE.policy_args(policy)
+        )
+        self.is_running = True  # until a call is stopped, which ends the process
+        self.jobs: dict[str, NewJob] = {}  # by id, as submitted
+        self.fixed: set[str] = set()  # the broken jobs that workers can do now
+        self.hand_outs: list[HandOut] = []
+        self.calls: list[Call] = []  # without the views and the empty polls
+
+    def submit(self, job: NewJob) -> str:
+        """Submit a job that is ready now, and return its id."""
+        job_id = self._call("submit", job.type, job.payload, job.priority, None)
+        if not isinstance(job_id, str) or not re.fullmatch(r"J[0-9]{1,6}", job_id):
+            raise self._returned("submit", _shown(job_id), "It has to return an id, such as 'J1'.")
+        if job_id in self.jobs:
+            raise self._returned("submit", f"{job_id} twice", "Each job needs its own id.")
+        self.jobs[job_id] = job
+        self.calls.append(Call(f"submit {job.type}", job_id))
+        return job_id
+
+    def view(self, job_id: str) -> JobView:
+        """Return a job's status, attempts and time as the learner's view has them."""
+        record = self._call("view", job_id)
+        status = self._field("view", record, "status", str)
+        if status not in JobStatus.__members__:
+            raise self._returned("view", f"the status {_shown(status)}", "That isn't a JobStatus.")
+        return JobView(
+            id=job_id,
+            type=self.jobs[job_id].type,
+            priority=self.jobs[job_id].priority,
+            status=JobStatus(status),
+            attempts=self._field("view", record, "attempts", int),
+            next_run_at=self._field("view", record, "next_run_at", int),
+            last_error=record.fields.get("last_error"),
+        )
+
+    def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
+        """Poll for a worker. The lease has to be the one that it asked for, on a job that was submitted."""
+        record = self._call("poll", worker_id, lease_millis)
+        if record is None:
+            return None
+        job_id = self._field("poll", record, "job_id", str)
+        if job_id not in self.jobs:
+            raise self._returned("poll", f"the job_id {_shown(job_id)}", "No submit has returned that id.")
+
+        now = self._clock.now()
+        job = self.jobs[job_id]
+        for name, wanted in ("type", job.type), ("payload", job.payload), ("lease_until", now + lease_millis):
+            found = self._field("poll", record, name, type(wanted))
+            if found != wanted:
+                asked = f"{worker_id} polled at {now}, with lease_millis {lease_millis}."
+                why = asked if name == "lease_until" else f"{job_id} was submitted with {wanted!r}."
+                raise self._returned("poll", f"the {name} {_shown(found)}", why)
+
+        generation = len(self.hand_outs_of(job_id)) + 1
+        lease = Lease(
+            job_id,
+            token_of(job_id, generation),
+            job.type,
+            job.payload,
+            attempt=self._field("poll", record, "attempt", int),
+            lease_until=now + lease_millis,
+            worker_id=worker_id,
+            generation=generation,
+        )
+        self.hand_outs.append(HandOut(now, lease, self._field("poll", record, "token", str)))
+        self.calls.append(Call(f"{worker_id}: poll", job_id))
+        return replace(lease, payload="fine") if job_id in self.fixed else lease
+
+    def complete(self, job_id: str, token: str) -> None:
+        """Report a success. Raise `StaleTokenError` if the queue refuses a late report."""
+        self._report("complete", job_id, token)
+
+    def fail(self, job_id: str, token: str, error: Exception, **_: bool) -> None:
+        """Report a failure. The learner's queue has none of the options that a worker can pass."""
+        self._report("fail", job_id, token, str(error))
+
+    def dead_letters(self) -> list[str]:
+        """Return the ids of the dead letters."""
+        records = self._call("dead_letters")
+        if not isinstance(records, list | tuple):
+            raise self._returned("dead_letters", _shown(records), "It has to return a list.")
+        job_ids = [self._field("dead_letters", record, "id", str) for record in records]
+        self.calls.append(Call("dead_letters", excerpt(", ".join(job_ids), 12) or "[]"))
+        return job_ids
+
+    def retry_dead(self, job_id: str) -> None:
+        """Redrive a job."""
+        self._call("retry_dead", job_id)
+        self.calls.append(Call(f"retry_dead {job_id}", "ok"))
+
+    def hand_outs_of(self, job_id: str) -> list[HandOut]:
+        """Return a job's hand-outs, oldest first."""
+        return [hand_out for hand_out in self.hand_outs if hand_out.lease.job_id == job_id]
+
+    def _report(self, method: str, job_id: str, token: str, *error: str) -> None:
+        now = self._clock.now()
+        hand_out = next(hand_out for hand_out in self.hand_outs if hand_out.lease.token == token)
+        words = f"{hand_out.lease.worker_id}: {method} {job_id}"
+        is_valid = hand_out.is_valid(now)
+        try:
+            self._call(method, job_id, hand_out.token, *error)
+        except CallError as problem:
+            if is_valid or INTERFACE.token_error not in problem.raised:
+                raise
+            self.calls[-1] = Call(words, "refused", "ghost")
+            raise StaleTokenError(problem.text) from None
+        hand_out.accepted = method
+        hand_out.reported_at = now
+        self.calls.append(Call(words, "ok", "" if is_valid else "dead"))
+
+    def _call(self, method: str, *args: object) -> Any:
+        """Return a method's result. If there is none, add that to `calls`, and raise."""
+        try:
+            reply = self._remote.call(method, *args)
+        except Stopped as stopped:
+            self.is_running = False
+            self.calls.append(Call(method, "stopped", "dead"))
+            line = self._session.line_of(stopped)
+            raise CallError(f"Your {method} didn't return.", stopped.reason, line) from None
+        self._line = source_line(reply.get("line"), self._lines)
+        if reply["kind"] == "value":
+            return unpack(reply["value"])
+
+        raised = tuple(reply.get("ancestors", ()))
+        if "NotImplementedError" in raised:
+            self.calls.append(Call(method, "to write", "run"))
+            raise CallError(f"Your {method} is still to write.", "", self._line, raised)
+        self.calls.append(Call(method, "error", "dead"))
+        if problem := problem_of(reply, self._line):
+            raise CallError(f"The call of {method} failed.", problem.reason, self._line)
+        if "WaitsForEver" in raised:  # the grader's locks raise this where Python's would hang
+            raise CallError(f"Your {method} waits forever:", reply["message"], self._line)
+        raise CallError(f"Your {method} raised {reply['error']}.", reply["message"], self._line, raised)
+
+    def _field(self, method: str, record: object, name: str, kind: type[T]) -> T:
+        """Return a field of the record that a method has returned."""
+        if not isinstance(record, Record) or name not in record.fields:
+            wanted = "Lease" if method == "poll" else "JobView"
+            raise self._returned(method, _shown(record), f"That isn't a {wanted}: it has no {name}.")
+        value = record.fields[name]
+        if not isinstance(value, kind):
+            raise self._returned(method, f"the {name} {_shown(value)}", f"Its type has to be {kind.__name__}.")
+        if isinstance(value, int) and abs(value) > LARGEST_INTEGER:
+            raise self._returned(method, f"a huge {name}", "The picture can't draw that.")
+        return value
+
+    def _returned(self, method: str, what: str, why_not: str) -> CallError:
+        return CallError(f"Your {method} returned {what}.", why_not, self._line)
+
+
+def _shown(value: object) -> str:
+    return excerpt(str(value) if isinstance(value, Record) else repr(value), LONGEST_VALUE)

@@ -1,0 +1,295 @@
+"""The scenes of tasks 1 to 7. Each acts on a `World`, and returns its last caption.
+
+A scene runs on any answer, however wrong. So a caption says only what the calls have returned in this run.
+"""
+
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from itertools import pairwise
+
+from exercises.grader.judging.answer_session import Answer, AnswerSession, OutOfTime, Unloadable
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.process.answer_process import Stopped
+from exercises.grader.process.workspace import host
+from exercises.playback.limited_run import LIMITS
+from exercises.playback.remote_queue import AnswerEndedError
+from jobqueue import JobStatus, ManualClock, RetryPolicy
+from jobqueue.simulation.units import seconds
+from jobqueue.wording import plural
+from webui.front.workers import PAYS_AFTER, TICK, WORK, Worker
+from webui.workbench.answer_calls import AnswerCalls, Call, CallError
+from webui.workbench.world import LEASE_MILLIS, Caption, Frame, World
+
+POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
+PATIENT_POLICY = replace(
+    POLICY, max_attempts=20
+)  # for the outage, which is about waits and not about giving up
+STUCK_AFTER = 2000  # so long after its lease has ended, a job's first backoff is well over
+NEVER = 10**9
+
+
+def six_jobs(world: World) -> Caption:
+    """Task 1: three workers do six jobs."""
+    for worker in world.workers.values():
+        worker.mood = "starting"
+    world.say("Jobs arrive at your submit.")
+    jobs = [world.submit(type) for type in ["invoice", "mail", "photo"] * 2]
+    world.wait_for("Start workers", "Your submit has taken six jobs.", "Can three workers get them?")
+
+    world.say("Each worker polls, works and reports.")
+    _stagger(world)
+    if world.run(8000, until=lambda: all(world.status(job) is JobStatus.SUCCEEDED for job in jobs)):
+        completed = {hand_out.lease.job_id for hand_out in world.queue.hand_outs if hand_out.accepted}
+        if undone := [job for job in jobs if job not in completed]:
+            return Caption(f"Nobody has completed {undone[0]}.", "But your view says SUCCEEDED.", "dead")
+        return Caption("Your queue runs.", "It handed out six jobs, each once, and all have succeeded.", "ok")
+    return _unfinished(world, next(job for job in jobs if world.status(job) is not JobStatus.SUCCEEDED))
+
+
+def crash(world: World) -> Caption:
+    """Task 2: A crashes with an invoice."""
+    invoice, worker = _give_a_an_invoice(world)
+    world.submit("mail")
+    world.run(1000)
+    world.wait_for("Crash A", f"A has invoice {invoice}.", "What if it crashes now?")
+
+    worker.crash()
+    world.say("A has crashed, and told nobody.", "Watch its lease run out.")
+    rival = _wait_for_rival(world, invoice)
+    return Caption(
+        f"Your queue took {invoice} back.",
+        f"A's lease ended, and your poll gave the job to {rival.name}.",
+        "ok",
+    )
+
+
+def zombie(world: World) -> Caption:
+    """Task 3: A freezes just before it pays, and wakes up while another worker has its invoice."""
+    invoice, worker = _give_a_an_invoice(world)
+    world.submit("mail")
+    world.run(PAYS_AFTER - TICK)
+    world.wait_for("Freeze A", f"A is about to pay invoice {invoice}.", "What if it freezes for a while?")
+
+    worker.freeze()
+    world.say("A is frozen.", "Watch its lease run out.")
+    rival = _wait_for_rival(world, invoice)
+    world.say(f"Your poll gave {invoice} to {rival.name}.")
+    world.run(PAYS_AFTER - 2 * TICK)  # both will have paid when A reports, and the rival won't have reported
+    world.wait_for("Wake A", f"{rival.name} has {invoice} now.", "But A still thinks that it holds the job.")
+
+    worker.state = "awake"
+    world.say("A carries on, as if nothing had happened.")
+    world.run(WORK["invoice"], until=lambda: worker.worked == 0)
+    if not worker.refused:
+        text = f"Its complete raised no error for A, although {invoice} had gone to {rival.name}."
+        return Caption("Your queue didn't refuse the zombie.", text, "dead")
+    text = "But the invoice is still paid twice: a token protects the queue, not the bank."
+    return Caption("Your queue refused the zombie.", text, "ok")
+
+
+def outage(world: World) -> Caption:
+    """Task 4: an invoice is retried while the bank is down."""
+    invoice, _ = _give_a_an_invoice(world)
+    world.run(TICK)
+    world.wait_for("Stop the bank", f"A has invoice {invoice}.", "What if the bank is down?")
+
+    world.bank.switch(is_up=False)
+    world.say("The bank is down.", f"Each attempt at {invoice} fails. Watch the time between them.")
+    outage_millis = 9000  # with the policy's backoff, the fourth attempt has just begun
+    world.run(outage_millis)
+    waits = [later.at - earlier.reported_at for earlier, later in pairwise(world.queue.hand_outs)]
+    missed = f"The bank missed {plural(world.bank.missed_calls, 'call')} in {seconds(outage_millis)}."
+    if not waits:
+        return Caption(f"No poll has returned {invoice} again.", _view_says(world, invoice), "dead")
+    if max(waits) <= TICK:
+        return Caption(f"Each retry came within {seconds(TICK)}.", missed, "dead")
+    more = ", ..." if waits[3:] else "."
+    headline = f"{invoice} waited {', '.join(map(seconds, waits[:3]))}{more}"
+    if waits == [1000, 2000, 4000]:
+        return Caption(headline, f"Your queue backs off. {missed}", "ok")
+    return Caption(headline, "With this policy, three waits are due by now: 1.0 s, 2.0 s and 4.0 s.", "dead")
+
+
+def broken_job(world: World) -> Caption:
+    """Task 5: a photo fails every time, and is redriven once its file is fixed."""
+    _give_a_an_invoice(world)
+    world.run(600)
+    allowed = f"The policy allows {POLICY.max_attempts} attempts."
+    world.wait_for("Add a broken job", "What if a job can never succeed?", allowed)
+
+    world.say("This photo's file can't be read.", allowed)
+    photo = world.submit("photo", "broken")
+
+    def attempts() -> int:
+        return len(world.queue.hand_outs_of(photo))
+
+    world.run(10_000, until=lambda: world.status(photo) is JobStatus.DEAD or attempts() > POLICY.max_attempts)
+    if attempts() > POLICY.max_attempts:
+        return Caption(f"Your poll has handed {photo} out {attempts()} times.", allowed, "dead")
+    headline = f"{photo} is {world.status(photo)} after {plural(attempts(), 'attempt')}."
+    if world.status(photo) is not JobStatus.DEAD or attempts() < POLICY.max_attempts:
+        return Caption(headline, f"{allowed} After the last one, a job has to be DEAD.", "dead")
+    if photo not in world.queue.dead_letters():
+        return Caption(headline, "But your dead_letters doesn't list it.", "dead")
+    world.wait_for("Redrive", headline, "Somebody finds it in your dead letters, and fixes the file.")
+
+    world.queue.fixed.add(photo)
+    world.queue.retry_dead(photo)
+    world.say(f"Your retry_dead has accepted {photo}.")
+    if not world.run(1000, until=lambda: attempts() > POLICY.max_attempts):
+        return Caption(f"No poll has returned {photo} since the redrive.", _view_says(world, photo), "dead")
+    if not world.run(WORK["photo"], until=lambda: world.status(photo) is JobStatus.SUCCEEDED):
+        return _unfinished(world, photo)
+    return Caption(
+        f"{photo} wasn't lost.", "Your queue set it aside, and after the redrive it succeeded.", "ok"
+    )
+
+
+def urgent_job(world: World) -> Caption:
+    """Task 6: a mail with a higher priority joins a line of photos."""
+    _stagger(world)
+    for _ in world.workers:
+        world.submit("photo")
+    world.run(1400)
+    for _ in world.workers:
+        world.submit("photo")
+    world.wait_for("Add an urgent job", "These photos have priority 0.", "What if a login code has to go out?")
+
+    world.say("The mail with the login code has priority 5.")
+    mail = world.submit("mail", priority=5)
+    submitted_at = world.clock.now()
+    earlier_hand_outs = len(world.queue.hand_outs)
+    # The picture learns the line's order from the polls, so the scene goes on until each job has had one.
+    world.run(6000, until=lambda: all(map(world.queue.hand_outs_of, world.queue.jobs)))
+    order = [hand_out.lease.job_id for hand_out in world.queue.hand_outs[earlier_hand_outs:]]
+    if mail not in order:
+        return _unfinished(world, mail)
+    waited = f"It waited {seconds(world.queue.hand_outs_of(mail)[0].at - submitted_at)}."
+    if before := order[: order.index(mail)]:
+        return Caption(f"The urgent {mail} went after {', '.join(before)}.", waited, "dead")
+    return Caption(f"The urgent {mail} went first.", f"Your next poll returned it. {waited}", "ok")
+
+
+def lease_of_zero(world: World) -> Caption:
+    """Task 7: A asks for a lease that has ended as soon as it begins."""
+    invoice = world.submit("invoice")
+    world.wait_for("Poll with 0 ms", "A has a typo in its settings.", "What if it asks for a lease of 0 ms?")
+
+    worker = world.workers["A"]
+    worker.lease_millis = 0
+    worker.polls_at = NEVER
+    try:
+        worker.poll()
+    except CallError as error:
+        if "ValueError" not in error.raised:
+            raise
+        world.queue.calls[-1] = Call("A: poll", "ValueError", "ghost")
+        worker.mood = "refused"
+        world.say("Your poll raised ValueError.", "The other workers ask for proper leases.")
+        if not world.run(
+            4000, until=lambda: world.status(invoice) is JobStatus.SUCCEEDED and world.bank.ledger
+        ):
+            return _unfinished(world, invoice)
+        return Caption(
+            "Your poll refused the lease of 0 ms.", "A got a ValueError, and the invoice is paid once.", "ok"
+        )
+    if not worker.lease:
+        return Caption(
+            "Your poll returned None.", "To A, that looks like an empty queue. It needs an error.", "dead"
+        )
+
+    world.say(f"Your poll gave {invoice} to A.", "That lease has ended already.")
+    is_paid_twice = world.run(4000, until=lambda: world.bank.paid_twice)
+    harm = f"{invoice} was handed out again while A worked, and is paid twice." if is_paid_twice else ""
+    return Caption("Your poll accepted a lease of 0 ms.", harm, "dead")
+
+
+SCENES: dict[int, Callable[[World], Caption]] = {
+    1: six_jobs,
+    2: crash,
+    3: zombie,
+    4: outage,
+    5: broken_job,
+    6: urgent_job,
+    7: lease_of_zero,
+}
+
+
+def record(exercise: Exercise, answer: Answer, task: int) -> list[Frame]:
+    """Run a task's scene on an answer, in a new process, and return its frames."""
+    scene = SCENES[task]
+    clock = ManualClock()
+    with host() as answers_host:
+        session = AnswerSession(replace(exercise, limits=LIMITS), answer, answers_host)
+        try:
+            session.begin_check(scene.__name__)
+            queue = AnswerCalls(session, clock, PATIENT_POLICY if scene is outage else POLICY)
+            return _play(scene, World(queue, clock))
+        except Unloadable as problem:
+            caption = Caption("Your queue can't start.", problem.reason, "dead", problem.line)
+        except Stopped as stopped:
+            caption = Caption("Your queue can't start.", stopped.reason, "dead", session.line_of(stopped))
+        except AnswerEndedError as problem:
+            caption = Caption("Your queue can't start.", str(problem), "dead")
+        except OutOfTime:
+            caption = Caption("The scene took too long.", "Is each call slow, or is this machine busy?", "dead")
+    return [Frame(caption)]
+
+
+def _play(scene: Callable[[World], Caption], world: World) -> list[Frame]:
+    try:
+        world.caption = scene(world)
+    except CallError as error:
+        hue = "run" if "NotImplementedError" in error.raised else "dead"
+        world.caption = Caption(error.headline, error.text, hue, error.line)
+        # The error came in the middle of a tick, so the views are old. These calls aren't part of the scene.
+        calls = list(world.queue.calls)
+        with suppress(CallError):
+            if world.queue.is_running:
+                world.look()
+        world.queue.calls = calls
+    world.add_frame()
+    return world.frames
+
+
+def _stagger(world: World) -> None:
+    """Let the workers begin one after another, so that one thing happens at a time."""
+    for position, worker in enumerate(world.workers.values()):
+        worker.polls_at = world.clock.now() + 600 * position
+
+
+def _give_a_an_invoice(world: World) -> tuple[str, Worker]:
+    """Submit an invoice, and let A poll first. Return the job's id, and A."""
+    invoice = world.submit("invoice")
+    worker = world.workers["A"]
+    world.run(TICK)
+    if not worker.lease:
+        raise CallError("Your poll gave A no job.", f"But {invoice} had just been submitted.")
+    return invoice, worker
+
+
+def _wait_for_rival(world: World, job_id: str) -> Worker:
+    """Run until another worker gets A's job, and return that worker."""
+    lease_until = world.queue.hand_outs_of(job_id)[0].at + LEASE_MILLIS
+    if not world.run(
+        lease_until + STUCK_AFTER - world.clock.now(), until=lambda: world.queue.hand_outs_of(job_id)[1:]
+    ):
+        text = f"A's lease ended {seconds(STUCK_AFTER)} ago, and no poll has returned the job since."
+        raise CallError(f"{job_id} is stuck.", f"{text} {_view_says(world, job_id)}")
+    return world.workers[world.queue.hand_outs_of(job_id)[-1].lease.worker_id]
+
+
+def _unfinished(world: World, job_id: str) -> Caption:
+    """Return the caption for a job that should have succeeded by now."""
+    hand_outs = world.queue.hand_outs_of(job_id)
+    if not hand_outs:
+        return Caption(f"No poll has returned {job_id}.", _view_says(world, job_id), "dead")
+    if hand_outs[-1].accepted == "complete":
+        headline = f"{hand_outs[-1].lease.worker_id} has completed {job_id}, but it hasn't succeeded."
+        return Caption(headline, _view_says(world, job_id), "dead")
+    return Caption(f"{job_id} is late.", f"Your poll returned it at {seconds(hand_outs[-1].at)}.", "dead")
+
+
+def _view_says(world: World, job_id: str) -> str:
+    return f"Your view says {world.status(job_id)}."
