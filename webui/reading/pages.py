@@ -12,7 +12,7 @@ from pathlib import Path
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
 
-from exercises.course import IDEAS, OWN_QUEUE, PATHS, idea_of
+from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, idea_of
 from exercises.grader.judging.catalogue import folders
 from exercises.grader.progress.outlook import outlook
 from jobqueue.simulation import Scenario
@@ -145,7 +145,7 @@ def exercise(name: str) -> str:
         task=html,
         about=first_words(html),
         idea=idea_of(name),
-        is_own_queue=name == OWN_QUEUE,
+        is_own_queue=path.parent.name == OWN_QUEUE_ID,
         is_shared=learner.is_shared(),
     )
 
