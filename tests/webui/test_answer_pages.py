@@ -298,7 +298,7 @@ def test_every_failure_leads_to_a_page_that_is_there(exercise: Exercise, visitor
         assert line is not None
         own = f"Watch it: {STARTED}/answers/{exercise.short}?check={check.name}"
         if exercise.short == "ex18":
-            own = f"Watch your queue: {STARTED}/build?task={check.task}"
+            own = f"Watch your queue: {STARTED}/build?task=1"  # the task that `failed` gives each check
         about = f"Watch a story about this: {STARTED}/scenarios/{{}}"
         scenario = exercise.scenarios.get(check.name, exercise.scenario)
         assert line in {own, about.format(scenario)}

@@ -191,6 +191,14 @@ def test_a_learner_who_follows_the_lessons_goes_on_to_the_next_one(tmp_path, fin
     assert f"Go on to {way_on}" in tab.html
 
 
+def test_the_front_page_continues_with_the_task_of_a_finished_lesson(tmp_path):
+    client = Tab(tmp_path).client
+    for lesson in "00", "01":
+        assert 'href="/build"' not in client.get("/").text
+        client.post("/progress/finished", data={"lesson": lesson})
+    assert 'href="/build"' in client.get("/").text
+
+
 def test_a_save_takes_the_old_verdict_away_before_the_new_one_is_there(tmp_path, monkeypatch):
     tab = Tab(tmp_path)
     tab.save(after_task(1))
