@@ -8,14 +8,14 @@ In a database, other processes run jobs too. So there `LanePicker` replaces the 
 pick, and passes `closed` to its queries. The settings are in `limits.py` and `jobqueue/retry.py`.
 
     number          a job's integer key, 7 for "J7"
-    order           a hand-out's place among all hand-outs of this queue object, from 1
+    order           a hand-out's place among all hand-outs of this queue object, from 1; 0 for another's
     retry budget    how many retries of a type can run, given its running first attempts
     dispatch limit  how many jobs of a type can run. It starts at its ceiling, and a failure halves it, down to
                     its floor. It rises by one after as many successes in a row as the limit itself.
 """
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
@@ -97,7 +97,7 @@ class ActiveLimits:
         job = self.running.pop(number)
         self._count(job.group, job.tenant, -1)
         if self.dispatch is not None:
-            self._adjust_dispatch_limit(job, outcome, permanent=permanent)
+            self.adjust_dispatch_limit(job, outcome, permanent=permanent)
         return job.tenant
 
     def undo(self, number: int) -> str:
@@ -119,7 +119,7 @@ class ActiveLimits:
             if not counter[key]:
                 del counter[key]  # tenants and types come and go
 
-    def _adjust_dispatch_limit(self, job: Running, outcome: Outcome, *, permanent: bool) -> None:
+    def adjust_dispatch_limit(self, job: Running, outcome: Outcome, *, permanent: bool) -> None:
         """Adjust a type's dispatch limit to the outcome of one attempt, as `DispatchLimit` describes."""
         assert self.dispatch is not None, "asked for only where there is one"  # noqa: S101 - for the type checker
         type_ = job.group.type
@@ -231,6 +231,32 @@ class ActiveLimits:
             counter.clear()
         for job in running.values():
             self._count(job.group, job.tenant, 1)
+        running_types = {type_ for type_, _ in self.by_type}
+        for type_ in self._dispatched.keys() - running_types:
+            if not self.is_lowered(type_):
+                del self._dispatched[type_]  # types come and go
+
+    def is_lowered(self, type_: str) -> bool:
+        """Return whether a type's dispatch limit is below its ceiling."""
+        return self.dispatch is not None and self.dispatch_limit(type_) < self.dispatch.ceiling
+
+    def learn(self, ended: Sequence[tuple[Running, Outcome]]) -> None:
+        """Adjust the dispatch limits to jobs that ran at the same time, and that other processes have ended."""
+        assert self.dispatch is not None, "asked for only where there is one"  # noqa: S101 - for the type checker
+        successes = [job for job, outcome in ended if outcome is Outcome.SUCCEEDED]
+        failures = [job for job, outcome in ended if outcome in {Outcome.FAILED, Outcome.EXPIRED}]
+
+        # An idle worker polls rarely, and misses most successes. But these show how many jobs can run at once.
+        failing_types = {job.group.type for job in failures}
+        for type_, count in Counter(job.group.type for job in successes).items():
+            if self.is_lowered(type_) and type_ not in failing_types:
+                state = self._dispatched[type_]
+                state.limit = min(self.dispatch.ceiling, max(state.limit, count))
+
+        for job in successes:
+            self.adjust_dispatch_limit(job, Outcome.SUCCEEDED, permanent=False)
+        for job in failures:
+            self.adjust_dispatch_limit(job, Outcome.FAILED, permanent=False)
 
     def save(self) -> DispatchSnapshot:
         """Return a copy of the dispatch limits for `load`; running jobs aren't included."""

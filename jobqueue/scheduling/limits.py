@@ -106,7 +106,8 @@ class DispatchLimit:
     something about the job, not the load, and releases say nothing: both are ignored and don't break a streak
     of successes.
 
-    It's local to one queue object, like the place in a cycle: each process finds its own limit.
+    Each queue object has its own limit, and counts the running jobs of all processes against it. Only a job
+    that it handed out halves it, but the successes of other processes' jobs raise it too.
 
     Source: D. Chiu and R. Jain, "Analysis of the Increase and Decrease Algorithms for Congestion Avoidance in
     Computer Networks", 1989, for additive increase and multiplicative decrease.

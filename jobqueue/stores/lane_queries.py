@@ -44,6 +44,11 @@ NOTHING_CLOSED: dict[str, object] = {
 # -- one lane ------------------------------------------------------------------------------------------------
 
 RUNNING = "SELECT number, generation, tenant, band, type, is_retry FROM jobs WHERE status = 'RUNNING'"
+OUTCOMES = """
+    SELECT number, generation, outcome, dead_reason FROM jobs WHERE {is_listed}
+    UNION ALL
+    SELECT number, generation, outcome, NULL FROM past_attempts WHERE {is_listed}
+"""
 HAS_READY = "SELECT 1 FROM jobs WHERE is_ready = 1 AND band = :band AND tenant = :tenant LIMIT 1"
 
 
