@@ -13,7 +13,7 @@ from http.client import HTTPSConnection
 
 import pytest
 
-from jobqueue import open_queue
+from jobqueue import Limits, open_queue
 from tests.databases import need_postgres
 from tests.patience import PATIENCE, until
 from tests.recipes.blocks import page, printed
@@ -160,6 +160,21 @@ def test_the_servers_survive_children_that_restart_during_an_outage(processes, d
 
     admin.execute(f"ALTER DATABASE {name} ALLOW_CONNECTIONS true")
     until(lambda: site.call("P", "/jobs", type="mail")[0] == 201, PATIENCE)
+
+
+def test_more_blocked_submits_than_threads_delay_no_renewal_and_no_health_check(processes, database):
+    site = Site(processes, database, "--workers 1")
+    queue = processes.enter_context(open_queue(database, limits=Limits(max_queued_per_tenant=1000)))
+    site.call("calm", "/jobs", type="mail")
+    site.call("W", "/leases/claim", capabilities=["mail"], leaseMillis=600_000)
+    with ThreadPoolExecutor(40) as threads, need_library("psycopg").connect(database) as application:
+        queue.submit("mail", connection=application)
+        submits = [threads.submit(site.call, "P", "/jobs", type="mail") for _ in range(40)]
+        until(lambda: sum(submit.done() for submit in submits) >= 32)
+        assert site.call("W", "/jobs/J1/renew", generation=1, leaseMillis=600_000)[0] == 200
+        assert site.send("/healthz").status == 200
+        assert "earlier submits still wait" in str([submit.result() for submit in submits if submit.done()])
+    assert {submit.result()[0] for submit in submits} == {201, 503}
 
 
 TASKS = """

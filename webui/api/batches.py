@@ -46,8 +46,10 @@ class _Failure(NamedTuple):
 def submit(call: Call) -> Response:
     """Submit a batch of jobs. An item whose request key was used before gets the existing job's id."""
     items = _convert_each(call, call.fields["jobs"], _to_submission)
+    with call.service.submits.taken():
+        outcomes = call.queue.submit_many(_valid(items))
     rows = []
-    for outcome in call.queue.submit_many(_valid(items)):
+    for outcome in outcomes:
         if isinstance(outcome, Submission):  # the item has a request key
             rows.append(BatchRow(outcome.job_id, outcome.replayed))
         elif isinstance(outcome, str):

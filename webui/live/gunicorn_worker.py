@@ -1,7 +1,8 @@
 """Fits a `Service` to the gunicorn process that serves it.
 
 Event streams and waiting claims each hold a thread for long. So they must leave threads for other requests, and
-end when the process stops: gunicorn waits for them, and serves nobody meanwhile.
+end when the process stops: gunicorn waits for them, and serves nobody meanwhile. Blocked submits must leave
+threads free too.
 
 WSGI tells an application neither fact, and gunicorn's hooks need a configuration file. So this reads both from
 gunicorn's worker object. A signal handler of our own would miss `--max-requests`, and be lost with `--preload`.
@@ -13,7 +14,7 @@ import traceback
 from typing import Any
 
 from webui.live.service import Service
-from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots
+from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots, SubmitSlots
 
 _LOOK_SECONDS = 0.2
 
@@ -30,6 +31,7 @@ def fit_to_gunicorn(service: Service) -> None:
     if not isinstance(worker, AsyncWorker):  # which has no fixed number of threads
         service.claims = Slots(min(MOST_CLAIMS, worker.cfg.threads // 2))
         service.streams = Slots(min(MOST_STREAMS, worker.cfg.threads // 4))
+        service.submits = SubmitSlots(max(1, worker.cfg.threads // 4))
     threading.Thread(target=_stop_with, args=(worker, service), name="gunicorn", daemon=True).start()
 
 

@@ -23,7 +23,7 @@ from webui.live.notices import Notices
 from webui.live.opening import DEFAULT_RULES, Rules, open_shared, own_token_file
 from webui.live.served_queue import ServedQueue
 from webui.live.sightings import Sightings
-from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots
+from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots, SubmitSlots
 from webui.live.snapshots import TICK_MILLIS, Snapshots
 from webui.live.waiting_claims import WaitingClaims
 from webui.token_files import own_tokens, read_tokens
@@ -73,6 +73,7 @@ class Service:
         self.health = Health(queue, self.snapshots, self.wall, monotonic)
         self.streams = Slots(most_streams)
         self.claims = Slots(most_claims)
+        self.submits = SubmitSlots()
         self.waiting_claims = WaitingClaims(queue)
         self.notices = Notices()
 
