@@ -142,6 +142,12 @@ class OperatorCalls(CoreQueue):
                 return f"it has had {attempts}, and will die instead of being handed out"
             return self._store.why_not(job, now, maximum) or "it is next"
 
+    def _limits_reached(self) -> list[str]:
+        """Return the limits that hold ready jobs back, in the words of `why_not`, for the live overview."""
+        with self._delivery, self._queue_lock, self._transaction(READING):
+            self._read_clock_and_expire()
+            return sorted(self._store.limits_reached())
+
     # -- pausing and cleaning up ---------------------------------------------------------------------------
 
     def pause(self, type: str) -> None:

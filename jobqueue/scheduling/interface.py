@@ -76,6 +76,10 @@ class Schedule(Protocol):
         """Return the numbers of up to `most` jobs that polls would get next if none finished meanwhile."""
         ...
 
+    def limits_reached(self) -> set[str]:
+        """Return a message for each limit that holds ready jobs back."""
+        ...
+
     def why_not(self, job: Job, now: int, is_exhausted: IsExhausted) -> str | None:
         """Return what holds a ready job back, or how far it is from being next; None if unknown."""
         ...

@@ -10,7 +10,7 @@ is its best job. `LaneSchedule` keeps a `Lanes` up to date, and the schedulers r
 
 from bisect import bisect_right, insort
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
@@ -167,6 +167,12 @@ class Lanes:
         summary.show(tenant)
 
     # -- finding -----------------------------------------------------------------------------------------
+
+    def all(self) -> Iterator[tuple[GroupKey, str]]:
+        """Yield the group and the tenant of each lane, also of the hidden ones."""
+        for key, group in self._groups.items():
+            for tenant in group.lanes:
+                yield key, tenant
 
     def groups(self, types: NameFilter = None) -> list[tuple[GroupKey, Group]]:
         """Return the groups of some types, or of all, in which a tenant can be served."""

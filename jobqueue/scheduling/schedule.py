@@ -174,6 +174,13 @@ class LaneSchedule:
             if not self.active.is_full(ticket.tenant):
                 self._lanes.open(ticket.tenant)
 
+    def limits_reached(self) -> set[str]:
+        """Return a message for each limit that holds ready jobs back."""
+        active = self.active
+        lanes = [(group, tenant) for group, tenant in self._lanes.all() if group.type not in self.paused]
+        reasons = (active.reason(group) or active.tenant_reason(tenant) for group, tenant in lanes)
+        return set(filter(None, reasons))
+
     def why_not(self, job: Job, now: int, is_exhausted: IsExhausted) -> str | None:
         """Return what holds a job back, or else how far its band, its tenant or the job is from being next."""
         ticket = ticket_for(job, now, self.aging_millis)

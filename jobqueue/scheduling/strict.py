@@ -161,6 +161,10 @@ class PlainSchedule:
         best = self._lines_by_type().best(self.paused)
         return list(islice((number for number in best if not is_exhausted(number)), most))
 
+    def limits_reached(self) -> set[str]:
+        """Return an empty set: there are no limits on running jobs."""
+        return set()
+
     def why_not(self, job: Job, now: int, is_exhausted: IsExhausted) -> str | None:  # noqa: ARG002
         """Return a message: the job's type is paused, or how many jobs are ahead. None if it's next."""
         if job.type in self.paused:

@@ -26,6 +26,10 @@ class Picker(Protocol):
         """Return the numbers of the next `most` jobs that polls would get, in order."""
         ...
 
+    def limits_reached(self) -> set[str]:
+        """Return a message for each limit that holds ready jobs back."""
+        ...
+
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
         """Return what keeps a ready job back, or how many come before it."""
         ...

@@ -145,6 +145,10 @@ class PlainPicker:
         rows = self._session.read(NEXT_IN_LINE, most=most, most_attempts=most_attempts)
         return [row[0] for row in rows]
 
+    def limits_reached(self) -> set[str]:
+        """Return an empty set: there are no limits on running jobs."""
+        return set()
+
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:  # noqa: ARG002 - others age
         """Return a message: the job's type is paused, or how many jobs are ahead. None if it's next."""
         stored = self._session.stored(job.number)

@@ -69,6 +69,8 @@ class Overview:
     tiles: list[Tile]
     scheduled: Scheduled | None
     next_up: tuple[str, ...]  # job ids
+    has_ready: bool
+    holds: tuple[str, ...]  # why no ready job is next
     workers: list[WorkerCard]
     worker_states: str  # such as "2 working, 1 idle"
     trend: Trend | None
@@ -97,6 +99,8 @@ def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
         tiles=_tiles(snapshot),
         scheduled=summarize_scheduled(snapshot.waiting_until, stats.at),
         next_up=snapshot.next_up,
+        has_ready=bool(stats.oldest_ready_millis_by_band),
+        holds=snapshot.holds,
         workers=workers,
         worker_states=count_states(workers),
         trend=trend_of(snapshot.samples, stats.at),

@@ -39,6 +39,7 @@ class Snapshot:
         untaken: the job types that no worker seems to take, each with the id of a waiting job.
         leases_by_band: counts of the latest leases that snapshots saw, whichever process handed them out.
         successors: the worker that took a job over, by (worker that lost it, job id).
+        holds: if jobs are ready but none is next, the pauses and limits that hold them back.
     """
 
     stats: Stats
@@ -52,6 +53,7 @@ class Snapshot:
     untaken: Mapping[str, str] = field(default_factory=dict)
     leases_by_band: Mapping[str, int] = field(default_factory=dict)
     successors: Mapping[tuple[str, str], str] = field(default_factory=dict)
+    holds: tuple[str, ...] = ()
 
     def is_like(self, other: "Snapshot") -> bool:
         """Return whether both snapshots give the same page. False while jobs wait or run: ages change."""
@@ -125,9 +127,11 @@ class Snapshots:
         self._sightings.note_served_types({job.type for job in running})
 
         next_up = tuple(self._queue.next_up(MOST_NEXT))
+        paused = tuple(self._queue.paused())
+        is_held = stats.oldest_ready_millis_by_band and not next_up
         return Snapshot(
             stats=stats,
-            paused=tuple(self._queue.paused()),
+            paused=paused,
             running=running,
             next_up=next_up,
             waiting_until=tuple(self._queue.waiting_until(MOST_SCHEDULED)),
@@ -137,7 +141,13 @@ class Snapshots:
             untaken=self._untaken.find(stats, next_up),
             leases_by_band=self._recent.leases_by_band(),
             successors=dict(self._recent.takeovers.successors),
+            holds=self._holds(stats, paused) if is_held else (),
         )
+
+    def _holds(self, stats: Stats, paused: Sequence[str]) -> tuple[str, ...]:
+        pauses = [f"type {job_type} is paused" for job_type in paused if job_type in stats.by_type]
+        limits_reached = getattr(self._queue, "_limits_reached", list)  # not public, so a stand-in can lack it
+        return (*pauses, *limits_reached())
 
     def _note_leases(self, running: Sequence[JobView], now: int) -> None:
         """Remember the running jobs' leases. A new or renewed one shows that its worker is alive."""
