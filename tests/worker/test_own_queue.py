@@ -2,10 +2,12 @@
 
 import re
 import sys
+from contextlib import nullcontext
 
 import pytest
 from click.testing import CliRunner
 
+from tests.systems import need_library
 from webui import wsgi
 from webui.auth import Role
 from webui.cli import main
@@ -71,6 +73,33 @@ def test_handlers_can_come_from_another_module(run):
     )
 
 
+@pytest.mark.parametrize("flags", ["shop_bare:queue --handlers shop", "shop:queue --handlers shop.py"])
+def test_a_lost_handler_is_named_whichever_flag_imports_it(run, flags, caplog):
+    assert run(f"worker --queue {flags}").exit_code == 0
+    assert "'unnamed', but won't run" in caplog.text
+    assert "'greet'" not in caplog.text
+
+
+def test_demo_load_and_status_take_the_flag_but_not_the_variable(run):
+    assert "Submitted 7 jobs" in run("demo-load --jobs 9 --queue shop:queue").output
+    assert "7 pending" in run("status --queue shop:queue").output
+    for command in ("status", "demo-load --jobs 1"):
+        assert run(f"{command} --db sqlite:///jobs.db", JOBKIT_QUEUE="nowhere:queue").exit_code == 0
+        assert "combined with --db" in run(f"{command} --db memory: --queue shop:queue").output
+
+
+def test_a_board_without_a_live_queue_ignores_the_variable(run, monkeypatch):
+    monkeypatch.setattr("webui.cli.serve.serving_board", lambda *_, prefix: nullcontext(prefix))
+    monkeypatch.setattr("webui.cli.serve.until_stopped", lambda: None)
+    assert run("board --prefix /jobkit", JOBKIT_QUEUE="nowhere:queue").exit_code == 0
+
+
+def test_a_server_warns_if_it_cannot_find_gunicorns_worker(caplog):
+    need_library("gunicorn.workers.base")
+    wsgi.fit_to_gunicorn(None)
+    assert "gunicorn's worker wasn't found" in caplog.text
+
+
 def test_a_worker_over_http_leaves_the_variable_to_the_board_but_never_runs_the_demo(run):
     line = "worker --url http://board.invalid/ --token t"
     assert "works on fax from http" in run(f"{line} --handlers shop_tasks", JOBKIT_QUEUE="shop:queue").output
@@ -84,6 +113,18 @@ def test_a_worker_over_http_leaves_the_variable_to_the_board_but_never_runs_the_
     [
         ("emails", "--types emails"),
         ("postgresql://bo:hunter@db/shop", "use --db"),
+        ("emails,fax.send", "--types emails,fax.send"),
+        ("bo:hunter@db", "use --db"),
+        ("jobs.db", "use --db"),
+        ("memory:", "use --db"),
+        ("shop", "mean shop:queue?"),
+        ("shop.queue", "mean shop:queue,"),
+        ("shop.py", "as in shop:queue"),
+        ("shop:", "as in shop:queue"),
+        ("shop::queue", "one colon"),
+        ("shop:app.queue", "can't have a dot"),
+        ("shop:make('hunter')", "takes no arguments"),
+        ("src/shop/jobs.py:queue", "not by its path"),
         ("nowhere:queue", "no module 'nowhere'"),
         ("shop_broken:queue", 'shop_broken.py", line 1'),
         ("shop:absent", "shop has no 'absent'"),

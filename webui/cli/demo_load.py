@@ -18,6 +18,7 @@ from jobqueue import AdmissionError, JobQueueError, MonotonicClock
 from webui.cli.queue import open_chosen_queue, queue_options
 from webui.cli.terminal import examples, say
 from webui.live.opening import DEFAULT_RULES, close
+from webui.live.own_queue import explicit_queue_flag, load_queue
 
 _Choice = TypeVar("_Choice")
 
@@ -58,17 +59,20 @@ class _DemoJob:
 
 
 @click.command("demo-load", epilog=examples("jobkit demo-load --jobs 500"))
+@explicit_queue_flag
 @queue_options
 @click.option("--jobs", default=200, show_default=True, type=click.IntRange(1, 100_000), help="How many.")
 @click.option("--seed", default=1, show_default=True, help="Draws the mixture.")
-def demo_load(db: str | None, url: str | None, token: str | None, jobs: int, seed: int) -> None:
+def demo_load(
+    db: str | None, url: str | None, token: str | None, jobs: int, seed: int, *, queue_name: str | None = None
+) -> None:
     """Submit a mixture of jobs for workers to do.
 
     Several tenants and priorities, some delayed, some with a deadline, and a few that become dead letters:
     some have a bad payload, and some meet an outage and succeed once you redrive them.
     Over HTTP, all of them belong to the token's tenant.
     """
-    queue = open_chosen_queue(db, url, token)
+    queue = open_chosen_queue(db, url, token) if queue_name is None else load_queue(queue_name, is_shared=True)
     random = Random(seed)  # noqa: S311 - a mixture, no secret
     clock = _estimated_clock(queue.stats().at) if url is None else None
     run_id = secrets.token_hex(3)  # part of each request key, so that a second run submits new jobs

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import click
+from click.core import ParameterSource
 
 from exercises.grader.judging.answers import FOLDER, around_answers, workplace
 from jobqueue import JobQueueError
@@ -154,7 +155,8 @@ def board(
     keep other sites out.
     """
     if prefix and token_file is None:  # then only the board is served, without a live queue
-        if db is not None or queue_name is not None:
+        source = click.get_current_context().get_parameter_source("queue_name")
+        if db is not None or source is ParameterSource.COMMANDLINE:
             flag = "--queue" if db is None else "--db"
             raise click.ClickException(f"{flag}: with --prefix the live queue needs --token-file, too.")
         with serving_board(host, port, prefix=prefix) as url:

@@ -9,12 +9,16 @@ gunicorn's worker object. A signal handler of our own would miss `--max-requests
 """
 
 import inspect
+import logging
+import os
 import threading
 import traceback
 from typing import Any
 
 from webui.live.service import Service
 from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots, SubmitSlots
+
+_logger = logging.getLogger(__name__)
 
 _LOOK_SECONDS = 0.2
 
@@ -26,7 +30,11 @@ def fit_to_gunicorn(service: Service) -> None:
 
     callers = [frame.f_locals.get("self") for frame, _ in traceback.walk_stack(inspect.currentframe())]
     worker = next((caller for caller in callers if isinstance(caller, Worker)), None)
-    if worker is None:  # a middleware has moved the request to another thread
+    if worker is None:
+        _logger.warning(
+            "gunicorn's worker wasn't found, so waiting requests can take all threads and delay a restart. "
+            "Does a middleware move requests to another thread? Serve webui.wsgi:application without it."
+        )
         return
     if not isinstance(worker, AsyncWorker):  # which has no fixed number of threads
         service.claims = Slots(min(MOST_CLAIMS, worker.cfg.threads // 2))
@@ -37,5 +45,7 @@ def fit_to_gunicorn(service: Service) -> None:
 
 def _stop_with(worker: Any, service: Service) -> None:
     while not service.health.wait(_LOOK_SECONDS):
+        if worker.ppid != os.getppid():  # its master has died; gunicorn stops serving then, but leaves this set
+            worker.alive = False
         if not worker.alive:
             service.health.stop()

@@ -18,6 +18,7 @@ from webui.cli.terminal import say_lines
 from webui.handlers.importing import HandlersError, explaining_clashes, import_own
 
 _NAME = re.compile(r"(?P<module>\w[\w.-]*?)(\.py)?:(?P<attribute>\w+)(\(\))?")
+_STORE = re.compile(r"://|@|^(sqlite|memory):|\.(db|sqlite3?)$")
 
 queue_flag = click.option(
     "--queue",
@@ -29,17 +30,41 @@ queue_flag = click.option(
     "rules.",
 )
 
+# Not from JOBKIT_QUEUE: a command that only reads, or submits demo jobs, imports a project only when asked to.
+explicit_queue_flag = click.option(
+    "--queue", "queue_name", metavar="MODULE:NAME", help="Your own queue, such as shop:queue, in place of --db."
+)
+
 
 def split_name(name: str) -> tuple[str, str]:
     """Return the module and the attribute in a value of --queue."""
     if match := _NAME.fullmatch(name):
         return match["module"], match["attribute"]
-    expected = "expected MODULE:NAME, such as shop:queue"
-    if re.fullmatch(r"[\w.,-]+", name):
-        raise _refusal(
-            f"{expected}, found {name!a}. To work on only some jobs, use jobkit worker --types {name}"
-        )
-    raise _refusal(f"{expected}. For a store's URL, use --db or JOBKIT_DB")  # which can have a password
+    raise _refusal(f"expected MODULE:NAME, such as shop:queue. {_advice_for(name)}")
+
+
+def _advice_for(name: str) -> str:  # noqa: PLR0911 - one for each kind of slip
+    """Return advice for a value of --queue that has the wrong form. It never quotes a URL's password."""
+    if _STORE.search(name):
+        return "For a store's URL, use --db or JOBKIT_DB"
+    if re.search(r"[/\\]", name):
+        return "Name a module as Python imports it, not by its path: for shop/jobs.py, write shop.jobs:queue"
+
+    module, colon, attribute = name.partition(":")
+    if "(" in attribute:
+        return "NAME takes no arguments; name a function that needs none"
+    if "." in attribute:
+        return "NAME can't have a dot; give the queue a name at the top of its module"
+    if not re.fullmatch(r"[\w.,-]+:?", name):
+        return "Write the module, one colon, and the queue's name in that module"
+    if colon or module.endswith(".py"):
+        return f"Add the queue's name, as in {module.removesuffix('.py')}:queue"
+    for_types = f"To work on only some jobs, use jobkit worker --types {name}"
+    if "," in name:
+        return for_types
+    if "." in name:
+        return f"Did you mean {':'.join(name.rsplit('.', 1))}, or {name}:queue?"
+    return f"Did you mean {name}:queue? {for_types}"
 
 
 def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQueue:
@@ -53,7 +78,7 @@ def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQue
     for flag in ("db", "url", "token"):
         if _source_of(flag) is ParameterSource.COMMANDLINE:
             remedy = "give one of them"
-            if flag == "url":
+            if flag == "url" and is_worker:
                 remedy = "to work through a board, name your handlers with --handlers MODULE instead"
             raise _refusal(f"it opens its own store, so it can't be combined with --{flag}; {remedy}")
 
@@ -117,9 +142,9 @@ def _refuse_contradictions(name: str, queue: JobQueue, *, is_worker: bool) -> No
         "aging": _seconds(options.scheduler.aging_millis),
     }
     for parameter, value in in_force.items():
-        given = click.get_current_context().params[parameter]
+        given: Any = click.get_current_context().params.get(parameter)
         source = _source_of(parameter)
-        if source is ParameterSource.DEFAULT or given == value:
+        if source in {None, ParameterSource.DEFAULT} or given == value:
             continue
         if parameter == "timeout" and is_worker and (value is None or given < value):
             continue
