@@ -24,7 +24,6 @@ from tests.systems import need_program
 pytestmark = pytest.mark.slow
 
 RUNNING, TEACHING = page("docs/running.md"), page("docs/for-teachers.md")
-TASKS = "handlers = {'mail': lambda context: 'sent'}"
 
 
 class Shell:
@@ -94,12 +93,12 @@ def test_the_tokens_open_the_board_for_the_curl_lines(shell):
 
 
 def test_a_worker_opens_the_store_or_goes_through_the_board(shell):
-    (shell.folder / "tasks.py").write_text(TASKS)
+    (shell.folder / "tasks.py").write_text(printed(RUNNING, "# tasks.py"))
     tokens, board = make_tokens(shell)
     shell.start(board, "Ctrl-C stops it.", JOBKIT_DB="sqlite:///jobs.db")
     with closing(open_queue(f"sqlite:///{shell.folder}/jobs.db")) as queue:
         for line in printed(RUNNING, "--token TOKEN").splitlines():
-            job_id = queue.submit("mail")
+            job_id = queue.submit("mail", {"to": "bo"})
             shell.processes.kill(shell.start(line.replace("TOKEN", tokens["W"]), f"{job_id} done"))
         assert queue.stats().by_status["SUCCEEDED"] == 2
 
@@ -120,7 +119,8 @@ def test_gunicorn_serves_the_queue(shell, database, workers):
 def test_a_worker_a_board_and_a_producer_share_the_projects_queue(shell):
     (shell.folder / "shop.py").write_text(printed(RUNNING, "# shop.py"))
     shell.processes.environment["JOBKIT_DB"] = "sqlite:///jobs.db"
-    lines = printed(RUNNING, "--queue shop:queue").splitlines()
+    (shell.folder / "tasks.py").write_text(printed(RUNNING, "# tasks.py"))
+    lines = printed(RUNNING, "board --queue").splitlines()
     worker, _ = (shell.start(line, "max_running_per_tenant=5") for line in lines)
     shell.run("""python -c 'from shop import queue; queue.submit("mail", {"to": "bo"})'""")
     shell.processes.wait_for(worker, "mail to bo")

@@ -25,7 +25,9 @@ RUN_BY = {
     "docs/running.md": dict.fromkeys(
         ["jobkit demo-load", "--token TOKEN", "jobkit token", "curl $U", "--workers 2", "--workers 1"], COMMANDS
     )
-    | dict.fromkeys(["# shop.py", "--queue shop:queue", "proxy_pass"], "tests/recipes/test_production_setup.py")
+    | dict.fromkeys(
+        ["# shop.py", "# tasks.py", "board --queue", "proxy_pass"], "tests/recipes/test_production_setup.py"
+    )
     | {"ExecStart": "tests/recipes/test_systemd_unit.py"},
     "docs/writing-jobs.md": dict.fromkeys(
         ["transaction.atomic", "Session.begin", "transaction_mode", "TransactionTestCase"], APPLICATION

@@ -7,7 +7,7 @@ import json
 import re
 import signal
 import ssl
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing, suppress
 from http.client import HTTPSConnection
 
@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.store]
 
 RUNNING = page("docs/running.md")
 API, PAGES = "--workers 2", "--workers 1"
-WORKER = printed(RUNNING, "--queue shop:queue").splitlines()[0]
+WORKER = printed(RUNNING, "board --queue").splitlines()[0]
 NGINX = """
 daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
 http {
@@ -49,6 +49,7 @@ class Site:
         folder = processes.folder
         processes.environment |= {"URL": database, "SSL_CERT_FILE": str(folder / "jobs.crt")}
         (folder / "shop.py").write_text(printed(RUNNING, "# shop.py"))
+        (folder / "tasks.py").write_text(printed(RUNNING, "# tasks.py"))
         self.tokens, _ = make_tokens(Shell(processes))
         table = processes.run("jobkit", "token", "--name", "calm", "--role", "producer", "--tenants", "calm")
         self.tokens["calm"] = re.search(r"^#.* (\S+)$", table, re.MULTILINE)[1]
@@ -141,6 +142,16 @@ def test_open_requests_leave_threads_free_and_end_with_the_server(processes, dat
     assert "SIGKILL" not in processes.said(site.servers[PAGES])
 
 
+def test_a_child_ends_its_streams_and_exits_when_its_master_dies(processes, database):
+    site = Site(processes, database, "--graceful-timeout 600")
+    stream = site.stream()
+    site.servers[PAGES].kill()
+    until(lambda: not stream.readline())
+    until(lambda: "Worker exiting" in processes.said(site.servers[PAGES]))
+    site.serve(PAGES)
+    assert site.stream().status == 200
+
+
 def test_the_servers_survive_children_that_restart_during_an_outage(processes, database):
     site = Site(processes, database)
     assert site.send("/live/sign-in").status == 200
@@ -178,17 +189,18 @@ def test_more_blocked_submits_than_threads_delay_no_renewal_and_no_health_check(
 
 
 TASKS = """
-import time
+import os, time
 def report(context):
     time.sleep(0.3)
-    if context.lease.job_id.endswith("7") and context.lease.attempt == 1:
+    is_unlucky = context.lease.job_id.endswith("7") and not os.path.exists("healthy")
+    if os.path.exists("outage") or (is_unlucky and context.lease.attempt == 1):
         raise ConnectionError
     return context.lease.token
 handlers = {"report": report}
 """
 # As each hand-out commits, the database itself notes what is running.
 WITNESS = """
-CREATE TABLE public.seen (of_tenant int, of_type int, retries int);
+CREATE TABLE public.seen (of_tenant int, of_type int, retries int, number serial);
 CREATE FUNCTION public.note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
     INSERT INTO public.seen
     SELECT count(*) FILTER (WHERE tenant = NEW.tenant), count(*) FILTER (WHERE type = NEW.type),
@@ -199,6 +211,16 @@ END $$;
 CREATE CONSTRAINT TRIGGER note AFTER UPDATE ON jobkit.jobs INITIALLY DEFERRED FOR EACH ROW
 WHEN (NEW.generation > OLD.generation) EXECUTE FUNCTION public.note();
 """
+
+
+def watch(processes, database):
+    """Write the fleet's handler. Return a queue to look at, and a connection that has the table `seen`."""
+    queue = processes.enter_context(open_queue(database))
+    witness = processes.enter_context(need_library("psycopg").connect(database, autocommit=True))
+    queue.stats(), queue.list_jobs()  # the indexes
+    witness.execute(WITNESS)
+    (processes.folder / "reports.py").write_text(TASKS)
+    return queue, witness
 
 
 class Fleet:
@@ -212,14 +234,16 @@ class Fleet:
         self.workers = {}
         self.reports = []
 
-    def start(self, name):
-        over_http = f"jobkit worker --url {self.site.url} --token {self.site.tokens['W']} --threads 4"
+    def start(self, name, threads=4, lease=3):
+        over_http = f"jobkit worker --url {self.site.url} --token {self.site.tokens['W']}"
         line = over_http if name.startswith("http") else WORKER
-        self.workers[name] = self.site.start(f"{line} --handlers tasks --lease 3 --id {name}")
+        flags = f"--handlers reports --lease {lease} --id {name} --threads {threads}"
+        self.workers[name] = self.site.start(f"{line} {flags}")
 
     def keep_busy_until(self, condition):
         def submit_and_check():
-            if len(self.queue.list_jobs(status="PENDING", type="report")) < 20:
+            # First attempts, which no retry budget holds back.
+            if sum(job.attempts == 0 for job in self.queue.list_jobs(status="PENDING", type="report")) < 20:
                 jobs = [{"type": "report", "priority": n % 3 - 1, "cost": n + 1} for n in range(10)]
                 for who in ("P", "calm"):
                     _, answer = self.site.call(who, "/jobs/batch", jobs=jobs)
@@ -233,14 +257,62 @@ class Fleet:
             lambda: any(job.worker_id.startswith(name) for job in self.queue.list_jobs(status="RUNNING"))
         )
 
+    def wait_until_all_work_at_once(self):
+        def count_working():
+            return len({job.worker_id for job in self.queue.list_jobs(status="RUNNING", type="report")})
+
+        self.keep_busy_until(lambda: count_working() == len(self.workers))
+
+
+@pytest.mark.parametrize("size", [2, 8])
+@pytest.mark.parametrize("way", ["direct", "http"])
+def test_a_fleet_falls_to_the_floor_in_an_outage_and_every_worker_comes_back(processes, database, way, size):
+    site = Site(processes, database, f"--workers {size}" if way == "http" else "")
+    queue, witness = watch(processes, database)
+    (processes.folder / "healthy").touch()
+    fleet = Fleet(site, queue)
+    for number in range(size):
+        fleet.start(f"{way}-{number}", threads=8 // size, lease=30)
+    fleet.wait_until_all_work_at_once()
+
+    def latest_totals():
+        return {total for (total,) in witness.execute("SELECT of_type FROM seen ORDER BY number DESC LIMIT 10")}
+
+    (processes.folder / "outage").touch()
+    fleet.keep_busy_until(lambda: latest_totals() == {1})
+    (processes.folder / "outage").unlink()
+    fleet.wait_until_all_work_at_once()
+    fleet.keep_busy_until(lambda: 8 in latest_totals())
+    assert witness.execute("SELECT max(of_type) FROM seen").fetchone() == (8,)
+
+
+def hold_a_transaction_open(site, database):
+    """Run a job, and renew its lease, while 80 submits fail behind an open transaction that rolls back."""
+    with (
+        open_queue(database, limits=Limits(max_queued_per_tenant=1000)) as queue,
+        ThreadPoolExecutor(80) as threads,
+        need_library("psycopg").connect(database) as application,
+    ):
+        job_id = queue.submit("export", tenant="bolt")
+        lease = queue.poll("w", 15_000, types=["export"])
+        queue.submit("export", connection=application)
+        submits = [threads.submit(site.call, "calm", "/jobs", type="export") for _ in range(80)]
+
+        def renew_and_check():
+            assert site.call("W", f"/jobs/{job_id}/renew", generation=1, leaseMillis=15_000)[0] == 200
+            assert site.send("/healthz").status == 200
+            return not wait(submits, timeout=0.5).not_done
+
+        until(renew_and_check)
+        application.rollback()
+        assert {submit.result()[0] for submit in submits} == {503}
+        queue.complete(job_id, lease.token, lease.token)
+    return job_id
+
 
 def test_a_soak_with_a_flood_kills_and_restarts_loses_no_job_and_exceeds_no_limit(processes, database):
     site = Site(processes, database)
-    queue = processes.enter_context(open_queue(database))
-    witness = processes.enter_context(need_library("psycopg").connect(database, autocommit=True))
-    queue.stats(), queue.list_jobs()  # the indexes
-    witness.execute(WITNESS)
-    (processes.folder / "tasks.py").write_text(TASKS)
+    queue, witness = watch(processes, database)
 
     mail = {"type": "mail", "payload": {"to": "bo"}}
     assert site.call("P", "/jobs/batch", jobs=[mail] * 999)[0] == 200
@@ -260,6 +332,8 @@ def test_a_soak_with_a_flood_kills_and_restarts_loses_no_job_and_exceeds_no_limi
         fleet.wait_until_working(name)
         processes.kill(fleet.workers[name])
         fleet.start(name)
+    fleet.wait_until_working("http")
+    fleet.reports.append(hold_a_transaction_open(site, database))
     for stop in (signal.SIGTERM, signal.SIGKILL):
         fleet.wait_until_working("http")
         for server, process in site.servers.items():
@@ -276,6 +350,15 @@ def test_a_soak_with_a_flood_kills_and_restarts_loses_no_job_and_exceeds_no_limi
         "WHERE datname = current_database() AND application_name = 'jobkit'"
     )
     queue.close()
+    (processes.folder / "healthy").touch()
+    calm_from = len(fleet.reports)
+
+    def successful_workers():
+        new_jobs = fleet.reports[calm_from:]
+        done = [job.id for job in queue.list_jobs(status="SUCCEEDED", type="report") if job.id in new_jobs]
+        return {queue.history(job_id)[-1].worker_id for job_id in done}
+
+    fleet.keep_busy_until(lambda: successful_workers() == set(Fleet.NAMES))
 
     until(lambda: queue.stats().by_status["SUCCEEDED"] == 1001 + len(fleet.reports), 2 * PATIENCE)
     assert queue.stats().attempts_expired > 0

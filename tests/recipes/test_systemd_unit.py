@@ -42,6 +42,7 @@ def service():
 def start(processes, service, tasks):
     """Run ExecStart, with the test's folder as the working directory."""
     (processes.folder / "tasks.py").write_text(tasks)
+    (processes.folder / "shop.py").write_text(printed(PAGE, "# shop.py"))
     (processes.folder / ".venv").symlink_to(sys.prefix)
     command = service["ExecStart"].replace(service["WorkingDirectory"], ".")
     variables = [service["Environment"], re.search("`(JOBKIT_DB=.*?)`", PAGE)[1]]
@@ -52,6 +53,7 @@ def test_a_stop_finishes_one_job_and_releases_the_other_before_the_timeout(proce
     with open_queue(f"sqlite:///{processes.folder}/jobs.db") as queue:
         short, endless = queue.submit_many(["convert", "hang"])
         worker = start(processes, service, TASKS)
+        processes.wait_for(worker, "max_running_per_tenant=5")
         processes.wait_for(worker, "converting")
         processes.wait_for(worker, "hanging")
 
