@@ -11,6 +11,7 @@ story.py explains plans, points and moves. search.py calls `Search.run`, or `Sea
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import chain
 from typing import NamedTuple
 
 from jobqueue.testing import midnight
@@ -75,10 +76,8 @@ class Search:
             if tried == self.bounds.max_stories:
                 return self._report(plain, list(failed.values()), tried, stopped_at=len(plan))
 
-            run = self.player.play(plan)
+            run = self._play(plan, expected_points)
             tried += 1
-            if run.story.points[: len(expected_points)] != expected_points:
-                raise self.player.other_steps_error()
             if run.story.failure is None:
                 branches.append(self._extensions(run))
             else:
@@ -89,9 +88,29 @@ class Search:
                 f"{self.name}: {' or '.join(self.bounds.faults)} can strike nowhere, so the test can't fail. "
                 "An overlap needs two jobs."
             )
+        self._try_variants(plain, failed)
         if not failed and CRASH in self.bounds.faults and self.player.findings.reads_clock_at:
             midnight.check(self.player.runner, plain)
         return self._report(plain, list(failed.values()), tried)
+
+    def _play(self, plan: Plan, expected_points: list[Point]) -> Run:
+        run = self.player.play(plan)
+        if run.story.points[: len(expected_points)] != expected_points:
+            raise self.player.other_steps_error()
+        return run
+
+    def _try_variants(self, plain: Story, failed: dict[frozenset[str], Story]) -> None:
+        """Repeat each single error and lost reply with the library's other classes; add failures to `failed`.
+
+        They repeat stories that have been counted, so they don't count again.
+        """
+        moves = dict.fromkeys(chain.from_iterable(point.moves for point in plain.points))
+        for plan, expected_points in _extended((), plain.points, [move for move in moves if ":" in move]):
+            kinds = frozenset(faults_of(plan))
+            if kinds.issubset(self.bounds.faults) and kinds not in failed:
+                story = self._play(plan, expected_points).story
+                if story.failure is not None:
+                    failed[kinds] = story
 
     def replay(self, plan: Plan) -> Report:
         """Run one given plan instead of searching, and return its report."""

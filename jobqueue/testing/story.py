@@ -82,6 +82,7 @@ class Line:
         fake: the name of the fake that the step calls, if the test watches it by hand.
         key: the idempotency key of that call, or of an accepted request. Set in the same runs as `changed`.
         doubtful_key_name: the name of a fake's `key`, if that name has other uses too, as `client_token` has.
+        error_class: what the step raised, if its fault is a variant (see workers/fault_errors.py).
     """
 
     words: str
@@ -98,6 +99,7 @@ class Line:
     fake: str = ""
     key: str = ""
     doubtful_key_name: str = ""
+    error_class: str = ""
 
     def is_same_attempt(self, other: "Line") -> bool:
         """Return whether both lines belong to one attempt at one job."""
@@ -177,7 +179,7 @@ class Story:
 
 def faults_of(plan: Plan) -> tuple[str, ...]:
     """Return a plan's faults, in order."""
-    return tuple(ERROR if move == UNAVAILABLE else move for _, move in plan if move != SWITCH)
+    return tuple(ERROR if move == UNAVAILABLE else move.partition(":")[0] for _, move in plan if move != SWITCH)
 
 
 def plan_text(plan: Plan) -> str:
@@ -187,7 +189,7 @@ def plan_text(plan: Plan) -> str:
 
 def read_plan(text: str) -> Plan:
     """Parse a text such as "zombie@2 switch@4" into a plan; the inverse of `plan_text`."""
-    any_move = "|".join([*ALL_FAULTS, UNAVAILABLE, SWITCH])
+    any_move = "|".join([*ALL_FAULTS, UNAVAILABLE, SWITCH, rf"(?:{ERROR}|{LOST_REPLY}):[\w.]+"])
     words = text.removeprefix(UNWATCHED).split()
     moves = {}
     for word in words:

@@ -43,7 +43,7 @@ def run_pytest(folder, *arguments, **environment):
     )
 
 
-@pytest.mark.parametrize("name", ["django", "sqlalchemy", "services", "queues"])
+@pytest.mark.parametrize("name", ["django", "sqlalchemy", "services", "queues", "error_classes"])
 def test_on_sqlite(name):
     done = run_pytest(PROJECT, f"jobs_{name}.py", SHOP_POSTGRES="")
     assert done.returncode == 0, done.stdout + done.stderr

@@ -9,6 +9,7 @@ When a job calls `db.execute(...)`, the call passes through three layers:
 
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import replace
 from functools import partial
 from typing import Any, Self
 
@@ -21,6 +22,7 @@ from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CrashTestError, Line
 from jobqueue.testing.workers.attempt import Attempt, stepping_attempt
+from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.proxy import Proxy
 from jobqueue.testing.workers.watching import Watcher
 from jobqueue.testing.workers.wording import call_words
@@ -44,6 +46,8 @@ def open_connection(
         tables.changes_unseen = True  # these connections don't report a CREATE TABLE
         if world.options.uses_unusual_ids and attempt:
             engine.rewrite_sql = tables.with_unusual_id
+        if watcher.errors == FaultErrors():  # the test has named no error with `raises`
+            watcher = replace(watcher, errors=engine.errors())
 
     if attempt is None:
         tests_cleanup.callback(engine.close)

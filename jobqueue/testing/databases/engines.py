@@ -11,6 +11,7 @@ from weakref import WeakSet
 
 from jobqueue.testing.databases.locks import NO_WAIT, POSTGRES, SQLITE, in_savepoint, is_lock_error
 from jobqueue.testing.databases.sql import first_word
+from jobqueue.testing.workers.fault_errors import FaultErrors
 
 if TYPE_CHECKING:
     from jobqueue.testing.story import Line
@@ -37,6 +38,10 @@ class Engine:
         self.cursors: WeakSet[Any] = WeakSet()
         self.uncommitted_steps: list[Line] = []
         self.rewrite_sql: Callable[[str], str] | None = None
+
+    def errors(self) -> FaultErrors:
+        """Return what faults raise: the built-in errors, and as a variant the driver's own."""
+        return FaultErrors(either_way=(self.connection.OperationalError,))
 
     def database_name(self) -> DatabaseName:
         """Return which database the connection leads to."""
@@ -77,6 +82,13 @@ class Engine:
 
 class Sqlite(Engine):
     """A connection of `sqlite3`."""
+
+    def errors(self) -> FaultErrors:
+        """Return what faults raise. A file loses no reply, so a job can repeat a call that found it locked."""
+        locked = self.connection.OperationalError("database is locked")
+        locked.sqlite_errorcode = 5
+        locked.sqlite_errorname = "SQLITE_BUSY"
+        return FaultErrors(before=(locked,))
 
     def database_name(self) -> DatabaseName:
         """Return the main database's file, which is "" in memory."""

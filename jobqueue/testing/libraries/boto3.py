@@ -11,7 +11,13 @@ from collections.abc import Callable
 from typing import Any
 
 from botocore.client import BaseClient
-from botocore.exceptions import EndpointConnectionError, ReadTimeoutError
+from botocore.exceptions import (
+    ClientError,
+    ConnectionClosedError,
+    ConnectTimeoutError,
+    EndpointConnectionError,
+    ReadTimeoutError,
+)
 
 from jobqueue.testing.libraries.aws_entries import entries_of, host_of, is_mocked_or_local
 from jobqueue.testing.outside.effects import MAIL, Effect, Fields
@@ -25,8 +31,13 @@ from jobqueue.testing.workers.attempt import in_job, running_attempt
 from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.wording import call_words
 
+_TIMEOUT = ReadTimeoutError(endpoint_url="AWS")
+_SERVER_ERROR = {"Error": {"Code": "InternalError", "Message": ""}, "ResponseMetadata": {"HTTPStatusCode": 500}}
 _ERRORS = FaultErrors(
-    on_error=EndpointConnectionError(endpoint_url="AWS"), on_lost_reply=ReadTimeoutError(endpoint_url="AWS")
+    on_error=EndpointConnectionError(endpoint_url="AWS"),
+    on_lost_reply=_TIMEOUT,
+    before=(ConnectTimeoutError(endpoint_url="AWS"),),
+    either_way=(_TIMEOUT, ConnectionClosedError(endpoint_url="AWS"), ClientError(_SERVER_ERROR, "AWS")),
 )
 # An operation whose name starts with one of these changes nothing.
 _READS = ("Get", "Head", "List", "Describe", "Query", "Scan", "Select", "BatchGet", "TransactGet", "AssumeRole")

@@ -9,6 +9,7 @@ the cache is restored after each run.
 """
 
 import pickle
+import sys
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -34,6 +35,14 @@ def install(hooks: Hooks) -> None:
         hooks.wrap(LocMemCache, method, partial(_call, method))
 
 
+def _errors() -> FaultErrors:
+    """Return the built-in errors, and those of Redis if the project has imported it and so can catch them."""
+    kinds: tuple[type[Exception], ...] = (ConnectionError, TimeoutError)
+    if redis := sys.modules.get("redis"):
+        kinds += (redis.ConnectionError, redis.TimeoutError)
+    return FaultErrors(on_error=ConnectionError, on_lost_reply=TimeoutError, either_way=kinds)
+
+
 def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args: Any, **kwargs: Any) -> Any:
     """Stand in for the cache's `method`. `real` is the original, and the other arguments are the call's own."""
     values = cache._cache  # noqa: SLF001 - a cache can't list its keys
@@ -47,7 +56,9 @@ def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args
     # A read gets every fault but the lost reply, because for a read that is the same as an error.
     faults = (CRASH, ERROR, ZOMBIE) if reads else FAULTS
     tags = [Tag.READ] if reads else []
-    with world.step(name, words, FaultErrors(), subject=CACHE, tags=tags, faults=faults) as line:
+    with world.step(
+        name, words, world.per_search(CACHE, _errors), subject=CACHE, tags=tags, faults=faults
+    ) as line:
         keys = list(values) if method == "clear" else _keys_written(cache, method, args, kwargs)
         with world.tracking_changes(line, [_entry(values, timeouts, key) for key in keys]):
             result = real(cache, *args, **kwargs)

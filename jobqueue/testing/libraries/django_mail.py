@@ -19,7 +19,9 @@ from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
-_ERRORS = FaultErrors.both(smtplib.SMTPServerDisconnected)
+_ERRORS = FaultErrors.both(smtplib.SMTPServerDisconnected)._replace(
+    before=(TimeoutError, ConnectionRefusedError, smtplib.SMTPConnectError(421, b"try again later"))
+)
 
 
 def install(hooks: Hooks) -> None:
@@ -53,7 +55,7 @@ def _send(world: World, real: Callable[..., Any], backend: Any, email_messages: 
                     sent += 1
                     fields = flat({"to": to, "subject": subject, **_contents(message)})
                     world.record_effect(line, Effect(MAIL, "", fields))
-        except smtplib.SMTPException:
+        except OSError:  # also any SMTPException
             # An injected error bypasses the backend, so honour its option here. Django 6.1 renamed it.
             if not (vars(backend).get("fail_silently") or vars(backend).get("_fail_silently")):
                 raise

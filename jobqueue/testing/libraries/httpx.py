@@ -24,7 +24,7 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 
 def install(hooks: Hooks) -> None:
     """Hook httpx."""
-    hooks.errors["httpx"] = FaultErrors(on_error=httpx.ConnectError, on_lost_reply=httpx.ReadTimeout)
+    hooks.errors["httpx"] = _errors(request=None)
     hooks.wrap(httpx.Client, "send", _send)
     hooks.wrap(httpx.AsyncClient, "send", _send_async)
 
@@ -62,15 +62,23 @@ def _unavailable(request: Any) -> Any:
     return response
 
 
+def _errors(request: Any) -> FaultErrors:
+    timeout = httpx.ReadTimeout("no reply", request=request)
+    unsent = (httpx.ConnectTimeout, httpx.PoolTimeout, httpx.WriteTimeout)
+    broken = (httpx.ReadError, httpx.RemoteProtocolError)
+    return FaultErrors(
+        on_error=httpx.ConnectError("no connection", request=request),
+        on_lost_reply=timeout,
+        before=tuple(kind("not sent", request=request) for kind in unsent),
+        either_way=(timeout, *(kind("no reply", request=request) for kind in broken)),
+    )
+
+
 def _step(world: World, client: Any, request: Any) -> AbstractContextManager[http.Exchange]:
     try:
         body = request.content
     except httpx.RequestNotRead:  # a streamed upload
         body = request.stream
-    errors = FaultErrors(
-        on_error=httpx.ConnectError("no connection", request=request),
-        on_lost_reply=httpx.ReadTimeout("no reply", request=request),
-    )
     # A 503 is simulated above the transport, where a retrying one couldn't handle it. So then none is injected.
     transport_retries_503 = guesses.is_retrying_transport(type(getattr(client, "_transport", None)).__name__)
     return http.request(
@@ -79,6 +87,6 @@ def _step(world: World, client: Any, request: Any) -> AbstractContextManager[htt
         str(request.url),
         request.headers,
         body,
-        errors=errors,
+        errors=_errors(request),
         retries_503=transport_retries_503,
     )

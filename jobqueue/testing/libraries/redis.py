@@ -41,7 +41,11 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.wording import returned
 
 REDIS = "redis"
-_ERRORS = FaultErrors(on_error=redis.ConnectionError, on_lost_reply=redis.TimeoutError)
+_ERRORS = FaultErrors(
+    on_error=redis.ConnectionError,
+    on_lost_reply=redis.TimeoutError,
+    either_way=(redis.ConnectionError, redis.TimeoutError),
+)
 _ADDRESS_OPTIONS = ("host", "port", "path", "db", "username", "password", "server")
 # These commands change more than the keys that they name.
 _BEYOND_KEYS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}

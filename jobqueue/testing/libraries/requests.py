@@ -13,7 +13,12 @@ from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
-_ERRORS = FaultErrors(on_error=requests.ConnectionError, on_lost_reply=requests.ReadTimeout)
+_ERRORS = FaultErrors(
+    on_error=requests.ConnectionError,
+    on_lost_reply=requests.ReadTimeout,
+    before=(requests.ConnectTimeout,),
+    either_way=(requests.ConnectionError, requests.ReadTimeout),
+)
 
 
 def install(hooks: Hooks) -> None:

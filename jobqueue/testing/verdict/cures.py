@@ -19,7 +19,17 @@ from jobqueue.testing.verdict.idioms import IDIOMS, idioms_of
 def advice_for(story: Story, plain: Story) -> list[str]:
     """Return a report's advice: by this file's rules, or by advice.py's if the job uses no hooked library."""
     uses_libraries = any(step.subject for step in plain.steps)  # a fake's step has no subject
-    return cures(story, plain) if uses_libraries else advice(story, plain)
+    found = cures(story, plain) if uses_libraries else advice(story, plain)
+    return [*_guessed_from_class(story), *found]
+
+
+def _guessed_from_class(story: Story) -> list[str]:
+    """Return advice if the run raised one of a library's other errors; otherwise []."""
+    for step in story.steps:
+        if step.error_class:
+            when = "without any effect" if step.fault == ERROR else "after it took effect"
+            return [f"{named(step)} can raise {step.error_class} {when}. Check how the job handles that class."]
+    return []
 
 
 def cures(story: Story, plain: Story) -> list[str]:

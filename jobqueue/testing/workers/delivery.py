@@ -122,13 +122,14 @@ class Delivery:
             else:
                 break
 
-        if move is not None:
-            attempt.got_injected_error = True
+        if move is None:
+            return
+        attempt.got_injected_error = True
         if move == UNAVAILABLE:
             line.fault = ERROR
             line.tags |= {UNAVAILABLE}
         else:
-            line.fault = move
+            line.fault, _, line.error_class = move.partition(":")
 
     def _possible_moves(self, attempt: Attempt, faults: tuple[str, ...]) -> tuple[str, ...]:
         """Return the faults and switches that are possible before a step, given those that its kind allows."""

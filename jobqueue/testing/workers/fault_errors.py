@@ -2,11 +2,14 @@
 
 A job catches its client's own exceptions, so each library's hooks name them, as in
 `FaultErrors(on_error=requests.ConnectionError, on_lost_reply=requests.ReadTimeout)`.
+
+But a class rarely says whether a call took effect. So the hooks also name the library's other classes, and each
+becomes a *variant* of a fault, with a move such as "error:requests.ConnectTimeout".
 """
 
 from typing import NamedTuple, Self
 
-from jobqueue.testing.story import ERROR, Line
+from jobqueue.testing.story import ERROR, LOST_REPLY, Line
 
 Raises = type[BaseException] | BaseException | None
 """An exception or its class. None asks for the built-in default."""
@@ -18,19 +21,36 @@ class FaultErrors(NamedTuple):
     Attributes:
         on_error: for a call that fails without an effect; by default `ConnectionError`.
         on_lost_reply: for a call that takes effect and then fails; by default `TimeoutError`.
+        before: other errors that the client raises only if the call had no effect.
+        either_way: the errors that it raises with or without an effect.
     """
 
     on_error: Raises = None
     on_lost_reply: Raises = None
+    before: tuple[Raises, ...] = ()
+    either_way: tuple[Raises, ...] = ()
 
     @classmethod
     def both(cls, raises: Raises) -> Self:
         """Return the errors of a client that raises the same for both faults."""
         return cls(on_error=raises, on_lost_reply=raises)
 
+    def variants(self, faults: tuple[str, ...]) -> dict[str, Raises]:
+        """Return the other errors that these faults can raise, by their moves."""
+        found: dict[str, Raises] = {}
+        for fault, usual, others in (
+            (ERROR, self.on_error, self.before + self.either_way),
+            (LOST_REPLY, self.on_lost_reply, self.either_way),
+        ):
+            if fault in faults:
+                found |= {f"{fault}:{_name_of(other)}": other for other in others if other is not usual}
+        return found
+
     def exception_for(self, step: Line) -> BaseException:
         """Return the exception to raise for a step's fault."""
         raises = self.on_error if step.fault == ERROR else self.on_lost_reply
+        if step.error_class:
+            raises = self.variants((ERROR, LOST_REPLY))[f"{step.fault}:{step.error_class}"]
         if isinstance(raises, BaseException):
             return raises.with_traceback(None)  # the same object can have been raised before
 
@@ -40,3 +60,9 @@ class FaultErrors(NamedTuple):
             return kind(step.name)
         except TypeError:  # many clients' exceptions want a request and a response, so skip `__init__`
             return kind.__new__(kind, step.name)
+
+
+def _name_of(raises: Raises) -> str:
+    """Return an error's package and class, such as "redis.TimeoutError"."""
+    kind = raises if isinstance(raises, type) else type(raises)
+    return f"{kind.__module__.partition('.')[0]}.{kind.__name__}".removeprefix("builtins.")

@@ -102,7 +102,9 @@ class Watcher:
             503         the block runs, and must make up the reply instead of calling
             lost reply  the block runs, and the injected error replaces its result or its exception
         """
-        self.delivery.begin_step(attempt, line, faults)  # this sets `line.fault`
+        self.delivery.begin_step(
+            attempt, line, (*faults, *self.errors.variants(faults))
+        )  # this sets `line.fault`
         if line.fault == ERROR and UNAVAILABLE not in line.tags:
             line.outcome = "raises; no effect"
             self.delivery.end_step(attempt, line)
