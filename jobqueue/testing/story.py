@@ -83,6 +83,7 @@ class Line:
         key: the idempotency key of that call, or of an accepted request. Set in the same runs as `changed`.
         doubtful_key_name: the name of a fake's `key`, if that name has other uses too, as `client_token` has.
         error_class: what the step raised, if its fault is a variant (see workers/fault_errors.py).
+        content_hash: tells apart writes to a file that have the same words.
     """
 
     words: str
@@ -100,6 +101,7 @@ class Line:
     key: str = ""
     doubtful_key_name: str = ""
     error_class: str = ""
+    content_hash: int | None = None
 
     def is_same_attempt(self, other: "Line") -> bool:
         """Return whether both lines belong to one attempt at one job."""

@@ -171,3 +171,16 @@ def test_the_replay_ignores_what_the_search_ignored():
     report = crash_test(body, auto=True, ignore=["log", "POST a.test", "POST b.test"] * 5).report()
     decorator = eval(str(report).partition("Replay: @")[2])  # noqa: S307 - as a user pastes it
     assert decorator(body).report().story.differences == report.story.differences
+
+
+def test_of_two_writes_of_one_size_the_duplicate_is_marked():
+    def export(folder):
+        for batch in "01":
+            if not (folder / batch).exists():
+                with (folder / "out.csv").open("a") as file:
+                    file.write(f"row {batch}\n")
+                (folder / batch).touch()
+
+    test = crash_test(lambda trial: trial.run(lambda: export(trial.folder)), auto=True, faults=["crash"])
+    writes = [line for line in str(test.report()).splitlines() if "bytes to out.csv" in line]
+    assert ["<-- again" in line for line in writes] == [False, True, False]

@@ -105,6 +105,7 @@ class _SteppingFile(io.FileIO):
         words = f"write {len(data)} bytes to {name}"
         with file_step(world, "write file", words) as line:
             line.changed = True
+            line.content_hash = hash(bytes(data))
             return super().write(data)
 
     def truncate(self, size: int | None = None, /) -> int:

@@ -16,10 +16,16 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
     then ignored, so a sub-task that was submitted twice counts as one job.
     """
     by_job = not story.differences
-    usual_by_site: dict[object, Counter[str]] = defaultdict(Counter)  # the counts, by a call's words
+    # Content that only one of the runs has can hold a time or an id, so it says nothing.
+    stable = {step.content_hash for step in plain.lines} & {step.content_hash for step in story.lines}
+
+    def call_of(step: Line) -> object:
+        return step.words, step.content_hash if step.content_hash in stable else None
+
+    usual_by_site: dict[object, Counter[object]] = defaultdict(Counter)  # the counts, by call
     for step in plain.lines:
         if step.changed:
-            usual_by_site[_site(step, by_job=by_job)][step.words] += 1
+            usual_by_site[_site(step, by_job=by_job)][call_of(step)] += 1
 
     earlier: dict[object, list[Line]] = defaultdict(list)
     first_of = {}
@@ -27,9 +33,9 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
         site = _site(step, by_job=by_job)
         usual = usual_by_site[site]
         is_in_loop = usual.total() > 1  # then other arguments are just the next item, and no repeat
-        same_calls = earlier[site, step.words if is_in_loop else None]
+        same_calls = earlier[site, call_of(step) if is_in_loop else None]
         # The words can hold ids that differ between runs. Then the line's most frequent call is the measure.
-        allowed = usual[step.words] or max(usual.values(), default=1)
+        allowed = usual[call_of(step)] or max(usual.values(), default=1)
         if len(same_calls) >= allowed:
             first_of[step] = same_calls[0]
         same_calls.append(step)
