@@ -37,8 +37,8 @@ def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> s
     if line is None:
         return ""
     name = line.function if line.function.isidentifier() else "Your code"
-    if broken.gave_none and never_returns(lines, name) and not never_returns(solution, name):
-        return f"{name} never returns a value, so it returns None."
+    if broken.gave_none and not never_returns(solution, name) and (cause := _forgotten_return(lines, name)):
+        return cause
     if not broken.how.startswith(How.CRASHED):
         return next((f"{name} {cause}" for message, cause in SQL_CAUSES.items() if message in broken.got), "")
     if "FrozenInstanceError" in broken.got:
@@ -51,6 +51,20 @@ def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> s
             if never_returns(lines, callee):
                 return f"{callee} never returns a value, so {name} gets None from it."
     return f"{name} stops with an error. {broken.got}"
+
+
+def _forgotten_return(lines: Sequence[str], name: str) -> str:
+    """Return a sentence if this function, or the wrapper of its decorator, never returns a value; else ""."""
+    if never_returns(lines, name):
+        return f"{name} never returns a value, so it returns None."
+    functions = {node.name: node for node in statements(tuple(lines)) if isinstance(node, FUNCTIONS)}
+    decorators = functions[name].decorator_list if name in functions else []
+    for decorator in map(last_name, decorators):
+        last_statement = functions[decorator].body[-1] if decorator in functions else None
+        match last_statement:
+            case ast.Return(value=ast.Name(id=wrapper)) if never_returns(lines, wrapper):
+                return f"{wrapper}, in the decorator of {name}, never returns a value. So the call gives None."
+    return ""
 
 
 def _calls_with_used_results(lines: Sequence[str], number: int) -> Iterator[str]:

@@ -249,6 +249,8 @@ class Progress:
         """Return what to say when there is no next exercise."""
         if all(self.has_passed(name) for name in ids):
             return "All exercises are done."
+        if self.last == OWN_QUEUE_ID:
+            return "Your queue is finished. For what comes next: jobkit progress"
         return "That was the last exercise. For what comes next: jobkit progress"
 
     def has_passed(self, exercise: str) -> bool:
