@@ -30,7 +30,7 @@ from lesson.workplace import folder
 
 _RAN_TO_ITS_END = (0, 1)
 """The exit codes of a check that didn't have to stop the answer. Any other answer could hang the kernel."""
-_NOT_RUN = "This answer wasn't run in the notebook, so its names here are as they were.\n\n"
+_NOT_RUN = "This answer wasn't run in the notebook, because it could hang. Other cells see the old one.\n\n"
 _WRITTEN: dict[Path, str] = {}
 """The text that this kernel last wrote to each answer file. Any other content is backed up first."""
 

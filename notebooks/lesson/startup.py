@@ -15,6 +15,14 @@ def _explain_errors() -> None:
     cell_errors["explain_errors"](globals()["get_ipython"]())
 
 
+def _exercise(line: str, cell: str) -> object:
+    """Stand in for `%%exercise` after a restart. Below a long cell, nobody would see that it's unknown."""
+    from lesson.magic import exercise  # noqa: PLC0415 - only a kernel with an exercise loads the kit
+
+    return exercise(line, cell)
+
+
 if "get_ipython" in globals():
     _explain_errors()
-del _explain_errors
+    globals()["get_ipython"]().register_magic_function(_exercise, magic_kind="cell", magic_name="exercise")
+del _explain_errors, _exercise

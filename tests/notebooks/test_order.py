@@ -91,6 +91,7 @@ shell = InteractiveShell.instance(colors="nocolor")
 shell.safe_execfile("lesson/startup.py", shell.user_ns, raise_exceptions=True)
 for cell in ("lesson.quiz()", "1 / 0"):
     assert not shell.run_cell(cell, store_history=True).success
+shell.run_cell("%%exercise nothing\\npass")
 """
 
 
@@ -103,3 +104,4 @@ def test_a_new_shell_explains_before_anything_is_imported(tmp_path, monkeypatch)
     assert "This cell needs `lesson` from a cell above" in said
     assert "NameError" not in said
     assert "ZeroDivisionError: division by zero" in said
+    assert "There is no exercise 'nothing'" in said

@@ -10,7 +10,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.progress_file import Progress
-from tests.exercises.own_queue_stages import after_task
+from tests.exercises.own_queue_stages import after_task, with_a_deque
 from tests.patience import PATIENCE, until
 from webui import create_app
 from webui.workbench import revisions
@@ -113,7 +113,10 @@ def test_an_error_or_an_endless_loop_is_shown_with_its_line(line, said):
 
 @pytest.mark.parametrize(
     ("source", "said", "leases", "waits"),
-    [(after_task(7), "dead: This run broke a rule", 2, 0), (FINISHED, "ok: Only one thread got the job", 1, 1)],
+    [
+        (after_task(7), "dead: This run fails a check", 2, 0),
+        (FINISHED, "ok: Only one thread got the job", 1, 1),
+    ],
     ids=["no lock", "lock"],
 )
 def test_two_polls_race_until_one_has_to_wait_for_the_lock(source, said, leases, waits):
@@ -122,6 +125,24 @@ def test_two_polls_race_until_one_has_to_wait_for_the_lock(source, said, leases,
     assert ending_of(frames).startswith(said)
     assert len({row.thread for row in rows if row.text.startswith("→ J1")}) == leases
     assert len([row for row in rows if row.text.startswith("B waits")]) == waits
+
+
+def test_a_race_that_ends_in_an_error_is_not_called_a_second_hand_out():
+    source = with_a_deque(7)
+    frames = record_race(EXERCISE, Answer(source, FILE), runner.run(EXERCISE, source.encode(), FILE))
+    assert ending_of(frames).startswith("dead: In this run, your code raised an error. A: ValueError")
+
+
+def test_a_worker_can_pay_until_the_learner_stops_the_bank():
+    frames = frames_of(after_task(3), 4)
+    position = next(index for index, frame in enumerate(frames) if frame.button)
+    assert not frames[position].workers[0].calls_in_vain
+    assert frames[position + 1].workers[0].calls_in_vain
+
+
+def test_a_scene_keeps_what_the_answer_printed():
+    frames = frames_of(changed(2, "job.attempts += 1", "job.attempts += 1; print(job.id)"), 2)
+    assert frames[-1].printed.split() == ["J1", "J2", "J1"]
 
 
 class Tab:

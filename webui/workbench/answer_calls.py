@@ -74,7 +74,6 @@ class AnswerCalls:
         self._session = session
         self._clock = clock
         self._lines = lines_of(session.answer.source)
-        self._line: SourceLine | None = None  # where the last call ended
         self._remote = RemoteQueue(
             session.ask, clock, session.answer.source, INTERFACE, INTERFACE.policy_args(policy)
         )
@@ -88,9 +87,9 @@ class AnswerCalls:
         """Submit a job that is ready now, and return its id."""
         job_id = self._call("submit", job.type, job.payload, job.priority, None)
         if not isinstance(job_id, str) or not re.fullmatch(r"J[0-9]{1,6}", job_id):
-            raise self._returned("submit", _shown(job_id), "It has to return an id, such as 'J1'.")
+            raise _returned("submit", _shown(job_id), "It has to return an id, such as 'J1'.")
         if job_id in self.jobs:
-            raise self._returned("submit", f"{job_id} twice", "Each job needs its own id.")
+            raise _returned("submit", f"{job_id} twice", "Each job needs its own id.")
         self.jobs[job_id] = job
         self.calls.append(Call(f"submit {job.type}", job_id))
         return job_id
@@ -98,16 +97,16 @@ class AnswerCalls:
     def view(self, job_id: str) -> JobView:
         """Return a job's status, attempts and time as the learner's view has them."""
         record = self._call("view", job_id)
-        status = self._field("view", record, "status", str)
+        status = _field("view", record, "status", str)
         if status not in JobStatus.__members__:
-            raise self._returned("view", f"the status {_shown(status)}", "That isn't a JobStatus.")
+            raise _returned("view", f"the status {_shown(status)}", "That isn't a JobStatus.")
         return JobView(
             id=job_id,
             type=self.jobs[job_id].type,
             priority=self.jobs[job_id].priority,
             status=JobStatus(status),
-            attempts=self._field("view", record, "attempts", int),
-            next_run_at=self._field("view", record, "next_run_at", int),
+            attempts=_field("view", record, "attempts", int),
+            next_run_at=_field("view", record, "next_run_at", int),
             last_error=record.fields.get("last_error"),
         )
 
@@ -116,18 +115,18 @@ class AnswerCalls:
         record = self._call("poll", worker_id, lease_millis)
         if record is None:
             return None
-        job_id = self._field("poll", record, "job_id", str)
+        job_id = _field("poll", record, "job_id", str)
         if job_id not in self.jobs:
-            raise self._returned("poll", f"the job_id {_shown(job_id)}", "No submit has returned that id.")
+            raise _returned("poll", f"the job_id {_shown(job_id)}", "No submit has returned that id.")
 
         now = self._clock.now()
         job = self.jobs[job_id]
         for name, wanted in ("type", job.type), ("payload", job.payload), ("lease_until", now + lease_millis):
-            found = self._field("poll", record, name, type(wanted))
+            found = _field("poll", record, name, type(wanted))
             if found != wanted:
                 asked = f"{worker_id} polled at {now}, with lease_millis {lease_millis}."
                 why = asked if name == "lease_until" else f"{job_id} was submitted with {wanted!r}."
-                raise self._returned("poll", f"the {name} {_shown(found)}", why)
+                raise _returned("poll", f"the {name} {_shown(found)}", why)
 
         generation = len(self.hand_outs_of(job_id)) + 1
         lease = Lease(
@@ -135,12 +134,12 @@ class AnswerCalls:
             token_of(job_id, generation),
             job.type,
             job.payload,
-            attempt=self._field("poll", record, "attempt", int),
+            attempt=_field("poll", record, "attempt", int),
             lease_until=now + lease_millis,
             worker_id=worker_id,
             generation=generation,
         )
-        self.hand_outs.append(HandOut(now, lease, self._field("poll", record, "token", str)))
+        self.hand_outs.append(HandOut(now, lease, _field("poll", record, "token", str)))
         self.calls.append(Call(f"{worker_id}: poll", job_id))
         return replace(lease, payload="fine") if job_id in self.fixed else lease
 
@@ -156,8 +155,8 @@ class AnswerCalls:
         """Return the ids of the dead letters."""
         records = self._call("dead_letters")
         if not isinstance(records, list | tuple):
-            raise self._returned("dead_letters", _shown(records), "It has to return a list.")
-        job_ids = [self._field("dead_letters", record, "id", str) for record in records]
+            raise _returned("dead_letters", _shown(records), "It has to return a list.")
+        job_ids = [_field("dead_letters", record, "id", str) for record in records]
         self.calls.append(Call("dead_letters", excerpt(", ".join(job_ids), 12) or "[]"))
         return job_ids
 
@@ -195,35 +194,38 @@ class AnswerCalls:
             self.calls.append(Call(method, "stopped", "dead"))
             line = self._session.line_of(stopped)
             raise CallError(f"Your {method} didn't return.", stopped.reason, line) from None
-        self._line = source_line(reply.get("line"), self._lines)
         if reply["kind"] == "value":
             return unpack(reply["value"])
 
+        line = source_line(reply.get("line"), self._lines)
         raised = tuple(reply.get("ancestors", ()))
         if "NotImplementedError" in raised:
             self.calls.append(Call(method, "to write", "run"))
-            raise CallError(f"Your {method} is still to write.", "", self._line, raised)
+            raise CallError(f"Your {method} is still to write.", "", line, raised)
         self.calls.append(Call(method, "error", "dead"))
-        if problem := problem_of(reply, self._line):
-            raise CallError(f"The call of {method} failed.", problem.reason, self._line)
+        if problem := problem_of(reply, line):
+            raise CallError(f"The call of {method} failed.", problem.reason, line)
         if "WaitsForEver" in raised:  # the grader's locks raise this where Python's would hang
-            raise CallError(f"Your {method} waits forever:", reply["message"], self._line)
-        raise CallError(f"Your {method} raised {reply['error']}.", reply["message"], self._line, raised)
+            raise CallError(f"Your {method} waits forever:", reply["message"], line)
+        raise CallError(f"Your {method} raised {reply['error']}.", reply["message"], line, raised)
 
-    def _field(self, method: str, record: object, name: str, kind: type[T]) -> T:
-        """Return a field of the record that a method has returned."""
-        if not isinstance(record, Record) or name not in record.fields:
-            wanted = "Lease" if method == "poll" else "JobView"
-            raise self._returned(method, _shown(record), f"That isn't a {wanted}: it has no {name}.")
-        value = record.fields[name]
-        if not isinstance(value, kind):
-            raise self._returned(method, f"the {name} {_shown(value)}", f"Its type has to be {kind.__name__}.")
-        if isinstance(value, int) and abs(value) > LARGEST_INTEGER:
-            raise self._returned(method, f"a huge {name}", "The picture can't draw that.")
-        return value
 
-    def _returned(self, method: str, what: str, why_not: str) -> CallError:
-        return CallError(f"Your {method} returned {what}.", why_not, self._line)
+def _field(method: str, record: object, name: str, kind: type[T]) -> T:
+    """Return a field of the record that a method has returned."""
+    if not isinstance(record, Record) or name not in record.fields:
+        wanted = "Lease" if method == "poll" else "JobView"
+        raise _returned(method, _shown(record), f"That isn't a {wanted}: it has no {name}.")
+    value = record.fields[name]
+    if not isinstance(value, kind):
+        raise _returned(method, f"the {name} {_shown(value)}", f"Its type has to be {kind.__name__}.")
+    if isinstance(value, int) and abs(value) > LARGEST_INTEGER:
+        raise _returned(method, f"a huge {name}", "The picture can't draw that.")
+    return value
+
+
+def _returned(method: str, what: str, why_not: str) -> CallError:
+    """Return the error for an unusable result. It has no line: the `return` is rarely at fault."""
+    return CallError(f"Your {method} returned {what}.", why_not)
 
 
 def _shown(value: object) -> str:

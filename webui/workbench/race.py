@@ -10,7 +10,7 @@ from typing import NamedTuple
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check_loop import run_checks
-from exercises.grader.judging.records import CheckResult, Result, Verdict
+from exercises.grader.judging.records import WITHOUT_END, CheckResult, Result, Verdict
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.workspace import host
 from exercises.grader.races.two_column_trace import WIDTH
@@ -43,7 +43,7 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
     """Return the frames of the race that the check reports; after a pass, those of two polls that hold."""
     check = _two_polls(exercise, answer) if result.passed else result.reported_check
     if check is None or not check.schedule:
-        return [RaceFrame(Caption("There's no race to show yet.", "The check has found something else first."))]
+        return [RaceFrame(_without_a_race(check))]
 
     threads, rows = _rows_of(check, answer.source)
     question = Caption("Real workers don't take turns.", "What if one thread interrupts another in your code?")
@@ -56,11 +56,22 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
         ending = Caption(
             "Only one thread got the job.", "The check found no race in any run that it tried.", "ok"
         )
+    elif check.expected.endswith("no error"):  # the check's promise can still hold
+        ending = Caption("In this run, your code raised an error.", check.got, "dead", check.line)
     elif check.expected:
-        ending = Caption("This run broke a rule:", check.promise, "dead")
+        ending = Caption("This run fails a check:", check.promise, "dead")
     else:
         ending = Caption("The check couldn't judge this run.", check.reason, "dead")
     return [*frames, RaceFrame(ending, threads=threads, rows=rows)]
+
+
+def _without_a_race(check: CheckResult | None) -> Caption:
+    """Return the caption for an answer whose checks have ended before any race."""
+    if check and check.how.startswith(WITHOUT_END):
+        return Caption(
+            "A call hangs, even with one thread.", check.trace[-1] if check.trace else "", "dead", check.line
+        )
+    return Caption("There's no race to show yet.", "The check has found something else first.")
 
 
 def _two_polls(exercise: Exercise, answer: Answer) -> CheckResult:

@@ -107,7 +107,10 @@ def outage(world: World) -> Caption:
     more = ", ..." if waits[3:] else "."
     headline = f"{invoice} waited {', '.join(map(seconds, waits[:3]))}{more}"
     if waits == [1000, 2000, 4000]:
-        return Caption(headline, f"Your queue backs off. {missed}", "ok")
+        world.bank.switch(is_up=True)
+        world.say("The bank is up again.", missed)
+        world.run(WORK["invoice"], until=lambda: world.status(invoice) is JobStatus.SUCCEEDED)
+        return Caption(headline, f"Your queue backs off. {missed} Then the invoice was paid.", "ok")
     return Caption(headline, "With this policy, three waits are due by now: 1.0 s, 2.0 s and 4.0 s.", "dead")
 
 
@@ -225,7 +228,8 @@ def record(exercise: Exercise, answer: Answer, task: int) -> list[Frame]:
         try:
             session.begin_check(scene.__name__)
             queue = AnswerCalls(session, clock, PATIENT_POLICY if scene is outage else POLICY)
-            return _play(scene, World(queue, clock))
+            *frames, last = _play(scene, World(queue, clock))
+            return [*frames, replace(last, printed=session.printed() if queue.is_running else "")]
         except Unloadable as problem:
             caption = Caption("Your queue can't start.", problem.reason, "dead", problem.line)
         except Stopped as stopped:
