@@ -31,3 +31,26 @@ def test_a_stall_outlasts_a_timeout_and_ends_with_an_answer(monkeypatch):
     with submits.taken():
         pass
     assert take_turns(submits) == [0, 1, 2, 3, 4]
+
+
+def test_submits_get_the_threads_that_claims_leave_and_at_least_one():
+    claims = slots.Slots(2)
+    submits = slots.SubmitSlots(2, beside=(claims,))
+    with submits.taken():
+        assert not submits.is_full()
+        claims.enter()
+        assert submits.is_full()
+    claims.enter()
+    assert not submits.is_full()
+
+
+def test_a_submit_that_overtakes_a_blocked_one_succeeds_and_ends_no_stall(monkeypatch):
+    submits = slots.SubmitSlots(2)
+    monkeypatch.setattr(submits._changed, "wait", lambda _: pytest.fail("it waits in a reserved thread"))
+    with submits.taken():
+        with pytest.raises(StoreError), submits.taken():
+            raise StoreError("lock timeout")
+        with submits.taken():
+            pass
+        with submits.taken(), pytest.raises(StoreError, match="still wait"), submits.taken():
+            pass

@@ -15,6 +15,7 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy, SystemClock, Worker
 from jobqueue.client import QueueClient
 from tests.http.api_calls import Api
 from tests.patience import until
+from webui.live.slots import SubmitSlots
 from webui.server import listen, serving
 
 if TYPE_CHECKING:
@@ -247,6 +248,16 @@ def test_the_answer_comes_at_once_if_too_many_claims_wait() -> None:
     """Each takes a thread of the server; the worker rests and asks again."""
     with served(most_claims=0) as (_, api, _):
         assert api.claim(waitMillis=A_LONG_TIME) == []
+
+
+def test_a_claim_does_not_wait_in_the_threads_that_submits_leave(monkeypatch) -> None:
+    with served() as (_, api, _):
+        api.service.submits = SubmitSlots(1)
+        waits = []
+        monkeypatch.setattr(api.service.claims, "enter", lambda: waits.append("claim"))
+        with api.service.submits.taken():
+            assert api.claim(waitMillis=A_LONG_TIME) == []
+        assert waits == []
 
 
 def test_a_worker_over_http_is_woken() -> None:

@@ -181,11 +181,23 @@ def test_more_blocked_submits_than_threads_delay_no_renewal_and_no_health_check(
     with ThreadPoolExecutor(40) as threads, need_library("psycopg").connect(database) as application:
         queue.submit("mail", connection=application)
         submits = [threads.submit(site.call, "P", "/jobs", type="mail") for _ in range(40)]
-        until(lambda: sum(submit.done() for submit in submits) >= 32)
+        until(lambda: sum(submit.done() for submit in submits) >= 12)
         assert site.call("W", "/jobs/J1/renew", generation=1, leaseMillis=600_000)[0] == 200
         assert site.send("/healthz").status == 200
         assert "earlier submits still wait" in str([submit.result() for submit in submits if submit.done()])
     assert {submit.result()[0] for submit in submits} == {201, 503}
+
+
+@pytest.mark.parametrize(("most", "count"), [(4, 8), (32, 12)])
+def test_submits_outlast_a_lock_of_two_seconds(processes, database, most, count):
+    site = Site(processes, database, f"--workers 1 --threads {most}")
+    queue = processes.enter_context(open_queue(database, limits=Limits(max_queued_per_tenant=1000)))
+    site.call("P", "/jobs", type="mail")
+    with ThreadPoolExecutor(count) as threads, need_library("psycopg").connect(database) as application:
+        queue.submit("mail", connection=application)
+        submits = [threads.submit(site.call, "P", "/jobs", type="mail") for _ in range(count)]
+        assert not wait(submits, timeout=2).done
+    assert {submit.result()[0] for submit in submits} == {201}
 
 
 TASKS = """

@@ -35,7 +35,7 @@ def long_poll(
         return []
 
     leases = poll()
-    if not leases and service.claims.enter():
+    if not leases and not service.submits.is_full() and service.claims.enter():
         try:
             leases = _wait_for_leases(service, poll, wanted, wait_millis)
         finally:

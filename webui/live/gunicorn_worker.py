@@ -39,7 +39,8 @@ def fit_to_gunicorn(service: Service) -> None:
     if not isinstance(worker, AsyncWorker):  # which has no fixed number of threads
         service.claims = Slots(min(MOST_CLAIMS, worker.cfg.threads // 2))
         service.streams = Slots(min(MOST_STREAMS, worker.cfg.threads // 4))
-        service.submits = SubmitSlots(max(1, worker.cfg.threads // 4))
+        reserved = max(1, worker.cfg.threads // 8)
+        service.submits = SubmitSlots(worker.cfg.threads - reserved, beside=(service.claims, service.streams))
     threading.Thread(target=_stop_with, args=(worker, service), name="gunicorn", daemon=True).start()
 
 

@@ -12,7 +12,7 @@ from jobqueue.errors import NOT_DONE, StoreError
 
 MOST_STREAMS = 100
 MOST_CLAIMS = 100
-STALL_SECONDS = 1
+STALL_SECONDS = 5  # as long as the commands wait for a lock, and well within the default lease
 
 
 class Slots:
@@ -38,24 +38,37 @@ class Slots:
 
 
 class SubmitSlots:
-    """Lets `most` submits run at once, or any number if it's None. Others wait, unless those have stalled."""
+    """Keeps stalled submits out of a server's last threads, which renewals and reports need.
 
-    def __init__(self, most: int | None = None) -> None:
+    Submits share `most` threads with the requests in `beside`; None means no limit. Further submits wait.
+    They are refused only in a *stall*: when no submit ends for `STALL_SECONDS`, or the store fails one.
+    """
+
+    def __init__(self, most: int | None = None, beside: tuple[Slots, ...] = ()) -> None:
         self._most = most
+        self._beside = beside
         self._changed = threading.Condition()  # guards the fields below
-        self._open = 0
+        self._open: list[object] = []  # oldest first
         self._is_stalled = False
+
+    def is_full(self) -> bool:
+        """Return whether submits hold all the threads that they can get. They always get one."""
+        if self._most is None or not self._open:
+            return False
+        return len(self._open) + sum(slots.open for slots in self._beside) >= self._most
 
     @contextmanager
     def taken(self) -> Iterator[None]:
         """Hold a slot during the block. Raise `StoreError` if stalled submits hold them all."""
+        submit = object()
         with self._changed:
-            while self._open == self._most:
-                if self._is_stalled or not self._changed.wait(STALL_SECONDS):
+            while self.is_full():
+                if self._is_stalled:
+                    raise StoreError(f"cannot submit: earlier submits still wait for the store; {NOT_DONE}")
+                if not self._changed.wait(STALL_SECONDS):
                     self._is_stalled = True
                     self._changed.notify_all()
-                    raise StoreError(f"cannot submit: earlier submits still wait for the store; {NOT_DONE}")
-            self._open += 1
+            self._open.append(submit)
 
         is_answered = True
         try:
@@ -65,7 +78,9 @@ class SubmitSlots:
             raise
         finally:
             with self._changed:
-                self._open -= 1
-                if is_answered:
+                if is_answered and submit is self._open[0]:  # a later one may not need the same lock
                     self._is_stalled = False
+                elif not is_answered and self.is_full():
+                    self._is_stalled = True
+                self._open.remove(submit)
                 self._changed.notify_all()
