@@ -109,8 +109,16 @@ class Search:
             kinds = frozenset(faults_of(plan))
             if kinds.issubset(self.bounds.faults) and kinds not in failed:
                 story = self._play(plan, expected_points).story
-                if story.failure is not None:
+                if story.failure is None:
+                    continue
+                denied = next((step for step in story.steps if step.error_class == "PermissionError"), None)
+                if denied is None:
                     failed[kinds] = story
+                else:  # a retry rarely cures it, so a safe job can give up or write elsewhere
+                    self.player.findings.warn(
+                        f"A PermissionError at {denied.where} changes the job's result. "
+                        "Check that your `except PermissionError` doesn't treat the call as done."
+                    )
 
     def replay(self, plan: Plan) -> Report:
         """Run one given plan instead of searching, and return its report."""

@@ -46,15 +46,14 @@ def open_connection(
         tables.changes_unseen = True  # these connections don't report a CREATE TABLE
         if world.options.uses_unusual_ids and attempt:
             engine.rewrite_sql = tables.with_unusual_id
-        if watcher.errors == FaultErrors():  # the test has named no error with `raises`
-            watcher = replace(watcher, errors=engine.errors())
 
     if attempt is None:
         tests_cleanup.callback(engine.close)
     else:
         attempt.cleanup.callback(engine.close)
         engine.turn_lock_waits_off()
-    return Connection(engine.connection, Session(engine, name, watcher))
+    tries_variants = world.auto and watcher.errors == FaultErrors()  # the test names no error with `raises`
+    return Connection(engine.connection, Session(engine, name, watcher, tries_variants=tries_variants))
 
 
 def _database_of(engine: Engine, connect: Callable[[], Any]) -> Database:
@@ -72,11 +71,16 @@ def _database_of(engine: Engine, connect: Callable[[], Any]) -> Database:
 class Session:
     """Runs the statements of one connection as steps of the attempt that opened it."""
 
-    def __init__(self, engine: Engine, name: str, watcher: Watcher) -> None:
+    def __init__(self, engine: Engine, name: str, watcher: Watcher, *, tries_variants: bool = False) -> None:
         self.engine = engine
         self.name = name
         self.watcher = watcher
+        self._tries_variants = tries_variants
         self._opened_by = stepping_attempt.get()
+
+    def _watcher_for(self, verb: str) -> Watcher:
+        """Return the watcher with the errors that such a statement can raise now."""
+        return replace(self.watcher, errors=self.engine.errors(verb)) if self._tries_variants else self.watcher
 
     def run_statement(self, target: Any, method: str, /, *args: Any, **kwargs: Any) -> Any:
         """Call `execute`, `executemany` or `executescript` on a connection or cursor, as a step in a job."""
@@ -91,7 +95,7 @@ class Session:
         name = f"{self.name}.{method}"
         sql = str(args[0]) if args else ""
         words = call_words(name, (" ".join(sql.split()), *args[1:]), kwargs)
-        with self.watcher.step(attempt, name, words) as line:
+        with self._watcher_for(first_word(sql)).step(attempt, name, words) as line:
             cursor = retry_while_locked(
                 self.watcher.delivery, attempt, partial(self.engine.without_waiting, sql, run)
             )
@@ -117,7 +121,7 @@ class Session:
         if (attempt := self._checked_attempt()) is None:
             self.engine.connection.commit()
             return
-        with self.watcher.step(attempt, f"{self.name}.commit", f"{self.name}.commit()"):
+        with self._watcher_for("COMMIT").step(attempt, f"{self.name}.commit", f"{self.name}.commit()"):
             if isinstance(self.engine, Sqlite):  # elsewhere a failed commit has rolled back
                 retry_while_locked(self.watcher.delivery, attempt, self.engine.connection.commit)
             else:
@@ -134,7 +138,8 @@ class Session:
             try:
                 yield transaction
                 if attempt is not None:
-                    with self.watcher.step(attempt, f"{self.name}.commit", f"end of {self.name}.transaction()"):
+                    watcher = self._watcher_for("COMMIT")
+                    with watcher.step(attempt, f"{self.name}.commit", f"end of {self.name}.transaction()"):
                         block.close()
                         if not self.engine.in_transaction():
                             self._mark_committed()

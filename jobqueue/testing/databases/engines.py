@@ -4,13 +4,15 @@ connections.py wraps each connection from `trial.connect` in an `Engine`. There 
 psycopg, which are recognized by name, so that no driver is imported. Any other driver gets the base class.
 """
 
+import re
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import closing, suppress
 from typing import TYPE_CHECKING, Any, NamedTuple
 from weakref import WeakSet
 
 from jobqueue.testing.databases.locks import NO_WAIT, POSTGRES, SQLITE, in_savepoint, is_lock_error
 from jobqueue.testing.databases.sql import first_word
+from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
 if TYPE_CHECKING:
@@ -39,8 +41,8 @@ class Engine:
         self.uncommitted_steps: list[Line] = []
         self.rewrite_sql: Callable[[str], str] | None = None
 
-    def errors(self) -> FaultErrors:
-        """Return what faults raise: the built-in errors, and as a variant the driver's own."""
+    def errors(self, verb: str) -> FaultErrors:  # noqa: ARG002 - subclasses use it
+        """Return what a statement's faults raise: the built-in errors, and as a variant the driver's own."""
         return FaultErrors(either_way=(self.connection.OperationalError,))
 
     def database_name(self) -> DatabaseName:
@@ -83,12 +85,28 @@ class Engine:
 class Sqlite(Engine):
     """A connection of `sqlite3`."""
 
-    def errors(self) -> FaultErrors:
+    _has_write_lock = False  # meaningful only inside a transaction
+
+    def errors(self, verb: str) -> FaultErrors:
         """Return what faults raise. A file loses no reply, so a job can repeat a call that found it locked."""
+        if not self._can_be_locked_out(verb):
+            return FaultErrors()
         locked = self.connection.OperationalError("database is locked")
         locked.sqlite_errorcode = 5
         locked.sqlite_errorname = "SQLITE_BUSY"
         return FaultErrors(before=(locked,))
+
+    def _can_be_locked_out(self, verb: str) -> bool:
+        is_writer = self._has_write_lock and self.in_transaction()
+        if verb not in {"COMMIT", "END"}:
+            return not is_writer
+        # Without a write-ahead log, a commit waits for readers.
+        return is_writer and self._journal_mode() != "wal"
+
+    def _journal_mode(self) -> str:
+        with hooks_off(), closing(self.connection.cursor()) as cursor:
+            cursor.row_factory = None  # the job can have its own
+            return str(cursor.execute("PRAGMA journal_mode").fetchone()[0])
 
     def database_name(self) -> DatabaseName:
         """Return the main database's file, which is "" in memory."""
@@ -106,7 +124,12 @@ class Sqlite(Engine):
     def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:
         """Run a statement with the busy timeout turned off again, since many jobs set their own."""
         self.turn_lock_waits_off()
-        return super().without_waiting(sql, run)
+        if not self.in_transaction():
+            self._has_write_lock = False
+        cursor = super().without_waiting(sql, run)
+        if re.match(r"(?i)\s*(INSERT|REPLACE|UPDATE|DELETE|BEGIN\s+(IMMEDIATE|EXCLUSIVE))", sql):
+            self._has_write_lock = True
+        return cursor
 
 
 class Postgres(Engine):

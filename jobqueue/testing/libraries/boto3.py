@@ -32,7 +32,16 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.wording import call_words
 
 _TIMEOUT = ReadTimeoutError(endpoint_url="AWS")
-_SERVER_ERROR = {"Error": {"Code": "InternalError", "Message": ""}, "ResponseMetadata": {"HTTPStatusCode": 500}}
+_SERVER_ERROR = {
+    "Error": {"Code": "InternalError", "Message": ""},
+    "ResponseMetadata": {
+        "HTTPStatusCode": 500,
+        "HTTPHeaders": {},
+        "RequestId": "",
+        "HostId": "",
+        "RetryAttempts": 0,
+    },
+}
 _ERRORS = FaultErrors(
     on_error=EndpointConnectionError(endpoint_url="AWS"),
     on_lost_reply=_TIMEOUT,

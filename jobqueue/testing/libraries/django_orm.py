@@ -20,7 +20,7 @@ from functools import partial
 from typing import Any
 
 from django.conf import settings
-from django.db import OperationalError, connections
+from django.db import InterfaceError, OperationalError, connections
 from django.db.backends.base.base import BaseDatabaseWrapper
 from django.db.backends.utils import CursorWrapper
 from django.db.models.sql.compiler import SQLCompiler
@@ -226,7 +226,7 @@ def _orm_connection(world: World, wrapper: Any) -> OrmConnection:
             dbapi=wrapper.connection,  # it differs from `driver` only for an async driver
             driver=wrapper.connection,
             in_transaction=lambda: not wrapper.autocommit,
-            errors=FaultErrors.both(OperationalError),
+            errors=FaultErrors.both(OperationalError)._replace(before=(InterfaceError,)),
         )
 
     return world.per_run((wrapper, wrapper.connection), new)

@@ -35,7 +35,7 @@ def _send(world: World, real: Callable[..., Any], session: Any, request: Any, **
         request.url,
         request.headers,
         request.body,
-        errors=_ERRORS,
+        errors=_ERRORS._replace(before=(requests.ConnectTimeout("not sent", request=request),)),
         retries_503=_retries_503(session, request),
     ) as exchange:
         response = _unavailable(request, options) if exchange.gets_503 else real(session, request, **options)

@@ -13,7 +13,9 @@ from typing import Any
 from weakref import WeakKeyDictionary
 
 from sqlalchemy import Connection, Engine, event
+from sqlalchemy.engine import Dialect
 from sqlalchemy.engine.default import DefaultDialect
+from sqlalchemy.exc import TimeoutError as PoolTimeoutError
 from sqlalchemy.orm import Session
 from sqlalchemy.pool import SingletonThreadPool, StaticPool
 from sqlalchemy.util import greenlet_spawn
@@ -78,6 +80,7 @@ def _on_execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
         sql = watch_tables(world, tracked.database).with_unusual_id(sql)
     run = partial(getattr(context.dialect, method), cursor, sql, *rest)
     statements.run_statement(tracked, sql, parameters, run, cursor, locks=locks)
+    tracked.errors = _errors(context.dialect)  # the pool can time out only before the first statement
     return True
 
 
@@ -174,10 +177,18 @@ def _track(world: World, connection: Connection) -> OrmConnection:
         dbapi=dbapi,
         driver=driver,
         in_transaction=in_transaction,
-        errors=FaultErrors.both(engine.dialect.loaded_dbapi.OperationalError),
+        errors=_errors(engine.dialect, PoolTimeoutError),
     )
     _tracked_connections(world)[dbapi] = tracked
     return tracked
+
+
+def _errors(dialect: Dialect, *before: type[Exception]) -> FaultErrors:
+    """Return the driver's errors, and as further variants those in `before`."""
+    driver = dialect.loaded_dbapi
+    if hasattr(driver, "InterfaceError"):  # the adapter for aiosqlite has none
+        before += (driver.InterfaceError,)
+    return FaultErrors.both(driver.OperationalError)._replace(before=before)
 
 
 # -- the database, and tests that can't work -----------------------------------------------------------------

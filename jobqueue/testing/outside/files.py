@@ -80,9 +80,8 @@ def _is_watched(world: World, event: str, args: tuple[Any, ...], frame: FrameTyp
 
 def file_step(world: World, name: str, words: str) -> AbstractContextManager[Line]:
     """Return the step for a file operation. A disk loses no reply, so that fault is left out."""
-    return world.step(
-        name, words, FaultErrors.both(OSError), subject=saved_files.FILE, faults=(CRASH, ERROR, ZOMBIE)
-    )
+    errors = FaultErrors.both(OSError)._replace(before=(PermissionError, TimeoutError))
+    return world.step(name, words, errors, subject=saved_files.FILE, faults=(CRASH, ERROR, ZOMBIE))
 
 
 def open_flags(args: tuple[Any, ...]) -> int:

@@ -5,6 +5,7 @@ import importlib
 import random
 import secrets
 import uuid
+from contextlib import suppress
 
 import pytest
 import requests
@@ -13,7 +14,7 @@ from django.core import mail
 from django.core.cache import cache
 from django.core.files.base import ContentFile
 from django.core.files.storage import FileSystemStorage
-from django.db import IntegrityError, OperationalError, connection, transaction
+from django.db import IntegrityError, InterfaceError, OperationalError, connection, transaction
 from django.db.models import F
 from django.utils import timezone
 from shop import task
@@ -768,5 +769,14 @@ def test_callproc_is_a_step(trial):
         with connection.cursor() as cursor:
             cursor.callproc("abs", [-5])
             Account.objects.filter(pk=pk).update(balance=F("balance") + cursor.fetchone()[0])
+
+    trial.run(job)
+
+
+@unsafe("can raise django.InterfaceError without any effect", faults=["error"])
+def test_a_closed_connection_stores_nothing(trial):
+    def job():
+        with suppress(InterfaceError):
+            first_time("paid")
 
     trial.run(job)

@@ -125,3 +125,54 @@ def test_a_drivers_own_error(job, verdict):
         trial.run(lambda: job(lambda: connect().execute(insert), sqlite3.OperationalError))
 
     verdict()(body)()
+
+
+@pytest.mark.parametrize(("journal", "verdict"), [("WAL", safe), ("DELETE", unsafe)])
+def test_sqlite_locks_a_writer_out_only_at_a_commit_without_wal(journal, verdict):
+    def pay(db):
+        db.execute("INSERT INTO entries SELECT 5 WHERE NOT EXISTS (SELECT * FROM paid)")
+        db.execute("INSERT OR IGNORE INTO paid VALUES (1)")
+
+    def job(db):
+        resending(lambda: pay(db), sqlite3.OperationalError)
+        trusting(db.commit, sqlite3.OperationalError)
+
+    def body(trial):
+        connect = trial.connect(lambda: sqlite3.connect(trial.folder / "test.db"))
+        connect().executescript(
+            f"PRAGMA journal_mode = {journal}; CREATE TABLE paid (id PRIMARY KEY); CREATE TABLE entries (cents)"
+        )
+        trial.run(lambda: job(connect()))
+
+    verdict(faults=["error"])(body)()
+
+
+@pytest.mark.parametrize(
+    ("error", "verdict"),
+    [
+        (TimeoutError, unsafe("can raise TimeoutError without any effect")),
+        (PermissionError, safe(r"Warning.*PermissionError at jobs_error_classes.py:\d+")),
+        (FileExistsError, safe()),
+    ],
+)
+def test_a_files_other_errors(error, verdict):
+    def body(trial):
+        trial.run(lambda: trusting(lambda: (trial.folder / "report").write_text("done"), error))
+
+    verdict(body)()
+
+
+@pytest.mark.parametrize("library", ["requests", "boto3"])
+@safe(faults=["error"])
+def test_a_job_can_log_an_errors_details(trial, call):
+    def job():
+        try:
+            call()
+        except requests.ConnectTimeout as error:
+            print(error.request.url)
+            raise
+        except aws.ClientError as error:
+            print(error.response["ResponseMetadata"]["RequestId"])
+            raise
+
+    trial.run(job)

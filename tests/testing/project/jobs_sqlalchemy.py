@@ -260,3 +260,13 @@ def test_a_database_that_the_body_creates(trial):
     Base.metadata.create_all(engine)
     run(engine, "INSERT INTO wallet (id, balance) VALUES (1, 0)")
     trial.run(credits_on(engine, "sql")[0])
+
+
+@pytest.mark.parametrize("error", [sa.exc.InterfaceError, sa.exc.TimeoutError])
+@unsafe(r"can raise [\w.]+ without any effect", faults=["error"])
+def test_a_closed_connection_or_a_full_pool_stores_nothing(trial, engine, error):
+    def job():
+        with suppress(error):
+            run(engine, "UPDATE wallet SET balance = 5")
+
+    trial.run(job)
