@@ -130,7 +130,7 @@ def test_two_polls_race_until_one_has_to_wait_for_the_lock(source, said, leases,
 def test_a_race_that_ends_in_an_error_is_not_called_a_second_hand_out():
     source = with_a_deque(7)
     frames = record_race(EXERCISE, Answer(source, FILE), runner.run(EXERCISE, source.encode(), FILE))
-    assert ending_of(frames).startswith("dead: In this run, your code raised an error. A: ValueError")
+    assert ending_of(frames).startswith("dead: The race made your code raise an error. A: ValueError")
 
 
 def test_a_worker_can_pay_until_the_learner_stops_the_bank():

@@ -29,6 +29,7 @@ class RaceRow(NamedTuple):
     text: str
     line: int = 0  # if `text` is a line of the answer
     is_switch: bool = False
+    is_after_gap: bool = False  # whether lines that ran just before it are left out
 
 
 @dataclass(frozen=True)
@@ -57,7 +58,13 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
             "Only one thread got the job.", "The check found no race in any run that it tried.", "ok"
         )
     elif check.expected.endswith("no error"):  # the check's promise can still hold
-        ending = Caption("In this run, your code raised an error.", check.got, "dead", check.line)
+        is_race = any(row.is_switch for row in rows)
+        ending = Caption(
+            "The race made your code raise an error." if is_race else "Your code raised an error.",
+            check.got,
+            "dead",
+            check.line,
+        )
     elif check.expected:
         ending = Caption("This run fails a check:", check.promise, "dead")
     else:
@@ -69,7 +76,10 @@ def _without_a_race(check: CheckResult | None) -> Caption:
     """Return the caption for an answer whose checks have ended before any race."""
     if check and check.how.startswith(WITHOUT_END):
         return Caption(
-            "A call hangs, even with one thread.", check.trace[-1] if check.trace else "", "dead", check.line
+            "A call hangs, even with one thread.",
+            f"A check of task {check.task} found it: see below.",
+            "dead",
+            check.line,
         )
     return Caption("There's no race to show yet.", "The check has found something else first.")
 
@@ -103,7 +113,7 @@ def _rows_of(check: CheckResult, source: str) -> tuple[tuple[str, ...], tuple[Ra
             threads = tuple(text.split()[1::2])
         elif not threads or text.startswith((DIVIDER, "then: ")):
             rows.append(RaceRow("", text.strip("- ").replace("->", "→"), is_switch=text.startswith(DIVIDER)))
-        elif not text.startswith("..."):
+        else:
             indent = len(row) - len(row.lstrip())
             thread = threads[indent // (WIDTH // len(threads))]
             if found := _SOURCE_ROW.fullmatch(text):
@@ -118,9 +128,13 @@ def _rows_of(check: CheckResult, source: str) -> tuple[tuple[str, ...], tuple[Ra
 def _around_switches(rows: tuple[RaceRow, ...], blamed_line: int) -> tuple[RaceRow, ...]:
     """Return the rows with fewer source lines: two before a switch, one after it, and the blamed one."""
     kept = []
+    is_after_gap = False
     for index, row in enumerate(rows):
         is_before_switch = any(later.is_switch for later in rows[index + 1 : index + 3])
         resumes = row.thread != rows[index - 1].thread
-        if not row.line or is_before_switch or resumes or row.line == blamed_line:
-            kept.append(row)
+        matters = not row.line or is_before_switch or resumes or row.line == blamed_line
+        is_kept = matters and not row.text.startswith("...")  # the trace's own mark for a gap
+        if is_kept:
+            kept.append(row._replace(is_after_gap=is_after_gap))
+        is_after_gap = not is_kept
     return tuple(kept)

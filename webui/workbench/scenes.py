@@ -92,7 +92,11 @@ def outage(world: World) -> Caption:
     """Task 4: an invoice is retried while the bank is down."""
     invoice, _ = _give_a_an_invoice(world)
     world.run(TICK)
-    world.wait_for("Stop the bank", f"A has invoice {invoice}.", "What if the bank is down?")
+    world.wait_for(
+        "Stop the bank",
+        f"A has invoice {invoice}.",
+        f"What if the bank is down? Here, the policy allows {PATIENT_POLICY.max_attempts} attempts.",
+    )
 
     world.bank.switch(is_up=False)
     world.say("The bank is down.", f"Each attempt at {invoice} fails. Watch the time between them.")
