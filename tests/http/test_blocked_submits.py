@@ -33,6 +33,17 @@ def test_a_stall_outlasts_a_timeout_and_ends_with_an_answer(monkeypatch):
     assert take_turns(submits) == [0, 1, 2, 3, 4]
 
 
+def test_a_stall_ends_after_a_quiet_time(monkeypatch):
+    submits = slots.SubmitSlots(1)
+    monkeypatch.setattr(slots, "STALL_SECONDS", PATIENCE)
+    monkeypatch.setattr(slots, "monotonic", lambda: 0)
+    with pytest.raises(StoreError), submits.taken():
+        raise StoreError("lock timeout")
+
+    monkeypatch.setattr(slots, "monotonic", lambda: PATIENCE)
+    assert take_turns(submits) == [0, 1, 2, 3, 4]
+
+
 def test_submits_get_the_threads_that_claims_leave_and_at_least_one():
     claims = slots.Slots(2)
     submits = slots.SubmitSlots(2, beside=(claims,))

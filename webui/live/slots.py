@@ -7,6 +7,7 @@
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
+from time import monotonic
 
 from jobqueue.errors import NOT_DONE, StoreError
 
@@ -50,6 +51,7 @@ class SubmitSlots:
         self._changed = threading.Condition()  # guards the fields below
         self._open: list[object] = []  # oldest first
         self._is_stalled = False
+        self._last_ended_at = 0.0
 
     def is_full(self) -> bool:
         """Return whether submits hold all the threads that they can get. They always get one."""
@@ -62,6 +64,8 @@ class SubmitSlots:
         """Hold a slot during the block. Raise `StoreError` if stalled submits hold them all."""
         submit = object()
         with self._changed:
+            if not self._open and monotonic() - self._last_ended_at >= STALL_SECONDS:
+                self._is_stalled = False  # nothing has tried the lock lately, so it can be gone
             while self.is_full():
                 if self._is_stalled:
                     raise StoreError(f"cannot submit: earlier submits still wait for the store; {NOT_DONE}")
@@ -83,4 +87,5 @@ class SubmitSlots:
                 elif not is_answered and self.is_full():
                     self._is_stalled = True
                 self._open.remove(submit)
+                self._last_ended_at = monotonic()
                 self._changed.notify_all()
