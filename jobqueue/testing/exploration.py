@@ -37,6 +37,12 @@ __tracebackhide__ = True  # pytest shows the story, not this file's frames
 _REPLAYS_AGAINST_CHANCE = 8
 """With random data, a run must fail this often, and the run without faults must pass as often."""
 
+# A safe job can fail with these variants.
+_ONLY_WARN = {
+    "PermissionError",  # a retry rarely cures it, so a job can give up or write elsewhere
+    "sqlalchemy.TimeoutError",  # raised at the first statement, but a real pool can raise it at an earlier line
+}
+
 
 class _Candidate(NamedTuple):
     """A plan to try, and the points up to its last move, which a deterministic test repeats."""
@@ -111,13 +117,13 @@ class Search:
                 story = self._play(plan, expected_points).story
                 if story.failure is None:
                     continue
-                denied = next((step for step in story.steps if step.error_class == "PermissionError"), None)
-                if denied is None:
+                step = next((step for step in story.steps if step.error_class in _ONLY_WARN), None)
+                if step is None:
                     failed[kinds] = story
-                else:  # a retry rarely cures it, so a safe job can give up or write elsewhere
+                else:
                     self.player.findings.warn(
-                        f"A PermissionError at {denied.where} changes the job's result. "
-                        "Check that your `except PermissionError` doesn't treat the call as done."
+                        f"A {step.error_class} at {step.where} changes the job's result. "
+                        f"Check that your `except {step.error_class}` doesn't treat the call as done."
                     )
 
     def replay(self, plan: Plan) -> Report:

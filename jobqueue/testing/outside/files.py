@@ -5,6 +5,7 @@ there prevents the operation. With `auto`, saved_files.py first saves the paths 
 test's own operations. The writes to an open file are in file_writes.py.
 """
 
+import errno
 import inspect
 import io
 import os
@@ -80,7 +81,8 @@ def _is_watched(world: World, event: str, args: tuple[Any, ...], frame: FrameTyp
 
 def file_step(world: World, name: str, words: str) -> AbstractContextManager[Line]:
     """Return the step for a file operation. A disk loses no reply, so that fault is left out."""
-    errors = FaultErrors.both(OSError)._replace(before=(PermissionError, TimeoutError))
+    denied = PermissionError(errno.EACCES, "Permission denied", words)  # a job can log its `filename`
+    errors = FaultErrors.both(OSError)._replace(before=(denied, TimeoutError))
     return world.step(name, words, errors, subject=saved_files.FILE, faults=(CRASH, ERROR, ZOMBIE))
 
 

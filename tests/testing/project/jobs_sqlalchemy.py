@@ -262,11 +262,16 @@ def test_a_database_that_the_body_creates(trial):
     trial.run(credits_on(engine, "sql")[0])
 
 
-@pytest.mark.parametrize("error", [sa.exc.InterfaceError, sa.exc.TimeoutError])
-@unsafe(r"can raise [\w.]+ without any effect", faults=["error"])
-def test_a_closed_connection_or_a_full_pool_stores_nothing(trial, engine, error):
-    def job():
-        with suppress(error):
-            run(engine, "UPDATE wallet SET balance = 5")
+def update_despite(error, engine):
+    with suppress(error):
+        run(engine, "UPDATE wallet SET balance = 5")
 
-    trial.run(job)
+
+@unsafe(r"can raise [\w.]+ without any effect", faults=["error"])
+def test_a_closed_connection_stores_nothing(trial, engine):
+    trial.run(lambda: update_despite(sa.exc.InterfaceError, engine))
+
+
+@safe(r"Warning.*sqlalchemy.TimeoutError at", faults=["error"])
+def test_a_swallowed_pool_timeout_is_named(trial, engine):
+    trial.run(lambda: update_despite(sa.exc.TimeoutError, engine))
