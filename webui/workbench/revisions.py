@@ -70,13 +70,13 @@ class Revisions:
         self._latest: dict[bool, Revision] = {}
         self._lock = threading.Lock()
 
-    def current(self, exercise: Exercise, file: AnswerFile, *, in_cell: bool, anew: bool = False) -> Revision:
+    def current(self, exercise: Exercise, file: AnswerFile, *, in_cell: bool, again: bool = False) -> Revision:
         """Return the revision of what is in the file now. Raise `ExerciseError` if it can't be read."""
         with self._lock:
             text = file.read(exercise)
             content = (text, file.helpers(text))
             for revision in self._latest.values():
-                if anew or revision.content != content:
+                if again or revision.content != content:
                     revision.is_outdated = True
             if in_cell not in self._latest or self._latest[in_cell].is_outdated:
                 self._latest[in_cell] = Revision(exercise, file, text, in_cell=in_cell)

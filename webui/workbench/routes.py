@@ -67,7 +67,7 @@ def move() -> str:
         if not file.path.exists():
             return _render("workbench/world.html", None, problem=request.form.get("problem", ""))
         revision = revisions.current(
-            exercise, file, in_cell="bare" in request.args, anew=move in {"start", "check"}
+            exercise, file, in_cell="bare" in request.args, again=move in {"start", "check"}
         )
         return _render("workbench/world.html", revision)
     except (ExerciseError, OSError) as problem:
