@@ -4,13 +4,14 @@ It reads the rows of `two_column_trace`, in which a row's indent is its thread.
 """
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check_loop import run_checks
 from exercises.grader.judging.records import WITHOUT_END, CheckResult, Result, Verdict
+from exercises.grader.judging.runner import with_only
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.workspace import host
 from exercises.grader.races.two_column_trace import WIDTH
@@ -86,9 +87,8 @@ def _without_a_race(check: CheckResult | None) -> Caption:
 
 def _two_polls(exercise: Exercise, answer: Answer) -> CheckResult:
     """Return a run of two polls, if possible one in which A is interrupted and B has to wait."""
-    only = tuple(replace(check, needs=()) for check in exercise.checks if check.name == TWO_POLLS)
     with host() as answers_host:
-        session = AnswerSession(replace(exercise, checks=only), answer, answers_host)
+        session = AnswerSession(with_only(exercise, TWO_POLLS), answer, answers_host)
         in_turn = run_checks(session, replay="AB")[0]
         _, rows = _rows_of(in_turn, answer.source)
         shown = [row.line for row in rows if row.thread == "A" and row.line]
