@@ -10,7 +10,6 @@ Gradescope are closed, so their readers follow what open tools for their downloa
 
 import re
 from collections.abc import Callable, Iterator, Sequence
-from os.path import commonprefix
 from typing import NamedTuple
 
 from exercises.grader.classroom.downloads.download import Listing
@@ -104,7 +103,9 @@ def blackboard(listing: Listing) -> Iterator[Upload]:
     # A head is the title and the username, "HW 1_aquill". Both can hold underscores, so without a receipt the
     # title is taken to be the start that all heads share.
     possible_titles = [hit.match["head"].rpartition("_")[0] + "_" for hit in hits]
-    shared_start = commonprefix(possible_titles)  # noqa: RUF071  these are no paths
+    shared_start = min(possible_titles, default="")
+    while not all(title.startswith(shared_start) for title in possible_titles):
+        shared_start = shared_start[:-1]
 
     for path, match, own_path in hits:
         head = match["head"]
