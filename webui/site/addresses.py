@@ -9,7 +9,7 @@ ROOT = "/jobkit-site-root"
 
 _ADDRESS = re.compile(re.escape(ROOT) + r"""(/load\?preset=\w+(?=")|/[^\s"'<>?#\\]*)""")
 """Matches `ROOT` and the path after it, without the query. Only a load preset's query is kept."""
-_FILE_TYPES = {".html", ".css", ".js", ".json", ".svg", ".gif", ".webp"}
+_FILE_TYPES = {".html", ".css", ".js", ".json", ".svg", ".gif", ".webp", ".txt"}
 
 
 def file_of(address: str) -> str:
