@@ -122,6 +122,7 @@ def test_a_reader_goes_from_a_story_to_its_code_lesson_and_exercise(page: Page, 
     expect(page.locator(":target")).to_contain_text("def check_token")
     expect(page.locator(":target")).to_be_in_viewport()
     check_access(page)
+    page.get_by_role("button", name="More").click()
     page.get_by_role("link", name="Stories").click()
     page.locator("a[href$='/late_poll']").first.click()
     page.wait_for_selector("#stage.set [data-worker]")
@@ -129,6 +130,7 @@ def test_a_reader_goes_from_a_story_to_its_code_lesson_and_exercise(page: Page, 
     page.get_by_role("link", name="Exercise: ex02").click()
     expect(page.locator("main")).to_contain_text("jobkit start ex02")
     check_access(page)
+    page.get_by_role("button", name="More").click()
     page.get_by_role("link", name="Stories").click()
     page.locator("a[href$='/late_poll']").first.click()
     page.get_by_role("link", name="About this story").click()
@@ -282,6 +284,7 @@ def test_the_chosen_theme_is_remembered(new_context: Callable[..., BrowserContex
     page = new_context().new_page()
     page.emulate_media(color_scheme="light")
     tinker(page, f"{site}/scenarios/zombie")
+    page.get_by_role("button", name="More").click()
     page.locator("#theme").click()
     page.goto(site)
     assert page.evaluate("() => document.documentElement.dataset.theme") == "dark"

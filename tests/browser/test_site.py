@@ -106,7 +106,7 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     page.get_by_role("navigation", name="On this page").get_by_role("link", name="States").click()
     expect(page.locator(".machine")).to_be_in_viewport()
     page.get_by_role("button", name="More").click()
-    expect(page.get_by_role("link", name="Manual", exact=True)).to_be_visible()
+    expect(page.get_by_role("link", name="Stories", exact=True)).to_be_visible()
 
 
 def test_progress_of_a_newer_version_is_neither_read_nor_changed(new_context, publish):

@@ -85,6 +85,7 @@ def test_a_zombie_pays_twice_and_a_mission_is_won_with_one_start_of_python(visit
     page.reload()
     expect(page.locator("[data-found=zombie]")).to_be_visible()
 
+    page.get_by_role("button", name="More").click()
     page.get_by_role("link", name="Missions").click()
     page.locator(".mission-list a[href$='zombie.html']").click()
     press(page, "A polls", "10 s pass", "A reports success")
@@ -92,6 +93,7 @@ def test_a_zombie_pays_twice_and_a_mission_is_won_with_one_start_of_python(visit
     with page.expect_download() as download:
         page.get_by_role("link", name="Save as a test").click()
     assert "def test_" in download.value.path().read_text()
+    page.get_by_role("button", name="More").click()
     page.get_by_role("link", name="Missions").click()
     expect(page.locator(".start").first).to_contain_text("1 of 17 won")
     assert loads_of_python() == 1

@@ -24,7 +24,7 @@ class Subcommand(NamedTuple):
 # The sections of `jobkit --help`. To add a command, add its row here and run `make docs`.
 GROUPS = {
     "Learn": {
-        "lab": Subcommand("serve", "lab", "Serve the board and the lessons."),
+        "lab": Subcommand("serve", "lab", "Serve the board and the notebooks."),
         "build": Subcommand("play", "build", "Build your own queue, and break it in the picture."),
         "list": Subcommand("exercises", "list_", "List all exercises."),
         "start": Subcommand("exercises", "start", "Start an exercise: write answers/NAME.py."),
@@ -74,6 +74,30 @@ _INSTEAD = {
         'Submit a job from Python: jobqueue.open_queue("sqlite:///jobs.db").submit("mail", "Hello"). '
         "To hand in an exercise, run `jobkit check`, and give your teacher the file in answers/."
     ),
+    # The pages' names for things.
+    **dict.fromkeys(
+        ("stories", "story"), "`jobkit scenarios` lists the stories, and `jobkit trace zombie` prints one."
+    ),
+    **dict.fromkeys(
+        ("exercises", "exercise", "tasks", "task"),
+        "`jobkit list` lists the exercises, and `jobkit start ex01` starts one.",
+    ),
+    **dict.fromkeys(
+        ("notebooks", "lessons", "lesson", "learn", "playground", "jupyter"),
+        "`jobkit lab` opens the notebooks: the lessons and the playground.",
+    ),
+    **dict.fromkeys(
+        ("course", "map", "next", "score"),
+        "`jobkit progress` shows your place in the course, and the next step.",
+    ),
+    **dict.fromkeys(
+        ("manual", "docs", "glossary"), "`jobkit lab` serves the manual: choose Manual on the board."
+    ),
+    **dict.fromkeys(
+        ("load", "load-lab", "free-lab"), "`jobkit lab` serves both labs: choose More on the board."
+    ),
+    "missions": "`jobkit mission` lists the missions, and `jobkit mission zombie` plays one.",
+    "tour": "`jobkit lab` serves the tour: choose Play on the board.",
 }
 
 
@@ -117,8 +141,8 @@ class _Jobkit(PlainGroup):
         name, *rest = args
         if name in self.commands or ctx.resilient_parsing:  # the latter while a shell completes a word
             return super().resolve_command(ctx, args)
-        if name in _INSTEAD:
-            ctx.fail(f"No such command {name!r}. {_INSTEAD[name]}")
+        if advice := _INSTEAD.get(name.lower()):
+            ctx.fail(f"No such command {name!r}. {advice}")
         if name != "help":
             return super().resolve_command(ctx, args)
         if not rest:
@@ -150,6 +174,6 @@ def main() -> None:
 
     \b
     Begin with:
-      jobkit lab            the board and the lessons, in your browser
+      jobkit lab            the board and the notebooks, in your browser
       jobkit trace zombie   one story as text
     """

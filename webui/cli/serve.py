@@ -51,7 +51,7 @@ PORT = click.option(
 )
 @click.option("--no-browser", is_flag=True, help="Only print the link; don't open it.")
 def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_browser: bool = False) -> None:
-    """Serve the board and the lessons, until Ctrl-C.
+    """Serve the board and the notebooks, until Ctrl-C.
 
     It opens the front page in your browser, if it runs in a terminal and there is a screen. The first link that
     it prints leads there too, and signs you in to Jupyter on the way.

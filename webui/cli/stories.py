@@ -9,9 +9,9 @@ from webui.cli.terminal import examples, say, say_lines
 
 @click.command(epilog=examples("jobkit trace zombie", "jobkit trace life_of_a_job --seed 7"))
 @click.argument("name")
-@click.option("--seed", type=int, help="Draw other working times; by default the scenario's own seed.")
+@click.option("--seed", type=int, help="Draw other working times; by default the story's own seed.")
 def trace(name: str, seed: int | None) -> None:
-    """Print the scenario NAME as text: time, who, what, and which rule.
+    """Print the story NAME as text: time, who, what, and which rule.
 
     `jobkit scenarios` lists the names.
     """
@@ -24,7 +24,7 @@ def trace(name: str, seed: int | None) -> None:
 
 @click.command(epilog=examples("jobkit scenarios"))
 def scenarios() -> None:
-    """List the scenarios, each with its question."""
+    """List the stories, each with its question."""
     width = max(map(len, SCENARIOS))
     for scenario in SCENARIOS.values():
         say(f"{scenario.name:<{width}}  {scenario.title}: {scenario.question}")

@@ -7,14 +7,23 @@ is the part of a learner's progress that is about the course. `learner.py` loads
 from flask import Blueprint, Response, abort, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response as BaseResponse
 
-from exercises.course import FEW_GUESSES, IDEAS, PATHS, READ_AT_THE_END, idea_for_task, idea_of, task_words
+from exercises.course import (
+    FEW_GUESSES,
+    IDEAS,
+    OWN_QUEUE,
+    PATHS,
+    READ_AT_THE_END,
+    idea_for_task,
+    idea_of,
+    task_words,
+)
 from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.missions import MISSIONS
 from webui.course import learner
-from webui.course.map import beyond_path, exercise_item, exercises, lesson_item, row_of, task_item
+from webui.course.map import BEGUN, DONE, beyond_path, exercise_item, exercises, lesson_item, row_of, task_item
 from webui.course.questions import Question, find_question, missed_questions
 from webui.reading.prose import prose
 
@@ -75,7 +84,14 @@ def lessons() -> str:
     entries = [
         (idea.number, lesson_item(idea, progress), f"{idea.teaser} {idea.question}") for idea in IDEAS.values()
     ]
-    return render_template("course/list.html", column="learn", entries=entries)
+    idea = outlook(progress).lesson
+    return render_template(
+        "course/list.html",
+        column="learn",
+        entries=entries,
+        following=lesson_item(idea, progress) if idea else None,
+        has_begun=progress.course.begun or progress.course.finished,
+    )
 
 
 @course.get("/exercises", strict_slashes=False)
@@ -87,7 +103,17 @@ def all_exercises() -> str:
         idea = idea_of(name)
         remark = f"After lesson {idea.number}, {idea.title}" if idea else ""
         entries.append((name, exercise_item(exercise, progress), remark))
-    return render_template("course/list.html", column="build", entries=entries)
+
+    # An exercise that is begun comes first, then the learner's own queue, then the others in their order.
+    unfinished = {name: item for name, item, _ in entries if item.state != DONE}
+    first = min(unfinished, key=lambda name: (unfinished[name].state != BEGUN, name != OWN_QUEUE), default="")
+    return render_template(
+        "course/list.html",
+        column="build",
+        entries=entries,
+        following=unfinished.get(first),
+        has_begun=progress.exercises,
+    )
 
 
 @course.get("/review")

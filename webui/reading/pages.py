@@ -13,7 +13,7 @@ from pathlib import Path
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
 
 from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, idea_of
-from exercises.grader.judging.catalogue import folders
+from exercises.grader.judging.catalogue import folders, load
 from exercises.grader.progress.outlook import outlook
 from jobqueue.simulation import Scenario
 from webui.course import learner
@@ -24,13 +24,14 @@ from webui.jupyter.terms import as_link, with_terms_marked
 from webui.reading.essay import blocks_of_lesson
 from webui.reading.notebook_cleanup import without_jupyter
 from webui.reading.outputs import LessonFailedError, Outputs
-from webui.reading.prose import first_words, prose, split_title
+from webui.reading.prose import coloured, first_words, prose, split_title
 from webui.security import content_policy
 
 texts = Blueprint("texts", __name__)
 
 _LESSONS = {idea.lesson: idea for idea in IDEAS.values()}
 _PLAYGROUND = "playground"
+_exercise_in = cache(load)
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,14 +132,19 @@ def playground() -> str:
 
 @texts.get("/exercises/<name>")
 def exercise(name: str) -> str:
-    """Show the task of an exercise."""
+    """Show an exercise: the learner's score, the task, the starter, and how to begin."""
     path = _task_files().get(name)
     if path is None:
         abort(404, "There is no such exercise.")
     title, task = split_title(path.read_text(encoding="utf-8"))
     html = prose(task, resolve_link, has_anchors=True)
+    shown = _exercise_in(path.parent)
     return render_template(
         "exercise.html",
+        exercise=shown,
+        record=learner.progress().exercises.get(shown.id),
+        starter=shown.text("starter.py"),
+        coloured=coloured,
         jupyter="" if learner.is_shared() else running_lesson(path.parent.name),
         name=name,
         title=title,
@@ -148,6 +154,15 @@ def exercise(name: str) -> str:
         is_own_queue=path.parent.name == OWN_QUEUE_ID,
         is_shared=learner.is_shared(),
     )
+
+
+@texts.get("/starters/<name>.txt")
+def starter(name: str) -> Response:
+    """Send an exercise's starter. On a site it's a .txt file, since some hosts would run a .py file."""
+    path = _task_files().get(name)
+    if path is None:
+        abort(404, "There is no such exercise.")
+    return Response(_exercise_in(path.parent).text("starter.py"), mimetype="text/plain")
 
 
 def resolve_link(address: str) -> str | None:

@@ -1,0 +1,76 @@
+"""Each page leads on: the navigation, the lists' buttons, and an exercise's page."""
+
+import re
+
+import pytest
+
+from exercises.course import IDEAS
+from exercises.grader.judging.catalogue import folders
+from exercises.grader.progress.progress_file import Progress
+from tests.webui.pages import Parsed, words
+from webui import create_app
+
+
+@pytest.fixture
+def own(tmp_path):
+    return create_app({"WORK_FOLDER": str(tmp_path)}).test_client()
+
+
+def buttons(client, path):
+    return [
+        link["href"] for link in Parsed(client.get(path).text).all("a") if "primary" in link.get("class", "")
+    ]
+
+
+def save_score(folder, best):
+    progress = Progress.read(folder)
+    record = progress.of("ex03_tokens")
+    record.best = best
+    record.possible = 39
+    progress.write()
+
+
+def test_a_page_has_the_name_that_the_navigation_gives_it(own):
+    header = own.get("/course").text.partition("<nav")[2].partition("</nav>")[0]
+    links = re.findall(r'<a href="([^"]+)"[^>]*>([^<]+)', header)
+    assert [name for _, name in links[:5]] == ["Play", "Course", "Notebooks", "Exercises", "Manual"]
+    for address, name in links[1:]:
+        title = re.search(r"<title>(.*)</title>", own.get(address, follow_redirects=True).text)[1]
+        assert name.lower() in title.lower()
+
+
+def test_a_list_has_one_button_which_follows_the_progress(own, tmp_path):
+    assert buttons(own, "/lessons") == ["/lessons/00_start_here"]
+    assert buttons(own, "/stories") == ["/scenarios/life_of_a_job"]
+    assert buttons(own, "/exercises") == ["/exercises/ex18"]
+
+    own.post("/progress/finished", data={"lesson": "00"})
+    own.post("/progress/watched", data={"story": "life_of_a_job"})
+    save_score(tmp_path, 5)
+    assert buttons(own, "/lessons") == ["/lessons/01_life_of_a_job"]
+    assert buttons(own, "/stories") == ["/scenarios/late_poll"]
+    assert buttons(own, "/exercises") == ["/exercises/ex03"]
+
+    for number in IDEAS:
+        own.post("/progress/finished", data={"lesson": number})
+    assert buttons(own, "/lessons") == ["/course"]
+
+
+def test_each_exercise_shows_its_starter_and_offers_it_as_a_file():
+    shared = create_app().test_client()
+    for folder in folders():
+        page = Parsed(shared.get(f"/exercises/{folder.name[:4]}").text)
+        starter = (folder / "starter.py").read_text(encoding="utf-8")
+        (link,) = [link for link in page.all("a") if "download" in link]
+        assert starter.strip() in page.text
+        assert (link["download"], shared.get(link["href"]).text) == (f"{folder.name}.py", starter)
+
+
+def test_an_exercise_shows_the_score_and_leads_on_after_a_pass(own, tmp_path):
+    assert "Not begun: 0 of" in words(own.get("/exercises/ex03").text)
+    save_score(tmp_path, 5)
+    assert "Your best: 5 of" in words(own.get("/exercises/ex03").text)
+    save_score(tmp_path, 39)
+    assert "Passed: 39 of" in words(own.get("/exercises/ex03").text)
+    assert set(buttons(own, "/exercises/ex03")) == {"/course"}
+    assert set(buttons(own, "/exercises/ex18")) == {"/build"}
