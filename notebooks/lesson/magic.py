@@ -74,7 +74,7 @@ def exercise(line: str, cell: str) -> Shown:
     """Write a cell into the answer file of the exercise named behind `%%exercise`, and check it.
 
     An empty cell is filled instead: with the answer so far, or else with the starter. The starter itself never
-    replaces an answer that was begun elsewhere: the cell gets that answer.
+    replaces an answer that was begun elsewhere: the cell gets that answer, which is then checked.
     """
     not_in_browser("processes")
     try:
@@ -86,7 +86,11 @@ def exercise(line: str, cell: str) -> Shown:
         notes = _write_answer(answer, cell, chosen)
     except (ExerciseError, OSError) as problem:
         return Shown(card([listing(str(problem))], right=False), str(problem))
+    return _check(answer, chosen, cell, notes)
 
+
+def _check(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
+    """Check the saved answer, whose text is `cell`, and define its names. `notes` go above the report."""
     shown_before = Progress.read(folder()).of(chosen.id).task_shown
     check = _jobkit("check", chosen.short, "--in-cell")
     if (shell := kernel.shell()) is not None:
@@ -180,7 +184,9 @@ def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Sh
         words = f"Here is {what}: put it into the cell.\n\n{text}"
         return Shown(card([listing(words)]), words)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
-    message = f"The cell has {what} now. Fill in the holes, then run it again."
+    if not _is_starter(text, exercise):
+        return _check(answer, exercise, text, "The cell now has your saved answer.\n\n")
+    message = "The cell has the starter now. Fill in the holes, then run it again."
     if exercise.task_by_task:
         message += f"\n\n{tasks.as_markdown(exercise, Progress.read(folder()).current_task(exercise))}"
     elif with_task:

@@ -110,6 +110,19 @@ def test_an_empty_cell_is_filled_and_an_unknown_name_is_answered_in_one_line(les
     assert list(lessons.parent.iterdir()) == [lessons]
 
 
+@pytest.mark.slow
+def test_an_answer_from_the_terminal_is_checked_and_later_cells_can_call_it(lessons):
+    exercise = find("ex01")
+    file = lessons.parent / f"{exercise.id}.py"
+    solved = exercise.text("solution.py") + "\nAUTHOR = 'Ada'\n"
+    file.write_text(solved, encoding="utf-8")
+    starter = f"%%exercise ex01\n{for_a_cell(exercise.text('starter.py'))}"
+    _, report, author, _ = shown(lessons, "import lesson", starter, "AUTHOR", starter)
+    assert "checks pass" in report
+    assert "holes" not in report
+    assert (author, file.read_text(encoding="utf-8")) == ("'Ada'", solved)
+
+
 @pytest.fixture
 def in_the_lab(lessons, monkeypatch):
     """The module of the magic, in the lab's folder of lessons."""
