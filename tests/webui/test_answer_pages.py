@@ -86,6 +86,15 @@ def test_a_story_opens_at_the_step_where_a_guarantee_breaks(learner: FlaskClient
     assert not any("broken" in one["runs"][0] for one in story["steps"][:position])
 
 
+def test_a_right_answer_plays_at_once_under_a_heading_that_names_it(learner, folder):
+    write(folder, SOLUTION)
+    url, _ = played(learner, story="zombie")
+    page = learner.get(url).text
+    assert "play=1" in url
+    assert "<h1>Your ex03 answer: " in page
+    assert "Nothing has happened yet" not in words(page)
+
+
 def test_the_stage_shows_the_tokens_that_the_answer_gave(learner: FlaskClient, folder: Path) -> None:
     """Not those that a right queue would have given: the same one twice is what there is to see."""
     write(folder, SOLUTION.replace('job.token = f"{job.id}:{job.generation}"', 'job.token = f"key-{job.id}"'))

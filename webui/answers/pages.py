@@ -83,8 +83,10 @@ def play(name: str) -> Response | BaseResponse:
     story = story_of_recording(recording)
     # Open the page at the interesting step: a check's script at its end, a story where a guarantee breaks.
     position = len(story.steps) - 1 if check else (story.first_broken_step() or 0)
+    # A story that breaks nothing plays by itself. It starts after its first step, since the stage begins empty.
+    plays = None if position > 0 else 1
     run_id = _recordings().keep(Run(story, exercise.short, recording.printed))
-    return redirect(url_for("answers.run", run_id=run_id, position=max(position, 0)), 303)
+    return redirect(url_for("answers.run", run_id=run_id, play=plays, position=max(position, 1)), 303)
 
 
 @answers.get("/answers/runs/<run_id>")
