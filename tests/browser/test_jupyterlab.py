@@ -122,7 +122,7 @@ def test_the_tile_opens_a_board_that_plays(page: Page, jupyter: str, complaints:
     page.on("pageerror", lambda error: wrong.append(str(error)))
     page.set_viewport_size({"width": 1600, "height": 900})
     page.goto(f"{jupyter}lab?token={TOKEN}", timeout=60_000)
-    page.locator(".jp-LauncherCard", has_text="Queue board").click(timeout=60_000)
+    page.locator(".jp-LauncherCard", has_text="jobkit home").click(timeout=60_000)
     board = page.frame_locator(".jp-ServerProxy iframe")
     board.get_by_role("button", name="Freeze").first.click(timeout=60_000)
     board.get_by_role("link", name="Watch why").click(timeout=60_000)
@@ -220,6 +220,6 @@ def test_jobkit_lab_has_the_board_in_a_tab(browser, tmp_path):
         ):
             page.set_default_timeout(120_000)
             page.goto(links.lessons)
-            page.get_by_role("tab", name="Queue board").click()
+            page.get_by_role("tab", name="jobkit home").click()
             board = page.frame_locator(".jp-ServerProxy iframe")
             expect(board.get_by_role("link", name="Start the course").first).to_be_visible(timeout=60_000)

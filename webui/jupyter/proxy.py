@@ -37,7 +37,7 @@ def server() -> dict[str, Any]:
         "absolute_url": True,
         "timeout": 20,
         "new_browser_tab": False,
-        "launcher_entry": {"title": "Queue board", "icon_path": str(icon)},
+        "launcher_entry": {"title": "jobkit home", "icon_path": str(icon)},
     }
 
 

@@ -34,7 +34,7 @@ def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
         data = _first_visit(lessons_path)
         workspace = {"data": data, "metadata": {"id": "default"}}
     if _BOARD_TAB in data:  # unless the learner has closed its tab; a saved URL can have an old port
-        board = {"id": f"server-proxy:{NAME}", "title": "Queue board", "url": board_url, "newBrowserTab": False}
+        board = {"id": f"server-proxy:{NAME}", "title": "jobkit home", "url": board_url, "newBrowserTab": False}
         data[_BOARD_TAB] = {"data": board}
     file.write_text(json.dumps(workspace), encoding="utf-8")
     return folder
