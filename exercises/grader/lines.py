@@ -13,7 +13,7 @@ WIDTH = 100
 class Line:
     """One line of a report. `tone` is its display style: plain, good, bad, strong or quiet.
 
-    The text must be clear without the style.
+    With the tone "link", an address in the text is the kit's own. The text must be clear without the style.
     """
 
     text: str = ""

@@ -5,7 +5,8 @@ type. Only its fields cross the pipe, and the grader compares what `unpack` retu
 
     value                 packed                                              unpacked
     None, 1, 1.5, "a"     as it is                                            as it is
-    a list or tuple       a list                                              a list
+    a list                a list                                              a list
+    a tuple               {"tuple": [...]}                                    a list that prints as a tuple
     a dict                {"pairs": [[key, value], ...]}                      a dict
     Lease(token="J1:1")   {"record": "Lease", "fields": {"token": "J1:1"}}    `Record`
     anything else         {"opaque": "a value of type set"}                   `Opaque`
@@ -39,14 +40,14 @@ _name = type.__dict__["__name__"].__get__
 _ancestors = type.__dict__["__mro__"].__get__
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, repr=False)
 class Record:
     """An object of the answer, reduced to the name of its type and its fields."""
 
     name: str
     fields: dict[str, Any] = field(default_factory=dict)
 
-    def __str__(self) -> str:
+    def __repr__(self) -> str:
         inside = ", ".join(f"{name}={value!r}" for name, value in self.fields.items())
         return f"{self.name}({inside})"
 
@@ -59,6 +60,18 @@ class Opaque:
 
     def __repr__(self) -> str:
         return self.description
+
+
+class _Tuple(list[Any]):
+    """A tuple of the answer. Checks accept it for a list, but a report shows what the learner has returned."""
+
+    def __repr__(self) -> str:
+        return repr(tuple(self))
+
+
+def type_of(value: object) -> type:
+    """Return the type by which a check compares an unpacked value."""
+    return list if isinstance(value, _Tuple) else type(value)
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,7 +108,7 @@ def pack(value: object) -> Any:
     Raises:
         TooLarge: It would take more than a reply may carry.
 
-    >>> pack((1, "a", None))
+    >>> pack([1, "a", None])
     [1, 'a', None]
     >>> pack(object())
     {'opaque': 'a value of type object'}
@@ -155,13 +168,16 @@ class _Packer:
 
     def _container(self, value: Any, kind: type, ancestors: tuple[type, ...], depth: int) -> Any:
         """Pack a record, a sequence or a dict, part by part. Anything else, or too long, becomes opaque."""
+        if BaseException in ancestors:  # returned, where it should have been raised
+            return _opaque(BaseException.__repr__(value)[:LONGEST_NAME])
         names = _field_names(value, kind, ancestors)
         if names is not None:
             fields = {self._text(name): self.pack(_field(value, name), depth + 1) for name in names}
             return {"record": name_of(kind), "fields": fields}
         for sequence in (list, tuple):
             if sequence in ancestors and sequence.__len__(value) <= MOST_ITEMS:
-                return [self.pack(item, depth + 1) for item in sequence.__iter__(value)]
+                items = [self.pack(item, depth + 1) for item in sequence.__iter__(value)]
+                return items if sequence is list else {"tuple": items}
         if dict in ancestors and dict.__len__(value) <= MOST_ITEMS:
             items = list(dict.items(value))
             return {"pairs": [[self.pack(key, depth + 1), self.pack(item, depth + 1)] for key, item in items]}
@@ -217,6 +233,8 @@ def unpack(value: Any) -> Any:
         return [unpack(item) for item in value]
     if not isinstance(value, dict):
         return value
+    if "tuple" in value:
+        return _Tuple(unpack(item) for item in value["tuple"])
     if "record" in value:
         return Record(str(value["record"]), {name: unpack(item) for name, item in value["fields"].items()})
     if "pairs" in value:

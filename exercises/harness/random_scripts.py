@@ -23,6 +23,7 @@ from exercises.grader.judging.case import Broken, Case
 LOG = logging.getLogger(__name__)
 MOST_TRIES = 200  # a shortest script is worth some hundredths of a second, not the learner's patience
 SPARE_SECONDS = 0.5  # of the checks' time: running out while shrinking would lose the failure
+FRESH_REPEATS = 8  # an answer that draws random values rarely ends alike so often
 SHORT = 12  # pairs of steps are dropped only from a script of at most this many steps
 SAME_INSTANT_SHARE = 0.4  # of the steps: no time passes before them
 
@@ -129,6 +130,7 @@ def shortest(
     # Run the result once more, so that the report shows only what the answer prints during this script.
     case.begin_output()
     shrinker.try_script(shrinker.kept, shrinker.broken.how)
+    case.depends_on_earlier_runs = shrinker.ends_differently_afresh
     return shrinker.kept, shrinker.broken, shrinker.trace
 
 
@@ -162,6 +164,18 @@ class _Shrinker(Generic[Step]):
         self.broken = broken
         self.trace = self.case.trace
         return True
+
+    def ends_differently_afresh(self) -> bool:
+        """Return whether the script ends otherwise on a freshly loaded answer, and not just by chance."""
+        if self.case.seconds_left() < SPARE_SECONDS:
+            return False
+
+        def fresh_ending() -> str:
+            self.case.begin_again()
+            return str(_failure_of(self.case, self.kept, self.run))
+
+        ending = fresh_ending()
+        return ending != str(self.broken) and all(fresh_ending() == ending for _ in range(FRESH_REPEATS))
 
     def drop_chunks(self, how: str | None) -> None:
         """Try without each half, then without each quarter, and so on down to single steps."""

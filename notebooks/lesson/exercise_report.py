@@ -5,25 +5,24 @@
 
 import re
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from html import escape
 from pathlib import Path
 from typing import Any
 
 from exercises.course import PATHS, READ_AT_THE_END
 from exercises.grader.judging.catalogue import Exercise, folders
-from exercises.grader.progress.outlook import Outlook, outlook
+from exercises.grader.lines import Line
+from exercises.grader.progress.outlook import Outlook, after_pass
 from exercises.grader.progress.progress_file import Progress
+from exercises.grader.reports.feedback import Feedback
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, card, coloured
 from lesson.kernel import widgets_work
 from lesson.references import read_more
 from lesson.widgets import show_widget
 
-_WATCH = re.compile(r"(?m)^(Watch [\w ]+:\s)(http://[\w.:/?=-]+)$")
-"""Matches a report's line with a link to the board, such as "Watch it: http://127.0.0.1:8000/..."."""
-_DONE = re.compile(r"(?m)^(?P<task>\[x\].* done: .*)\n(?P<points>.*)$")
-"""Matches the two lines of `report.task_done`."""
+_ADDRESS = re.compile(r"http://[\w.:/?=-]+")
 _GO_ON = "Write this in your answer's cell, and run it again. To try the example, paste it into another cell."
 _SCROLL = """
 const seen = (window.jobkitReports ??= new Set())
@@ -56,9 +55,20 @@ def _folded(title: str, html: str) -> str:
     return tag("details", raw=tag("summary", title, style="cursor:pointer") + html, style="max-width:800px")
 
 
-def listing(text: str) -> str:
-    """Return a command's output as an HTML listing, in which the "Watch it" URL is a link."""
-    html = _WATCH.sub(r'\1<a href="\2" target="_blank" rel="noopener">\2</a>', escape(text))
+def text_of(lines: Sequence[Line]) -> str:
+    """Return a report's lines as plain text."""
+    return "".join(f"{line.text}\n" for line in lines)
+
+
+def listing(text: str, report: Sequence[Line] = (), closing: str = "") -> str:
+    """Return a text, a report's lines and closing words as one HTML listing, with the report's links."""
+    html = escape(text)
+    for line in report:
+        row = escape(line.text)
+        if line.tone == "link":
+            row = _ADDRESS.sub(r'<a href="\g<0>" target="_blank" rel="noopener">\g<0></a>', row)
+        html += f"{row}\n"
+    html += escape(closing)
     return tag(
         "pre", raw=html, style=f"{PRE};font-size:12px;word-break:normal", cls="tex2jax_ignore mathjax_ignore"
     )
@@ -79,23 +89,29 @@ class FailedCheck(Checked):
     """The report on an answer that isn't right yet.
 
     Args:
-        words: the report.
+        notes: what the notebook itself has to say first.
+        feedback: the report.
         short: the exercise, such as "ex03".
         hint: returns the hints so far, and one more.
         task: the current task's Markdown, if the exercise is shown task by task. It's folded unless it's new.
     """
 
-    def __init__(self, words: str, short: str, hint: Callable[[], str], task: str = "") -> None:
+    def __init__(
+        self, notes: str, feedback: Feedback, short: str, hint: Callable[[], str], task: str = ""
+    ) -> None:
         self._hint = hint
-        if task and (done := _DONE.search(words)):
-            self._report = card([tag("b", done["task"]), tag("div", done["points"])], right=True)
-            if rest := words.replace(done[0], "").strip():
-                self._report += card([listing(rest)], right=False)
+        words = notes + text_of(feedback.lines)
+        if task and feedback.task_done:
+            done, points = feedback.task_done
+            self._report = card([tag("b", done.text), tag("div", points.text)], right=True)
+            if notes or feedback.report:
+                self._report += card([listing(notes, feedback.report)], right=False)
             self._report += card([rendered(f"{task}\n\n{_GO_ON}")])
             words += f"{task}\n\n{_GO_ON}"
         else:
-            words += "Change the cell, and run it again."
-            self._report = card([listing(words)], right=False)
+            closing = "Change the cell, and run it again."
+            words += closing
+            self._report = card([listing(notes, feedback.lines, closing)], right=False)
             if task:
                 self._report += _folded("Read the task again", rendered(task))
         advice = f"For a hint, run in another cell: !jobkit hint {short}"
@@ -121,36 +137,35 @@ class FailedCheck(Checked):
         show_widget(ipywidgets.VBox([report, button, hints]), Shown(self.html, self.text), self.metadata)
 
 
-def folded_report(notes: str, report: str, task: str) -> Shown:
+def folded_report(notes: str, feedback: Feedback, task: str) -> Shown:
     """Return a short output for an answer whose page shows the task and the checks."""
     words = "Saved. The pinned page shows your task and its checks."
-    details = _folded("Show the report and the open task here", listing(report) + rendered(task))
+    details = _folded("Show the report and the open task here", listing("", feedback.lines) + rendered(task))
     parts = [listing(notes) if notes else "", tag("div", words), details]
-    return Checked(card(parts), f"{notes}{report}{words}")
+    return Checked(card(parts), f"{notes}{text_of(feedback.lines)}{words}")
 
 
-def passed(words: str, done: Exercise, work: Path) -> Shown:
+def passed(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
     """Return the report on a right answer, with a link to what comes next. `work` contains `answers/`."""
     step = _next_step(done, Progress.read(work))
     solution = _folded("Compare it with the kit's answer", _code(done.text("solution.py"), "python"))
-    html = _scroll_here() + card([listing(words), solution, tag("div", raw=step.html)], right=True)
+    words = notes + text_of(feedback.lines)
+    html = _scroll_here() + card(
+        [listing(notes, feedback.lines), solution, tag("div", raw=step.html)], right=True
+    )
     return Checked(html, f"{words}Compare it with the kit's answer: !jobkit solution {done.short}\n{step.text}")
 
 
 def _next_step(done: Exercise, progress: Progress) -> Shown:
     """Return the path's end, or else the next open exercise, with the lesson that comes before it."""
-    ahead = outlook(progress)
-    if ahead.is_done and ahead.path.ends_with == done.short:
-        return path_done(ahead)
+    following = after_pass(progress, done)
+    if following.finished_path:
+        return path_done(following.finished_path)
+    if not following.exercise:
+        return Shown(escape(following.closing_words), following.closing_words)
 
-    ids = [folder.name for folder in folders()]
-    next_id = progress.next_open_id(ids, done)
-    if next_id is None:
-        closing = progress.closing_words(ids)
-        return Shown(escape(closing), closing)
-
-    link = exercise_link(next_id)
-    if idea := progress.course.lesson_between(done.short, _short_name(next_id)):
+    link = exercise_link(following.exercise)
+    if idea := following.lesson:
         first = _link(f"lesson {idea.number}, {idea.title}", idea.lesson)
         link = Shown(f"{first.html}, and then {link.html}", f"{first.text}, and then {link.text}")
     return Shown(f"Next: {link.html}", f"Next: {link.text}")

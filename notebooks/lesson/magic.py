@@ -19,6 +19,7 @@ from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.syntax import UNREADABLE, parse
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
+from exercises.grader.reports.feedback import Feedback
 from jobqueue.installation import module_command
 from lesson import kernel
 from lesson.definitions import define
@@ -92,27 +93,28 @@ def exercise(line: str, cell: str) -> Shown:
 def _check(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
     """Check the saved answer, whose text is `cell`, and define its names. `notes` go above the report."""
     shown_before = Progress.read(folder()).of(chosen.id).task_shown
-    check = _jobkit("check", chosen.short, "--in-cell")
+    check = _jobkit("check", chosen.short, "--in-cell", "--as-feedback")
+    feedback = Feedback.from_output(check.output)
     if (shell := kernel.shell()) is not None:
-        notes += _note_on_other_cells(check.output, shell)
+        notes += _note_on_other_cells(feedback.undefined_name, shell)
         notes += define(shell, f"\n{cell}", answer.path) if check.exit_code in _RAN_TO_ITS_END else _NOT_RUN
-    words = notes + check.output
     if check.exit_code == 0:
-        return passed(words, chosen, folder())
+        return passed(notes, feedback, chosen, folder())
 
     number = Progress.read(folder()).current_task(chosen)
     task = tasks.as_markdown(chosen, number, shown_before=shown_before) if chosen.task_by_task else ""
     if chosen.id in SHOWN_BESIDE:
-        return folded_report(notes, check.output, task)
-    return FailedCheck(words, chosen.short, hint=lambda: _jobkit("hint", chosen.short).output, task=task)
+        return folded_report(notes, feedback, task)
+    return FailedCheck(
+        notes, feedback, chosen.short, hint=lambda: _jobkit("hint", chosen.short).output, task=task
+    )
 
 
-def _note_on_other_cells(report: str, shell: Any) -> str:
+def _note_on_other_cells(name: str, shell: Any) -> str:
     """Explain a NameError for a name that the notebook has, but the answer's cell doesn't."""
-    missing = re.search(r"NameError:\s+name\s+'(\w+)'", report)
-    if missing is None or missing[1] not in shell.user_ns:
+    if name not in shell.user_ns:
         return ""
-    return f"Only this cell is checked, and no other cell. Import or define {missing[1]} in this cell too.\n\n"
+    return f"Only this cell is checked, and no other cell. Import or define {name} in this cell too.\n\n"
 
 
 class _Finished(NamedTuple):
@@ -131,7 +133,7 @@ def _jobkit(*arguments: str) -> _Finished:
         errors="replace",
         check=False,
     )
-    output = re.sub(r"answers[/\\]ex\w+\.py:(\d+)", r"line \1 of this cell", done.stdout + done.stderr)
+    output = re.sub(r"answers[/\\]+ex\w+\.py:(\d+)", r"line \1 of this cell", done.stdout + done.stderr)
     return _Finished(output, done.returncode)
 
 

@@ -52,10 +52,9 @@ def watch_line(exercise: Exercise, result: Result, work: Path = Path()) -> str |
     diagnosed_story = result.diagnosis.scenario if result.diagnosis else ""
     story_on_topic = exercise.scenarios.get(failed.name, exercise.scenario)
     page = f"scenarios/{diagnosed_story or story_on_topic}"
-    label = "Watch the same mistake" if diagnosed_story.startswith("flawed_") else "Watch a story about this"
+    label = "Watch that common cause" if diagnosed_story.startswith("flawed_") else "Watch a story about this"
     board = _find_board(page, expected='id="stage"')  # from templates/partials/stage.html
-    advice = "run `jobkit board` in another terminal, then check again to get the link"
-    return _link_line(label, board, page, otherwise=advice)
+    return _link_line(label, board, page, otherwise="") if board or _named_board() else None
 
 
 def own_queue_line(exercise: Exercise, answer: AnswerFile) -> str | None:

@@ -1,31 +1,35 @@
 """`jobkit check`: grades the learner's answer and prints the report.
 
 `checking.py` runs the grader and saves the progress. A notebook's `%%exercise` runs this command with
---in-cell, and reads its exit code (`notebooks/lesson/magic.py`).
+--in-cell, and reads its `Feedback` and its exit code (`notebooks/lesson/magic.py`).
 """
 
 import json
+import re
 import sys
+from collections.abc import Iterator
 from contextlib import suppress
 
 import click
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, workplace
-from exercises.grader.judging.catalogue import Exercise, folders, option_for
+from exercises.grader.judging.catalogue import Exercise, option_for
 from exercises.grader.judging.records import WITHOUT_END, Result, Verdict
 from exercises.grader.lines import Line
-from exercises.grader.progress.outlook import outlook
+from exercises.grader.progress.outlook import after_pass
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview, report, tasks
+from exercises.grader.reports.feedback import Feedback
 from webui.cli.checking import Checked, check_answer
-from webui.cli.common import NO_SANDBOX, named_or_last, one_line_errors, say_clock, warn
+from webui.cli.common import NO_SANDBOX, named_or_last, one_line_errors, warn
 from webui.cli.own_exercises import own_exercises
 from webui.cli.pytest_setup import write_conftest
 from webui.cli.terminal import examples, say, say_lines, show
 
 _COULD_HANG = 3
 """The exit code that tells `%%exercise` not to run this answer in the notebook's kernel."""
+_NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # as Python words it
 
 
 @click.command(
@@ -44,6 +48,7 @@ _COULD_HANG = 3
     "--debug", is_flag=True, help="Run the failing check under a debugger, without time limits or points."
 )
 @click.option("--in-cell", is_flag=True, hidden=True)  # for `%%exercise`, which says itself what comes next
+@click.option("--as-feedback", is_flag=True, hidden=True)  # and which renders the report itself
 @own_exercises
 @click.pass_context
 @one_line_errors
@@ -56,6 +61,7 @@ def check(
     replay: str | None,
     debug: bool,
     in_cell: bool,
+    as_feedback: bool,
 ) -> None:
     """Check your answer.
 
@@ -82,6 +88,8 @@ def check(
     result = checked.result
     if as_json:
         say_lines(json.dumps(result.as_json(), indent=2))
+    elif as_feedback:
+        say_lines(_feedback(checked).as_json())
     else:
         show_report(checked, every=every, commands=not in_cell, pauses=_is_terminal())
         if result.passed and not in_cell:
@@ -113,50 +121,65 @@ def show_report(checked: Checked, *, every: bool = False, commands: bool = True,
         pauses: wait for Enter before each question's model answer.
     """
     if checked.has_finished_a_task and not every:
-        _show_next_task(checked, commands=commands)
+        show([*report.task_done(checked.result, checked.exercise), Line()])
+    show(_report_lines(checked, every=every, commands=commands, pauses=pauses))
+
+
+def _feedback(checked: Checked) -> Feedback:
+    """Return what `show_report` would print in a notebook, as a record."""
+    failed = checked.result.reported_check
+    undefined = _NAME_ERROR.search(failed.got + failed.reason) if failed else None
+    return Feedback(
+        task_done=report.task_done(checked.result, checked.exercise) if checked.has_finished_a_task else [],
+        report=list(_report_lines(checked, every=False, commands=False, pauses=False)),
+        undefined_name=undefined[1] if undefined else "",
+    )
+
+
+def _report_lines(checked: Checked, *, every: bool, commands: bool, pauses: bool) -> Iterator[Line]:
+    if checked.has_finished_a_task and not every:
+        yield from _next_task(checked, commands=commands)
     else:
-        show(checked.report(every=every, commands=commands))
-    for note in filter(None, [checked.setback_note, checked.breakpoint_note]):
-        say(note)
-    say_clock(checked.progress, checked.exercise)
+        yield from checked.report(every=every, commands=commands)
+    yield from map(Line, filter(None, [checked.setback_note, checked.breakpoint_note, checked.clock_note]))
     if checked.result.passed:
-        _show_interview(checked, pauses=pauses)
-        _show_offers(checked, commands=commands)
+        yield from _interview(checked, pauses=pauses)
+        yield from _offers(checked, commands=commands)
 
 
-def _show_next_task(checked: Checked, *, commands: bool) -> None:
-    """Say that a task is done, and print the next one. A notebook has no `commands`, and renders it itself."""
+def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
+    """Yield the task after the one that is done. A notebook has no `commands`, and renders it itself."""
     exercise = checked.exercise
     number = checked.result.open_task
     has_written_ahead = checked.has_written_ahead
-    show([*report.task_done(checked.result, exercise), Line()])
     if exercise.task_by_task and commands:
         shown_before = None if has_written_ahead else checked.shown_before
-        show([*tasks.as_lines(tasks.as_markdown(exercise, number, shown_before=shown_before)), Line()])
+        yield from tasks.as_lines(tasks.as_markdown(exercise, number, shown_before=shown_before))
+        yield Line()
 
     if has_written_ahead or not exercise.task_by_task:
-        show(checked.report(commands=commands))
+        yield from checked.report(commands=commands)
     elif commands:
-        show([Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")])
+        yield Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")
         if checked.hints:
-            say(f"For a first step: jobkit hint {exercise.as_argument}")
+            yield Line(f"For a first step: jobkit hint {exercise.as_argument}")
 
 
-def _show_offers(checked: Checked, *, commands: bool) -> None:
+def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
     from webui.cli.board_link import own_queue_line  # noqa: PLC0415 - the HTTP client is slow to load
 
-    say()
+    yield Line()
     if line := own_queue_line(checked.exercise, checked.answer):
-        say(line)
+        yield Line(line, "link")
     if commands:
-        say(f"Compare it with the kit's answer: jobkit solution {checked.exercise.as_argument}")
+        yield Line(f"Compare it with the kit's answer: jobkit solution {checked.exercise.as_argument}")
 
 
-def _show_interview(checked: Checked, *, pauses: bool) -> None:
+def _interview(checked: Checked, *, pauses: bool) -> Iterator[Line]:
     wait = _wait_for_enter if pauses else lambda: None
     with suppress(click.Abort):  # Ctrl-C or Ctrl-D skips the rest, and the pass stands
         helpers = checked.answer.helpers(checked.text)
-        show(interview.lines(checked.exercise, checked.text, checked.answer.path, helpers, wait=wait))
+        yield from interview.lines(checked.exercise, checked.text, checked.answer.path, helpers, wait=wait)
 
 
 def _wait_for_enter() -> None:
@@ -173,15 +196,11 @@ def _could_hang(result: Result) -> bool:
 
 def _next_step(progress: Progress, done: Exercise) -> str:
     """Return one line that tells the learner what to do after passing an exercise."""
-    ahead = outlook(progress)
-    if ahead.is_done and ahead.path.ends_with == done.short:
-        return f"Your path “{ahead.path.title}” is done. For what comes next: jobkit progress"
-    ids = [folder.name for folder in folders()]
-    following = progress.next_open_id(ids, done)
-    if following is None:
-        return progress.closing_words(ids)
-    short = following.partition("_")[0]  # "ex03" for "ex03_tokens"
-    next_step = f"Next: jobkit start {short}{option_for(following)}"
-    if lesson := progress.course.lesson_between(done.short, short):
+    following = after_pass(progress, done)
+    if not following.exercise:
+        return following.closing_words
+    short = following.exercise.partition("_")[0]  # "ex03" for "ex03_tokens"
+    next_step = f"Next: jobkit start {short}{option_for(following.exercise)}"
+    if lesson := following.lesson:
         return f"First read lesson {lesson.number}, “{lesson.title}” (jobkit lab). {next_step}"
     return next_step

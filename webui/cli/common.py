@@ -5,6 +5,7 @@ A *rehearsal* is an exercise against the clock without hints, begun by `jobkit s
 
 from collections.abc import Callable
 from functools import wraps
+from pathlib import Path
 from typing import ParamSpec, TypeVar
 
 import click
@@ -62,11 +63,24 @@ def warn(text: str | None) -> None:
 def named_or_last(name: str | None) -> Exercise:
     """Return the exercise of this name; without a name, the one that the learner worked on last."""
     if name is not None:
-        return find(name)
+        exercise = find(name)
+        _refuse_another_file(name, exercise)
+        return exercise
     last = Progress.read(workplace()).last
     if last is None:
         raise ExerciseError("Which exercise? `jobkit list` shows all, `jobkit start` begins the first.")
     return find(last)
+
+
+def _refuse_another_file(name: str, exercise: Exercise) -> None:
+    """Refuse the name of a file that isn't the answer. Its owner would take the report for one on that file."""
+    answer = AnswerFile.of(exercise, workplace()).path
+    named = Path(name)
+    if named.suffix == ".py" and named.is_file() and named.resolve() != answer.resolve():
+        raise ExerciseError(
+            f"This command works only on {answer}, and {name} is another file. "
+            f"Copy your code there, and name the exercise as {exercise.short}."
+        )
 
 
 def exercise_to_go_on_with() -> Exercise | None:

@@ -11,8 +11,7 @@ import pytest
 
 from exercises.grader.debugging.plan import CannotDebugError
 from exercises.grader.debugging.session import Session
-from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.judging.records import CheckResult
 from exercises.grader.lines import Line, wrapped
 from exercises.grader.process.interpreter import has_editor_debugger
 from webui.cli.checking import Checked
@@ -25,13 +24,6 @@ def wants_debugger(config: pytest.Config, *, has_passed: bool) -> bool:
     if config.getoption("usepdb", default=False) and not has_passed:
         return True
     return bool(config.getoption("trace", default=False)) or has_editor_debugger()
-
-
-def can_step_through(exercise: Exercise, check: CheckResult) -> bool:
-    """Return whether a check has failed in a way that a debugger can show."""
-    if exercise.kind == "tests" or check.hidden or check.schedule:
-        return False
-    return check.verdict is Verdict.FAIL and bool(check.trace)
 
 
 def debug(item: pytest.Item, checked: Checked, check: CheckResult, report_lines: list[Line]) -> None:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from exercises.grader.judging.records import CheckResult, Result
 from exercises.grader.lines import Line, wrapped
 from exercises.grader.reports import report
+from exercises.grader.reports.explanation import named_cause
 from webui.cli.checking import Checked
 
 
@@ -26,8 +27,7 @@ def failure_report(checked: Checked, check: CheckResult) -> list[Line]:
     lines = report.lines(about_this, checked.exercise, hints=False, commands=False)
     advice = f"Start with the check {first.name}."
     if result.diagnosis and not result.diagnosis.rivals:
-        likelihood = "the" if result.diagnosis.exact else "a probable"
-        advice += f" It shows {likelihood} mistake in your code: {result.diagnosis.title}."
+        advice += f" {named_cause(result.diagnosis.title, is_proved=result.diagnosis.is_proved)}"
     return [*lines, *wrapped(advice)]
 
 

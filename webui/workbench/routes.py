@@ -17,7 +17,6 @@ from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import tasks
-from exercises.grader.reports.hints import advice_on
 from jobqueue import JobView
 from jobqueue.display.markup import excerpt
 from webui.cli.pytest_setup import write_conftest
@@ -107,7 +106,6 @@ def _render(template: str, revision: Revision | None, problem: str = "") -> str:
         verdicts=verdicts,
         open_tasks=open_tasks,
         tick=TICK,
-        advice_on=advice_on,
         coloured=coloured,
         excerpt=excerpt,
         **playback._asdict(),

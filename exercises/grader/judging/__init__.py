@@ -6,6 +6,7 @@ runner.py             grades one answer: the entry point
 provenance.py         is the answer the learner's own work? Decided without running it; copies.py finds copies
 stubs.py              which tasks has the learner begun?
 check_loop.py         runs the checks, one after another
+waiting.py            tries the skipped checks that may not need what has failed
 answer_session.py     keeps the answer loaded in its process, within its time limits
 check.py              a check: a named promise with points
 case.py               what a check sees: passes calls on to the answer, and writes the trace
@@ -19,6 +20,7 @@ misconceptions.py     the known mistakes, from mutants.toml
 diagnosis.py          matches the failures with a known mistake
 repairs.py            mistakes of any exercise, found by repairing them in a copy of the answer
 order_repairs.py, time_repairs.py, lock_repairs.py   the repairs for heaps, for rounded times, and for locks
+repaired_lines.py     the learner's lines that a repair has changed
 records.py            the result
 syntax.py             reads Python text as a tree
 """

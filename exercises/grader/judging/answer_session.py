@@ -14,8 +14,8 @@ from pathlib import PurePath
 from typing import Any
 
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.endings import Hole
-from exercises.grader.judging.records import SourceLine, Verdict
+from exercises.grader.judging.endings import Hole, Stop
+from exercises.grader.judging.records import How, SourceLine, Verdict
 from exercises.grader.judging.replies import Reply, problem_of, source_line
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.answer_process import AnswerProcess, NoAnswer, Serve, Starved, Stopped
@@ -39,11 +39,12 @@ class Answer:
 class Unloadable(Exception):  # noqa: N818  a verdict, not a fault
     """The file cannot even be executed, so all checks get this verdict."""
 
-    def __init__(self, verdict: Verdict, reason: str, line: SourceLine | None = None) -> None:
+    def __init__(self, verdict: Verdict, reason: str, line: SourceLine | None = None, how: str = "") -> None:
         super().__init__(reason)
         self.verdict = verdict
         self.reason = reason
         self.line = line
+        self.how = how
 
 
 class OutOfTime(Exception):  # noqa: N818  a verdict, not a fault
@@ -143,7 +144,7 @@ class AnswerSession:
             reply = self._ask_in_time(command)
         except Stopped as stopped:
             reason = f"While the file was being imported: {stopped.reason}"
-            raise Unloadable(Verdict.STOPPED, reason, self.line_of(stopped)) from None
+            raise Unloadable(Verdict.STOPPED, reason, self.line_of(stopped), how_stopped(stopped)) from None
         _raise_unless_loaded(reply, self.answer.source)
 
     def _start_process(self) -> None:
@@ -181,12 +182,19 @@ class AnswerSession:
             self.used_seconds += process.used_seconds - used_before
 
 
+def how_stopped(stop: Stop | Stopped) -> str:
+    """Return the label for a stop, by which a report chooses its advice; empty if there is none."""
+    if isinstance(stop, Stop):
+        return stop.how
+    return How.NO_ANSWER if isinstance(stop, NoAnswer) else ""
+
+
 def _raise_unless_loaded(reply: Reply, source: str) -> None:
     line = source_line(reply["line"], lines_of(source))
     problem = problem_of(reply, line)
     if problem is not None:
         verdict = Verdict.NOT_ATTEMPTED if isinstance(problem, Hole) else Verdict.STOPPED
-        raise Unloadable(verdict, problem.reason, problem.line)
+        raise Unloadable(verdict, problem.reason, problem.line, problem.how)
     if reply["kind"] == "raised":
         verb = "read" if "SyntaxError" in reply["ancestors"] else "import"
         raise Unloadable(

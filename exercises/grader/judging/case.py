@@ -31,7 +31,7 @@ from exercises.grader.judging.replies import (
 )
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.answer_process import Serve
-from exercises.grader.wire import Handle, Record, pack, unpack
+from exercises.grader.wire import Handle, Record, pack, type_of, unpack
 
 # Exercises import all that they need for a check from this module.
 __all__ = [
@@ -96,6 +96,7 @@ class Case:
         self.here: int | None = None  # the index of the failing step; None for the last
         self.schedule = ""  # in a race test, the id of the thread schedule that is shown
         self.note = ""  # in a race test, how much was searched
+        self.depends_on_earlier_runs: Callable[[], bool] = lambda: False  # of the failing script
 
         # For a check with hidden inputs; see `hide`.
         self.hidden = ""  # the description that replaces the trace
@@ -215,7 +216,7 @@ class Case:
 
         `what` names the value, and `tell` formats it for the report.
         """
-        if type(expected) is not type(got) or expected != got:
+        if type_of(expected) is not type_of(got) or expected != got:
             got_text = str(got) if isinstance(got, Record) else tell(what, got)
             how = How.MISSING if got is None else How.WRONG
             self.broken(tell(what, expected), got_text, f"{how} {what}")

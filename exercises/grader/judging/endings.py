@@ -36,10 +36,11 @@ class Broken(Exception):  # noqa: N818  a verdict, not a fault
 class CannotJudge(Exception):  # noqa: N818  a verdict, not a fault
     """The check can neither pass nor fail the answer. `reason` is a sentence for the learner."""
 
-    def __init__(self, reason: str, line: SourceLine | None = None) -> None:
+    def __init__(self, reason: str, line: SourceLine | None = None, how: str = "") -> None:
         super().__init__(reason)
         self.reason = reason
         self.line = line
+        self.how = how
 
 
 class Hole(CannotJudge):

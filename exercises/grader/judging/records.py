@@ -35,6 +35,11 @@ class How(StrEnum):
     LEFT_HELD = "lock left held"  # by a thread that is done
     NEVER_WOKEN = "never woken"  # a thread waits to be notified
     NO_RECORD = "no record"  # what came back lacks a field
+    # These go with other verdicts than FAIL.
+    NO_ANSWER = "no answer"  # one call took too long
+    OUT_OF_TIME = "out of time"  # all checks together did
+    OUT_OF_MEMORY = "out of memory"
+    STUB_LEFT = "stub left"  # a task has code, and still raises NotImplementedError
 
 
 # The failures in which a call never returns.
@@ -62,6 +67,14 @@ class SourceLine:
 
 
 @dataclass(frozen=True, slots=True)
+class RepairedLine:
+    """A line that a repair has changed. `repaired` is its new text; empty if that is no model to copy."""
+
+    line: SourceLine
+    repaired: str
+
+
+@dataclass(frozen=True, slots=True)
 class CheckResult:
     """The result of one check on one answer.
 
@@ -72,7 +85,7 @@ class CheckResult:
         how: A short label for the kind of failure; see `How`.
         cause: What the code did wrong, if that is obvious: an exception, or a forgotten return.
         schedule: For a race test, the id of the thread schedule that is shown.
-        note: For a race test, how much was searched.
+        note: For a race test, how much was searched. For a script, what the trace doesn't show.
         hidden: Whether the check's inputs are random for each run and not shown.
     """
 
@@ -116,7 +129,8 @@ class Diagnosis:
 
     `exact` is True if it matches the result of every check. `against` names the checks that passed although
     this misconception would fail them. `rivals` are other misconceptions that match equally well. `scenario`
-    names a story on the board that shows the same mistake.
+    names a story on the board that shows the same mistake. `repaired` has the lines whose repair makes the
+    check pass. Without those, the answer only behaves like the misconception.
     """
 
     misconception: str
@@ -128,6 +142,12 @@ class Diagnosis:
     against: tuple[str, ...] = ()
     rivals: tuple[str, ...] = ()
     scenario: str = ""
+    repaired: tuple[RepairedLine, ...] = ()
+
+    @property
+    def is_proved(self) -> bool:
+        """Whether a repair has shown that the answer has this mistake."""
+        return bool(self.repaired)
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,9 +211,14 @@ class Result:
         if check is None:
             return ()
         found = [check.reason or check.cause or f"This check fails: {check.promise}"]
+        if check.trace and (check.cause or check.verdict is Verdict.STOPPED):
+            found.append(f"In the check: {check.promise}")
         if check.expected:
             found.append(f"expected {check.expected}, got {check.got}")
-        if check.line:
+        if self.diagnosis and self.diagnosis.is_proved:
+            line = self.diagnosis.repaired[0].line
+            found.append(f"your line {self.path}:{line.number}: {line.text}")
+        elif check.line:
             label = "returned at" if check.has_returned else "your line"
             found.append(f"{label} {self.path}:{check.line.number}: {check.line.text}")
         if check.expected and check.how != How.CRASHED:
@@ -206,7 +231,10 @@ class Result:
 
     def as_json(self) -> dict[str, Any]:
         """Return this result as JSON-serializable values, with its totals."""
-        return {"points": self.points, "possible": self.possible, "passed": self.passed, **asdict(self)}
+        fields = asdict(self)
+        if self.diagnosis:
+            del fields["diagnosis"]["repaired"]  # programs rely on the released fields
+        return {"points": self.points, "possible": self.possible, "passed": self.passed, **fields}
 
 
 class TaskByTaskResult(Result):

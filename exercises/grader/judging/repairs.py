@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.lock_repairs import lock_every_method
 from exercises.grader.judging.order_repairs import LoopOverTheFront, insert_in_order, mend_heaps
-from exercises.grader.judging.syntax import UNREADABLE, last_name, parse, with_inserted
+from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE, last_name, parse, with_inserted
 from exercises.grader.judging.time_repairs import keep_millis_as_floats, keep_millis_as_fractions
 
 CONTAINERS = {"dict", "list", "set", "deque", "defaultdict", "OrderedDict", "Counter"}
@@ -23,6 +23,7 @@ class Repair(NamedTuple):
     mistake_id: str  # its table under [repairable] in misconceptions.toml
     apply: Callable[[ast.Module], object]  # changes the tree in place
     edit: Callable[[str], str] = str  # changes the text first, where the mistake gives the tree a wrong shape
+    is_model: bool = True  # whether a learner could write the repaired line just so
 
 
 def repaired(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str, str]]:
@@ -97,6 +98,31 @@ def _unshare_class_containers(tree: ast.Module) -> None:
         _access_through_self(class_node, shared_names)
 
 
+def _unshare_defaults(tree: ast.Module) -> None:
+    """Give each call its own container, where a parameter says `history=[]` and so shares one."""
+    functions = [node for node in ast.walk(tree) if isinstance(node, FUNCTIONS)]
+    for function in functions:
+        signature = function.args
+        positional = [*signature.posonlyargs, *signature.args]
+        with_defaults = [
+            *zip(reversed(positional), reversed(signature.defaults), strict=False),
+            *zip(signature.kwonlyargs, signature.kw_defaults, strict=True),
+        ]
+        for parameter, default in with_defaults:
+            if default and _is_container(default):
+                name = parameter.arg
+                function.body[:0] = parse(f"{name} = {name} or {ast.unparse(default)}").body
+
+
+def _drop_trailing_commas(tree: ast.Module) -> None:
+    """Turn `error = "lease expired",` into an assignment of the text. A tuple in parentheses is meant."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Assign | ast.AnnAssign | ast.Return):
+            match node.value:
+                case ast.Tuple(elts=[item]) if item.col_offset == node.value.col_offset:
+                    node.value = item
+
+
 def _is_container(node: ast.expr) -> bool:
     if isinstance(node, ast.Call):
         return last_name(node.func) in CONTAINERS
@@ -121,13 +147,15 @@ REPAIRS = (
     Repair("compared_and_not_assigned", _AssignInsteadOfComparing().visit),
     Repair("statement_without_effect", _RaiseAndCall().visit),
     Repair("caret_for_a_power", lambda _: None, edit=_with_powers),
-    Repair("shared_by_the_class", _unshare_class_containers),
-    Repair("cut_to_seconds", keep_millis_as_fractions),
-    Repair("cut_to_seconds", keep_millis_as_floats),
-    Repair("broken_heap", mend_heaps),
-    Repair("appended_out_of_order", insert_in_order),
+    Repair("shared_by_the_class", _unshare_class_containers, is_model=False),
+    Repair("shared_default", _unshare_defaults, is_model=False),
+    Repair("trailing_comma", _drop_trailing_commas),
+    Repair("cut_to_seconds", keep_millis_as_fractions, is_model=False),
+    Repair("cut_to_seconds", keep_millis_as_floats, is_model=False),
+    Repair("broken_heap", mend_heaps, is_model=False),
+    Repair("appended_out_of_order", insert_in_order, is_model=False),
     Repair("one_due_lease", LoopOverTheFront(of_leases=True).visit),
     Repair("one_entry_of_the_front", LoopOverTheFront(of_leases=False).visit),
 )
 # Only for a race that matches no known mistake exactly, since a known mistake has more specific hints.
-LOCK_REPAIRS = (Repair("method_without_lock", lock_every_method),)
+LOCK_REPAIRS = (Repair("method_without_lock", lock_every_method, is_model=False),)

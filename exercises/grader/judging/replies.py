@@ -15,7 +15,7 @@ from functools import lru_cache
 from typing import Any
 
 from exercises.grader.judging.endings import Hole, Stop, Stub
-from exercises.grader.judging.records import SourceLine
+from exercises.grader.judging.records import How, SourceLine
 from exercises.grader.judging.shown_lines import shown_line, statement_text
 
 Reply = dict[str, Any]
@@ -41,7 +41,7 @@ def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
     if "NotImplementedError" in ancestors:
         return Stub(f"Still to write: {reply['message'] or 'a part that raises NotImplementedError'}", line)
     if "MemoryError" in ancestors:
-        return Stop("Your code used more memory than it may and was stopped.", line)
+        return Stop("Your code used more memory than it may and was stopped.", line, How.OUT_OF_MEMORY)
     if "SystemExit" in ancestors:
         return Stop("Your code asked Python to exit, with sys.exit or the like.", line)
     return None

@@ -43,6 +43,7 @@ class ExerciseProgress:
         minutes: The time limit, if the learner chose one.
         task_shown: The furthest task that the learner was shown.
         open_task: The first task that didn't pass in the last check that could run the file; else 0.
+        way_on: What to try after that check, if no hint helps.
     """
 
     points: int = 0
@@ -64,6 +65,7 @@ class ExerciseProgress:
     minutes: int = 0
     task_shown: int = 1
     open_task: int = 0
+    way_on: list[str] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         """Derive `has_passed` from the scores, since older progress files lack it."""
@@ -165,6 +167,7 @@ IS_VALID: dict[str, Callable[[object], bool]] = {
     "minutes": lambda saved: type(saved) is int and 0 <= saved <= MOST_MINUTES,
     "task_shown": lambda saved: type(saved) is int and 1 <= saved <= MOST_POINTS,
     "open_task": _is_points,
+    "way_on": _is_finding,
 }
 # Older files lack these, so their absence is no damage.
 OPTIONAL_FIELDS = {
@@ -177,6 +180,7 @@ OPTIONAL_FIELDS = {
     "minutes",
     "task_shown",
     "open_task",
+    "way_on",
 }
 SCORE_FIELDS = ("points", "best", "possible", "passed")
 ALL_FIELDS = tuple(declared.name for declared in fields(ExerciseProgress))

@@ -23,7 +23,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.catalogue import option_for
 from exercises.grader.judging.records import CheckResult, Result, SourceLine
-from exercises.grader.lines import WIDTH, Line
+from exercises.grader.lines import WIDTH, Line, wrapped
 from jobqueue.wording import plural
 
 HERE = "   <-- here"
@@ -69,6 +69,8 @@ def story(
         yield Line()
         yield from _value_lines("  expected   ", check.expected)
         yield from _value_lines("  got        ", check.got)
+    if check.expected and not check.schedule:
+        yield from wrapped(check.note, indent="  ")
     yield from own_line(check.line, result.path, has_returned=check.has_returned)
     if check.schedule:
         argument = result.exercise.partition("_")[0] + option_for(result.exercise)

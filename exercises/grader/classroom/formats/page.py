@@ -57,6 +57,7 @@ class ExerciseSection:
     passed_count: int
     missing: list[str]  # the labels of the learners who didn't hand it in
     mistakes: list[Row]  # the mistake's title, how many made it, and who
+    mostly_skipped: list[Row]  # the learner, their points, and how many were never judged
     stuck: list[Row]  # the learner, their points, and where they are stuck
     checks: list[Row]  # the check's promise, how many pass it, and its task
     similar: list[Row]  # the learners, and what their answers resemble
@@ -115,6 +116,7 @@ def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
         passed_count=len([answer for answer in answers if answer.grade.passed]),
         missing=[record.label for record in course.records if record.label not in labels],
         mistakes=list(_mistake_rows(course, answers)),
+        mostly_skipped=list(_skipped_rows(course, answers)),
         stuck=list(_stuck_rows(course, answers)),
         checks=list(_check_rows(answers)),
         similar=list(_similarity_rows(course, any_grade.exercise)),
@@ -130,6 +132,15 @@ def _mistake_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
     for title in sorted(records_by_mistake, key=lambda title: (-len(records_by_mistake[title]), title)):
         records = records_by_mistake[title]
         yield title, str(len(records)), _links(course, records)
+
+
+def _skipped_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
+    """Yield a table row for each answer with a failure, and more than half of all points in skipped checks."""
+    for record, grade in answers:
+        skipped = sum(check.points for check in grade.checks if check.verdict == Verdict.SKIPPED)
+        if 2 * skipped > grade.possible and any(check.verdict in BROKEN for check in grade.checks):
+            why = f"{skipped} points are in skipped checks. One slip can cause that, so read the answer."
+            yield _links(course, [record]), f"{grade.points} of {grade.possible}", why
 
 
 def _stuck_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:

@@ -1,0 +1,74 @@
+"""Finds the lines of an answer that a repair has changed, and those among them that matter.
+
+A repair changes every place of its kind, also harmless ones, and returns code without the learner's layout. So
+both versions are compared as `ast.unparse` writes them, and each change is left out in turn.
+"""
+
+import ast
+from collections.abc import Callable
+from difflib import SequenceMatcher
+from typing import NamedTuple
+
+from exercises.grader.judging.records import RepairedLine, SourceLine
+from exercises.grader.judging.shown_lines import statement_text
+from exercises.grader.judging.syntax import FUNCTIONS, lines_of, parse, statements
+
+MOST_TRIES = 12  # each runs the failed check again
+
+
+class _Change(NamedTuple):
+    """Lines of the unparsed answer, from index `start` up to `end`, and what takes their place."""
+
+    start: int
+    end: int
+    new: list[str]
+
+
+def repaired_lines(source: str, repaired: str, passes: Callable[[str], bool]) -> tuple[RepairedLine, ...]:
+    r"""Return the changed lines without whose repair the check fails. For added code, its function's head.
+
+    >>> (found,) = repaired_lines("a is b\n\nc is d", "a == b\nc == d", passes=lambda code: "c ==" in code)
+    >>> found.line.number, found.line.text, found.repaired
+    (3, 'c is d', 'c == d')
+    """
+    plain = ast.unparse(parse(source)).split("\n")
+    changes = _changes(plain, repaired.split("\n"))
+    for change in changes[:MOST_TRIES]:
+        others = [other for other in changes if other != change]
+        if others and passes(_applied(plain, others)):
+            changes = others
+
+    own_lines = lines_of(source)
+    twins = list(zip(statements(tuple(plain)), statements(own_lines), strict=True))
+    found: dict[int, RepairedLine] = {}
+    for change in changes:
+        if change.start == len(plain):  # a helper that the repair has appended
+            continue
+        is_one_line = len(change.new) == change.end - change.start
+        number = 1
+        for unparsed, own in twins:
+            if unparsed.lineno <= change.start + 1 and (is_one_line or isinstance(own, FUNCTIONS)):
+                number = max(number, own.lineno)
+        line = SourceLine(number, "", statement_text(own_lines, number))
+        found[number] = RepairedLine(line, change.new[0].strip() if is_one_line else "")
+    return tuple(found.values())
+
+
+def _changes(old: list[str], new: list[str]) -> list[_Change]:
+    changes = []
+    for _, start, end, new_start, new_end in SequenceMatcher(a=old, b=new, autojunk=False).get_opcodes():
+        lines = new[new_start:new_end]
+        if len(lines) != end - start:
+            changes.append(_Change(start, end, lines))
+            continue
+        for index, line in enumerate(lines, start):
+            if line != old[index]:
+                changes.append(_Change(index, index + 1, [line]))
+    return changes
+
+
+def _applied(old: list[str], changes: list[_Change]) -> str:
+    lines = list(old)
+    for change in reversed(changes):
+        lines[change.start : change.end] = change.new
+    return "\n".join(lines)

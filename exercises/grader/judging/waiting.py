@@ -1,0 +1,80 @@
+"""Gives right work its points, although a check that it waits for has failed.
+
+A check's `needs` keep a report on one mistake: in ex04, nothing else is judged until `rest` works. But
+`decorrelated` never calls `rest`, and can be right anyway. So skipped checks get a second try:
+
+- An exercise's `independent` checks wait for nothing. Each shows that a part works, and can't pass without it.
+- Once one of them has passed, the other checks of its task wait only for checks of that same task.
+
+Only a pass counts. A second try that fails may well use the broken code, so that check stays skipped.
+"""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from exercises.grader.judging.answer_session import AnswerSession
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.check import Check
+from exercises.grader.judging.check_loop import run_checks
+from exercises.grader.judging.records import CheckResult, Verdict
+
+MOST_STOPS = 3  # each costs a whole time limit, and one endless loop can stop every check
+
+
+def passes_without_waiting(
+    session: AnswerSession, results: Sequence[CheckResult], printed: dict[str, str] | None = None
+) -> Iterator[CheckResult]:
+    """Yield the result of each skipped check that passes on its second try. `run_checks` explains `printed`."""
+    passed = {result.name for result in results if result.verdict is Verdict.PASS}
+    stops = 0
+    for check, result in _independent_first(session.exercise, results):
+        if result.verdict is not Verdict.SKIPPED or not _can_try(check, passed, session.exercise):
+            continue
+        (tried,) = run_checks(session, checks=[replace(check, needs=())], printed=printed)
+        if tried.verdict is Verdict.PASS:
+            passed.add(check.name)
+            yield tried
+        elif tried.verdict is Verdict.STOPPED:
+            stops += 1
+        if stops == MOST_STOPS:
+            return
+
+
+def _independent_first(exercise: Exercise, results: Sequence[CheckResult]) -> list[tuple[Check, CheckResult]]:
+    pairs = zip(exercise.checks, results, strict=True)
+    return sorted(pairs, key=lambda pair: pair[0].name not in exercise.independent)
+
+
+def _can_try(check: Check, passed: set[str], exercise: Exercise) -> bool:
+    awaited = set(check.needs) - passed
+    if check.name in exercise.independent:
+        return True
+    of_its_task = {other.name for other in exercise.checks if other.task == check.task}
+    task_works = not passed.isdisjoint(of_its_task.intersection(exercise.independent))
+    return task_works and awaited.isdisjoint(of_its_task)
+
+
+def with_passes(
+    exercise: Exercise, results: Sequence[CheckResult], passes: Sequence[CheckResult]
+) -> tuple[CheckResult, ...]:
+    """Return the results with these passes. A check that waited for one now waits for what that waited for."""
+    by_name = {result.name: result for result in results}
+    passed_later = {result.name: result for result in passes}
+    awaited: dict[str, list[str]] = {}
+    merged = []
+    for check, result in zip(exercise.checks, results, strict=True):
+        names = []
+        for need in check.needs:
+            if need in passed_later:
+                names += awaited[need]
+            elif by_name[need].verdict is not Verdict.PASS:
+                names.append(need)
+        awaited[check.name] = list(dict.fromkeys(names))
+
+        if check.name in passed_later:
+            merged.append(passed_later[check.name])
+        elif passed_later.keys() & check.needs:
+            merged.append(replace(result, reason=f"It waits for {', '.join(awaited[check.name])}."))
+        else:
+            merged.append(result)
+    return tuple(merged)

@@ -1,0 +1,187 @@
+"""What a report says about the one check that it explains. The terminal, a notebook and ex18's page show this.
+
+A diagnosis is *proved* if repairing the answer made the check pass, and only then is it stated as a fact. Any
+other comes from a likeness of failed checks, which many slips share, and is offered as a common cause.
+"""
+
+import sys
+from dataclasses import dataclass, replace
+from textwrap import shorten
+
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import CheckResult, Diagnosis, How, RepairedLine, Result, Verdict
+
+LONGEST_VALUE = 160  # characters, in a headline
+MOST_REPAIRED_LINES = 2
+
+# By the kind of failure: advice for when no known mistake explains it.
+_ADVICE: dict[str, str] = {
+    How.NO_ANSWER: (
+        "Look for a loop that never ends: does each round change what its condition asks? "
+        "Don't sleep or wait for the clock, which stands still during a call. "
+        "If the arguments are huge, compute the result instead of counting up to it."
+    ),
+    How.OUT_OF_TIME: "Look for a sleep, or for slow work that every call repeats.",
+    How.OUT_OF_MEMORY: "Look for a loop that keeps adding to a list, or for a huge number.",
+    "nothing imported": "Does your job insert the rows, and commit?",
+    "not committed": "What isn't committed is rolled back. Does your job insert the rows, and commit?",
+}
+_NO_INPUT = "Nobody can answer input() during a check, so remove that call."
+
+
+@dataclass(frozen=True, slots=True)
+class Explanation:
+    """The sentences about a check that didn't pass. Any can be empty.
+
+    Attributes:
+        headline: What went wrong.
+        states_values: Whether the headline is the expected and the actual value.
+        rule: The rule that the check tests, unless that is the headline.
+        lead: The diagnosis, or else advice.
+        details: The paragraphs below it.
+        repaired: The lines whose repair has proved the diagnosis.
+        hints: For the diagnosis, each clearer than the one before.
+        debugging: How to look into the failure, unless a repair has settled it.
+    """
+
+    headline: str
+    states_values: bool = False
+    rule: str = ""
+    lead: str = ""
+    details: tuple[str, ...] = ()
+    repaired: tuple[RepairedLine, ...] = ()
+    hints: tuple[str, ...] = ()
+    debugging: str = ""
+
+
+def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
+    """Explain a result's reported check. Without `hints`, as in a rehearsal, say only what went wrong."""
+    explanation = _what_went_wrong(check, result, exercise)
+    if not hints or check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.GRADER_FAULT}:
+        return explanation
+
+    explanation = replace(explanation, debugging=_debugging(check, result, exercise))
+    if result.diagnosis:
+        return _with_diagnosis(explanation, result.diagnosis)
+    if advice := _advice_on(check):
+        return replace(explanation, lead=advice)
+    if check.cause:
+        return replace(explanation, lead="Start with that line of your code.")
+    if not _breaks_its_promise(check):
+        return explanation
+    lead = "This matches no single known mistake. What the check is about:"
+    return replace(explanation, lead=lead, details=(check.about,))
+
+
+def way_on(result: Result, exercise: Exercise) -> list[str]:
+    """Return what `jobkit hint` says when no hint is left. It's empty for a task that isn't begun."""
+    check = result.reported_check
+    if check is None:
+        return []
+    if check.how == How.STUB_LEFT:
+        return ["Once that line is gone, the checks can judge the rest."]
+    explanation = explain(check, result, exercise)
+    return list(filter(None, [_advice_on(check), explanation.debugging]))
+
+
+def named_cause(title: str, *, is_proved: bool) -> str:
+    """Return the sentence that names a diagnosis."""
+    return f"The mistake in your code: {title}." if is_proved else f"A common cause of this failure: {title}."
+
+
+def plain_headline(check: CheckResult) -> str:
+    """Return a check's obvious cause, its promise or its reason. Teachers have recorded it in verdicts.toml."""
+    return check.cause or (check.promise if _breaks_its_promise(check) else check.reason)
+
+
+def broken_promise(check: CheckResult, exercise: Exercise) -> str:
+    """Return a failed check's promise. "One of your tests fails on ..." alone would read as a finding."""
+    return f"Not true yet: {check.promise}" if exercise.kind == "tests" else check.promise
+
+
+def can_step_through(exercise: Exercise, check: CheckResult) -> bool:
+    """Return whether a check has gone wrong in a way that a debugger can show."""
+    if exercise.kind == "tests" or check.hidden or check.schedule:
+        return False
+    return check.verdict in {Verdict.FAIL, Verdict.STOPPED} and bool(check.trace or check.expected)
+
+
+def _what_went_wrong(check: CheckResult, result: Result, exercise: Exercise) -> Explanation:
+    """Return the headline and the rule.
+
+    A script can fail on something simpler than its promise. So the promise leads only if this is the check
+    that was chosen to show the diagnosed mistake.
+    """
+    diagnosis = result.diagnosis
+    mistake = exercise.mistake(diagnosis.misconception) if diagnosis and not diagnosis.rivals else None
+    shows_the_mistake = mistake is not None and bool(mistake.forms) and mistake.killed_by == check.name
+    is_plain_script = bool(check.expected) and not check.schedule and exercise.kind == "code"
+    rule = f"In the check: {check.promise}"
+    if is_plain_script and not shows_the_mistake and not check.cause:
+        expected = shorten(check.expected, LONGEST_VALUE, placeholder=" ...")
+        got = shorten(check.got, LONGEST_VALUE, placeholder=" ...").removesuffix(".")
+        return Explanation(f"Expected: {expected}. Got: {got}.", states_values=True, rule=rule)
+    if _breaks_its_promise(check) and not check.cause:
+        return Explanation(broken_promise(check, exercise))
+    return Explanation(plain_headline(check), rule="" if _never_ran(check, result) else rule)
+
+
+def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanation:
+    # A mistake's sentence speaks of "your queue". Unless it's proved, it is only quoted, as a claim to test.
+    if diagnosis.rivals:
+        causes = (f"{diagnosis.title}. {diagnosis.sentence}", *diagnosis.rivals)
+        lead = "Common causes of this failure. Check whether one of these describes your answer:"
+        return replace(explanation, lead=lead, details=tuple(f'- "{cause}"' for cause in causes))
+
+    lead = named_cause(diagnosis.title, is_proved=diagnosis.is_proved)
+    explanation = replace(explanation, lead=lead, hints=diagnosis.hints)
+    if diagnosis.is_proved:
+        details = [diagnosis.sentence]
+        shown = diagnosis.repaired[:MOST_REPAIRED_LINES]
+        if others := [str(other.line.number) for other in diagnosis.repaired[MOST_REPAIRED_LINES:]]:
+            details.append(f"Further lines of this kind: {', '.join(others)}.")
+        return replace(explanation, details=tuple(details), repaired=shown, debugging="")
+
+    details = [f'Check whether this describes your answer: "{diagnosis.sentence}"']
+    if diagnosis.against:
+        names = ", ".join(name.replace("_", " ") for name in diagnosis.against)
+        details.append(f"But this mistake would also break checks that pass here: {names}.")
+    return replace(explanation, details=tuple(details))
+
+
+def _advice_on(check: CheckResult) -> str:
+    if EOFError.__name__ in check.got + check.reason:
+        return _NO_INPUT
+    kind, _, _circumstance = check.how.partition(", ")
+    return _ADVICE.get(kind, "")
+
+
+def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:
+    """Return a way to look into this failure that works here. A browser's Python has no terminal."""
+    has_terminal = sys.platform != "emscripten"
+    if check.verdict is Verdict.INCONCLUSIVE:
+        return ""
+    if _never_ran(check, result):
+        return "No check can run until that is fixed."
+    if has_terminal and can_step_through(exercise, check):
+        return f"Step through it in a terminal: jobkit check {exercise.as_argument} --debug"
+    if has_terminal and exercise.kind == "tests":
+        return f"Step through your tests in a terminal: pytest {result.path} -k test_ --trace"
+    return _without_a_debugger(check)
+
+
+def _without_a_debugger(check: CheckResult) -> str:
+    if check.schedule:
+        return "A debugger can't stop these threads. Follow the trace: what has each read, and locked, so far?"
+    if check.hides_its_script or not check.trace:
+        return "Try that rule on an example of your own, with its edge cases."
+    return "Follow these calls through your code, one line at a time."
+
+
+def _never_ran(check: CheckResult, result: Result) -> bool:
+    return result.is_unloadable and not check.trace
+
+
+def _breaks_its_promise(check: CheckResult) -> bool:
+    """Return whether a check failed with a trace or an expected value, unlike a file that can't load."""
+    return check.verdict is Verdict.FAIL and bool(check.trace or check.expected)
