@@ -239,7 +239,7 @@ def test_no_line_of_a_hint_is_wider_than_a_report(wrong: Misconception) -> None:
     said = [line.text for line in shown_hints(EXERCISE, state, changed=False)]
     assert max(len(text) for text in said) <= 100
     hints = [f"Hint {number} of 3: {text}" for number, text in enumerate(wrong.hints, 1)]
-    assert " ".join(said) == " ".join([f"The mistake seems to be: {wrong.title}.", *hints])
+    assert " ".join(said) == " ".join([f"A common cause of this failure: {wrong.title}.", *hints])
 
 
 @pytest.mark.parametrize("command", COMMANDS, ids=lambda command: command.name)

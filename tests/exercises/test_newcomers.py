@@ -89,7 +89,7 @@ def test_a_repeated_token_is_named_while_half_of_the_tasks_is_unwritten(
     assert found is not None
     assert (found.misconception, found.exact, found.against, found.rivals) == (misconception, False, (), ())
     assert result.named(Verdict.FAIL) == ["new_token_each_time"]
-    assert f"Probable mistake in your code: {title}." in words
+    assert f"A common cause of this failure: {title}." in words
 
 
 def test_a_crash_is_reported_as_a_crash() -> None:

@@ -72,7 +72,7 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     assert "run pytest again with --pdb" in done.stdout
     assert "ex03_tokens.py: It waits for zombie_fails.\n" in done.stdout
     assert "::made_up_token - Complete with a made-up token is refused." in done.stdout
-    assert "Start with the check zombie_completes. It shows the mistake in your code: Somebody" in done.stdout
+    assert "Start with the check zombie_completes. A common cause of this failure: Somebody" in done.stdout
 
 
 def test_checks_are_chosen_like_other_tests():

@@ -176,7 +176,7 @@ def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hi
     assert result.diagnosis is not None
     torn = replace(result, diagnosis=replace(result.diagnosis, exact=False, rivals=("Another. So it is.",)))
     text = report_text(torn, EXERCISE)
-    assert "It's one of these mistakes. Your code so far doesn't show which one:" in text
+    assert "Common causes of this failure. Check whether one of these describes your answer:" in text
     assert f"  - {WRONG[0].title}." in text
     assert "  - Another. So it is." in text
     assert "Hint 1" not in text
@@ -189,7 +189,7 @@ def test_what_speaks_against_a_diagnosis_is_reported() -> None:
     assert result.diagnosis is not None
     unsure = replace(result, diagnosis=replace(result.diagnosis, exact=False, against=("zombie_fails",)))
     words = " ".join(report_text(unsure, EXERCISE).split())
-    assert f"Probable mistake in your code: {WRONG[0].title}." in words
+    assert f"A common cause of this failure: {WRONG[0].title}." in words
     assert "this mistake would also break checks that pass here: zombie fails." in words
 
 

@@ -328,7 +328,7 @@ def test_a_known_mistake_leads_to_the_queue_that_makes_it() -> None:
     ex07 = find("ex07")
     hidden = next(check.name for check in ex07.checks if check.task != 1)
     line = watch_line(ex07, failed(ex07, hidden, "flawed_backoff"))
-    assert line == f"Watch the same mistake: {STARTED}/scenarios/flawed_backoff"
+    assert line == f"Watch that common cause: {STARTED}/scenarios/flawed_backoff"
 
 
 @pytest.mark.usefixtures("no_board")
@@ -364,4 +364,4 @@ def test_a_running_board_is_named_without_more_words(monkeypatch: pytest.MonkeyP
     with serving(create_app({"WORK_FOLDER": str(tmp_path)}), sock):
         monkeypatch.setenv("JOBKIT_BOARD", f"http://127.0.0.1:{port}")
         line = watch_line(ex06, failed(ex06, ex06.checks[0].name, "flawed_by_id"))
-    assert line == f"Watch the same mistake: http://127.0.0.1:{port}/scenarios/flawed_by_id"
+    assert line == f"Watch that common cause: http://127.0.0.1:{port}/scenarios/flawed_by_id"

@@ -48,13 +48,12 @@ def shown_hints(exercise: Exercise, state: ExerciseProgress, *, changed: bool) -
 def _hints_so_far(exercise: Exercise, hints: tuple[str, ...], state: ExerciseProgress) -> Iterator[Line]:
     for number in range(1, min(state.shown, len(hints)) + 1):
         yield from wrapped(hint_line(number, hints))
-    if state.shown >= len(hints) and state.way_on:
+    if state.shown == len(hints) and state.way_on:
         yield Line("If that isn't it, leave that code as it is. What the last check found:", "strong")
         yield from _findings(state)
     elif state.shown > len(hints):
         yield Line("Those are all the hints. What the last check found:", "strong")
         yield from _findings(state)
-    if state.shown > len(hints):
         yield Line(f"The task's own example: {AnswerFile.of(exercise, workplace()).task}", "quiet")
 
 
