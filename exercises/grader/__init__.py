@@ -21,7 +21,11 @@ lazy tricks. It is no sandbox: unless `classroom` can isolate it, the answer run
 so check only code that you would also run yourself.
 """
 
-# Nothing is imported here: the process of every answer starts with this file.
+# Nothing else is imported here: the process of every answer starts with this file.
+import sys
+
+IN_BROWSER = sys.platform == "emscripten"
+"""Whether this is Pyodide. The answer then runs beside the grader; see process/browser_answer.py."""
 
 
 class ExerciseError(Exception):

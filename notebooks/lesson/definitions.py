@@ -12,6 +12,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+from lesson.browser import time_limit
+
 _MISSING = object()
 """The default for looking up a variable, whose value can be None."""
 
@@ -43,7 +45,7 @@ def _run_answer(shell: Any, source: str, file: Path) -> dict[str, Any]:
     # The shell's cache keeps these lines for tracebacks, also after the file has changed.
     cached_name = shell.compile.cache(source)
     try:
-        with _importing_from(file.parent):
+        with _importing_from(file.parent), time_limit(file):
             code = compile(source, cached_name, "exec", dont_inherit=True)
             exec(code, namespace)  # noqa: S102 - the learner's cell
     except SystemExit:  # a demo can end with it

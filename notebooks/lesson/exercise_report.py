@@ -40,7 +40,7 @@ def _scroll_here() -> str:
 
 def rendered(markdown: str) -> str:
     """Return a task's Markdown as HTML."""
-    from markdown_it import MarkdownIt  # noqa: PLC0415 - Python in a browser doesn't have it
+    from markdown_it import MarkdownIt  # noqa: PLC0415 - slow to load, and only exercises need it
 
     options = {"html": False, "highlight": lambda code, language, _: _code(code, language)}
     return str(MarkdownIt("commonmark", options).enable("table").render(markdown))
@@ -188,7 +188,7 @@ def path_done(ahead: Outlook) -> Shown:
 
 
 def exercise_link(name: str) -> Shown:
-    """Return a link to an exercise's notebook. Only `jobkit lab` writes those; elsewhere say how to begin."""
+    """Return a link to an exercise's notebook. If this folder has none, say how to begin."""
     folder = next((path for path in folders() if name in {path.name, _short_name(path.name)}), None)
     if folder is None:
         raise LookupError(f'there is no exercise {name!r}. A name looks like "ex03"')

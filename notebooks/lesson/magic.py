@@ -2,6 +2,7 @@
 
 The file is the one that `jobkit start` makes, and the words are those of `jobkit check`, run
 in a process of its own. So the verdict is the same, whatever the notebook's kernel has been through.
+A browser has no processes, so there the command runs in the kernel (`browser.py`).
 After the check the cell also runs in the kernel, so that later cells can call the answer.
 """
 
@@ -14,19 +15,21 @@ from typing import Any, NamedTuple
 from exercises.cell_starter import for_a_cell
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
+from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.syntax import UNREADABLE, parse
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from exercises.grader.reports.feedback import Feedback
+from exercises.in_browser import missing_feature
 from jobqueue.installation import module_command
-from lesson import kernel
+from lesson import browser, kernel
 from lesson.definitions import define
 from lesson.display import Shown, card
 from lesson.embedding import SHOWN_BESIDE
 from lesson.exercise_report import FailedCheck, folded_report, listing, passed, rendered
-from lesson.kernel import not_in_browser
+from lesson.kernel import IN_BROWSER
 from lesson.workplace import folder
 
 _RAN_TO_ITS_END = (0, 1)
@@ -40,6 +43,8 @@ def register(shell: Any) -> None:
     """Register the `%%exercise` magic with an IPython shell. With None, do nothing."""
     if shell is not None:
         shell.register_magic_function(exercise, magic_kind="cell", magic_name="exercise")
+        if IN_BROWSER:
+            shell.system = browser.shell_command
         if _with_a_body not in shell.input_transformers_cleanup:
             shell.input_transformers_cleanup.insert(0, _with_the_magic_first)
             shell.input_transformers_cleanup.append(_with_a_body)
@@ -77,9 +82,11 @@ def exercise(line: str, cell: str) -> Shown:
     An empty cell is filled instead: with the answer so far, or else with the starter. The starter itself never
     replaces an answer that was begun elsewhere: the cell gets that answer, which is then checked.
     """
-    not_in_browser("processes")
     try:
         chosen = find(line)
+        if IN_BROWSER and (feature := missing_feature(chosen)):
+            words = needs_the_kit(chosen.short, feature)
+            return Shown(card([listing(words), browser.site_link("get", "Get the kit")]), words)
         answer = AnswerFile.of(chosen, folder())
         is_empty = not cell.strip()
         if is_empty or (_is_starter(cell, chosen) and _has_other_work(answer, chosen)):
@@ -92,6 +99,17 @@ def exercise(line: str, cell: str) -> Shown:
 
 def _check(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
     """Check the saved answer, whose text is `cell`, and define its names. `notes` go above the report."""
+    if not IN_BROWSER or kernel.shell() is None:
+        return _report(answer, chosen, cell, notes)
+    from IPython.display import display  # noqa: PLC0415 - only a notebook gets here
+
+    with kernel.status_line() as say:
+        say("Checking your answer ...")
+        display(_report(answer, chosen, cell, notes))
+    return browser.below_report(chosen, answer.path)
+
+
+def _report(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
     shown_before = Progress.read(folder()).of(chosen.id).task_shown
     check = _jobkit("check", chosen.short, "--in-cell", "--as-feedback")
     feedback = Feedback.from_output(check.output)
@@ -123,7 +141,12 @@ class _Finished(NamedTuple):
 
 
 def _jobkit(*arguments: str) -> _Finished:
-    """Run a `jobkit` command in a subprocess. With --in-cell, its line numbers count the magic's line too."""
+    """Run a `jobkit` command. With --in-cell, its line numbers count the magic's line too."""
+    output, exit_code = browser.jobkit(arguments) if IN_BROWSER else _in_subprocess(arguments)
+    return _Finished(re.sub(r"answers[/\\]+ex\w+\.py:(\d+)", r"line \1 of this cell", output), exit_code)
+
+
+def _in_subprocess(arguments: tuple[str, ...]) -> tuple[str, int]:
     done = subprocess.run(  # noqa: S603 - our own command
         module_command("webui.cli", *arguments),
         cwd=folder(),
@@ -133,8 +156,7 @@ def _jobkit(*arguments: str) -> _Finished:
         errors="replace",
         check=False,
     )
-    output = re.sub(r"answers[/\\]+ex\w+\.py:(\d+)", r"line \1 of this cell", done.stdout + done.stderr)
-    return _Finished(output, done.returncode)
+    return done.stdout + done.stderr, done.returncode
 
 
 def _is_starter(text: str, exercise: Exercise) -> bool:

@@ -64,7 +64,7 @@ def starts(monkeypatch: pytest.MonkeyPatch) -> list[float]:
             finally:
                 spent.append(time.monotonic() - before)
 
-    monkeypatch.setattr(answer_session, "AnswerProcess", Timed)
+    monkeypatch.setattr(answer_session, "start_answer", Timed)
     return spent
 
 

@@ -15,9 +15,8 @@ from pathlib import Path
 from threading import Thread
 from urllib.parse import urlsplit
 
-from markupsafe import escape
-
 from exercises.course import OWN_QUEUE_ID
+from exercises.grader import IN_BROWSER
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Result, Verdict
@@ -37,7 +36,7 @@ def watch_line(exercise: Exercise, result: Result, work: Path = Path()) -> str |
     can't or mustn't play that, it links to a story with the same mistake, or one on the exercise's topic.
     """
     failed = result.reported_check
-    if failed is None or not failed.trace:
+    if failed is None or not failed.trace or IN_BROWSER:
         return None
     if exercise.id == OWN_QUEUE_ID:
         board = board_with(exercise, AnswerFile.of(exercise, work))
@@ -59,7 +58,7 @@ def watch_line(exercise: Exercise, result: Result, work: Path = Path()) -> str |
 
 def own_queue_line(exercise: Exercise, answer: AnswerFile) -> str | None:
     """Return the line that offers a right answer's queue on the board; None if the board can't play it."""
-    if exercise.short not in STORIES:
+    if exercise.short not in STORIES or IN_BROWSER:
         return None
     page = f"answers/{exercise.short}"
     command = f"jobkit play {exercise.short}"
@@ -75,6 +74,8 @@ def page_of(exercise: Exercise) -> str:
 
 def board_with(exercise: Exercise, answer: AnswerFile, seconds: float | None = None) -> str | None:
     """Return the address of a running board that plays this very file, whose path its page shows."""
+    from markupsafe import escape  # noqa: PLC0415 - Python in a browser doesn't have it
+
     return _find_board(page_of(exercise), expected=str(escape(answer.whole_path)), seconds=seconds)
 
 

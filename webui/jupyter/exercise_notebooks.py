@@ -5,6 +5,7 @@ import tomllib
 from contextlib import suppress
 from importlib.resources import files
 from pathlib import Path
+from typing import Any
 
 from exercises.cell_starter import for_a_cell
 from exercises.course import OWN_QUEUE_ID
@@ -42,11 +43,11 @@ def write_exercise_notebooks(lessons: Path) -> None:
     """Write the notebooks that are missing. One that is there stays as the learner left it."""
     for folder in folders():
         if not (file := lessons / f"{folder.name}.ipynb").exists():
-            write_new(file, json.dumps(_notebook(folder), indent=1))
+            write_new(file, json.dumps(exercise_notebook(folder), indent=1))
 
 
-def _notebook(folder: Path) -> dict[str, object]:
-    """Return the notebook for an exercise's folder, in Jupyter's file format."""
+def exercise_notebook(folder: Path, *, has_board: bool = True) -> dict[str, Any]:
+    """Return the notebook for an exercise's folder, in Jupyter's file format. A browser's has no board."""
     task = (folder / "task.md").read_text(encoding="utf-8").rstrip()
     starter = (folder / "starter.py").read_text(encoding="utf-8").rstrip()
     short = folder.name.partition("_")[0]
@@ -57,7 +58,7 @@ def _notebook(folder: Path) -> dict[str, object]:
             task = _first_task(exercise)
             example = tasks.example(exercise, 1)
             example_name = "the example of task 1"
-    if folder.name == OWN_QUEUE_ID:
+    if folder.name == OWN_QUEUE_ID and has_board:
         cells = [
             _text_cell("how", _HOW_TO_BUILD.format(name=folder.name)),
             _code_cell("import", "import lesson  # turns on %%exercise\n\nlesson.build()"),

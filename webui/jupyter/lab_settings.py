@@ -11,6 +11,11 @@ from pathlib import Path
 # Starts a terminal's shell in the work folder ($1), with the folder of the `jobkit` program ($2) on the PATH.
 _TERMINAL = 'cd "$1"; PATH="$2:$PATH"; export PATH; exec "${SHELL:-/bin/sh}"'
 
+DEFAULTS = {
+    "@jupyterlab/apputils-extension:themes": {"adaptive-theme": True},  # like the board
+    "@jupyterlab/notebook-extension:tracker": {"codeCellConfig": {"lineNumbers": True}},  # reports cite them
+}
+
 
 def settings(folder: Path, work: Path) -> dict[str, str]:
     """Write settings that are added to the reader's own; return the variables that lead Jupyter to them.
@@ -23,13 +28,7 @@ def settings(folder: Path, work: Path) -> dict[str, str]:
     lab_config.mkdir(parents=True)
     no_news = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True}}
     (lab_config / "page_config.json").write_text(json.dumps(no_news), encoding="utf-8")
-    defaults = {
-        "@jupyterlab/apputils-extension:themes": {"adaptive-theme": True},  # like the board
-        "@jupyterlab/notebook-extension:tracker": {
-            "codeCellConfig": {"lineNumbers": True}
-        },  # reports cite them
-    }
-    (lab_config / "default_setting_overrides.json").write_text(json.dumps(defaults), encoding="utf-8")
+    (lab_config / "default_setting_overrides.json").write_text(json.dumps(DEFAULTS), encoding="utf-8")
 
     scripts_folder = str(Path(sys.executable).parent)
     if os.name == "posix":

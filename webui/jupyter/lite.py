@@ -1,4 +1,4 @@
-"""The lessons as a site of plain files, whose Python runs in the reader's browser.
+"""The lessons and exercises as a site of plain files, whose Python runs in the reader's browser.
 
 It is made of JupyterLite, of the npm package `pyodide` (Python, compiled for browsers), of a few wheels, and of
 the kit's own code. No page of it asks another host for anything. Making it needs npm and pip, once.
@@ -7,6 +7,7 @@ This module builds JupyterLite with the lessons in it, and `lite_python.py` adds
 
 import json
 import os
+import re
 import shutil
 import sys
 import tempfile
@@ -14,7 +15,13 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from exercises.course import OWN_QUEUE_ID
+from exercises.grader.judging.answer_session import needs_the_kit
+from exercises.grader.judging.catalogue import catalogue
+from exercises.in_browser import missing_feature
 from webui.jupyter.copies import NOTEBOOKS
+from webui.jupyter.exercise_notebooks import exercise_notebook
+from webui.jupyter.lab_settings import DEFAULTS
 from webui.jupyter.lite_python import WIDGETS_EXTENSION, write_python
 from webui.jupyter.lite_tools import LiteFailedError, run_tool
 
@@ -28,6 +35,8 @@ NEEDS = {
 }
 """The lessons that can't run in a browser's Python, each with the feature that it needs."""
 
+_OWN_QUEUE_NOTE = "Tasks 1 to 7 run here. Task 8 needs threads, and so the kit on your own computer."
+
 _BUILD_TOOLS = (
     "jupyterlite-core==0.8.6",
     "jupyterlite-pyodide-kernel==0.8.6",
@@ -38,10 +47,15 @@ _BUILD_TOOLS = (
 
 _KERNEL = "@jupyterlite/pyodide-kernel-extension:kernel"
 _DISABLED_EXTENSIONS = ["@jupyterlab/apputils-extension:announcements", "@jupyterhub/jupyter-server-proxy"]
+_LAB_SETTINGS = {
+    "@jupyterlab/docmanager-extension:plugin": {"autosaveInterval": 5},  # seconds; a phone closes tabs unasked
+    **DEFAULTS,
+}
+_SITE_SCRIPT = '<script type="module" src="../../static/js/site/notebook.js"></script>'
 
 
-def build(site: Path) -> None:
-    """Build the JupyterLite site in a new folder.
+def build(site: Path, *, stands_alone: bool = True) -> None:
+    """Build the JupyterLite site in a new folder. Unless it `stands_alone`, that is in the course's site.
 
     Raises:
         LiteFailedError: npm is missing, or a download or a build step failed.
@@ -53,12 +67,20 @@ def build(site: Path) -> None:
         source = Path(scratch, "source")
         built = Path(scratch, "site")
         _write_lessons(source / "files")
-        (source / "jupyter-lite.json").write_text(json.dumps(_settings()), encoding="utf-8")
-
+        _write_exercises(source / "files")
         python = _install_build_tools(Path(scratch, "tools"), source)
+        pyodide = Path(scratch, "pyodide")
+        packages = write_python(pyodide, _download_pyodide(npm, python, Path(scratch)))
+        settings = _settings(packages, stands_alone=stands_alone)
+        (source / "jupyter-lite.json").write_text(json.dumps(settings), encoding="utf-8")
+
         options = ["--lite-dir", str(source), "--output-dir", str(built), "--apps", "lab", "--no-sourcemaps"]
         run_tool([python, "-m", "jupyterlite_core", "build", *options, "--contents", "files"], source)
-        write_python(built / "static" / "pyodide", _download_pyodide(npm, python, source))
+        shutil.move(pyodide, built / "static" / "pyodide")
+        if not stands_alone:
+            page = built / "lab" / "index.html"
+            html = page.read_text(encoding="utf-8")
+            page.write_text(html.replace("</head>", f"{_SITE_SCRIPT}</head>"), encoding="utf-8")
 
         site.parent.mkdir(parents=True, exist_ok=True)
         shutil.move(built, site)  # last, so that a failed build leaves no half-made site
@@ -80,14 +102,22 @@ def _download_pyodide(npm: str, python: str, folder: Path) -> Path:
     return next(folder.glob("pyodide-*.tgz"))
 
 
-def _settings() -> dict[str, Any]:
+def _settings(packages: str, *, stands_alone: bool) -> dict[str, Any]:
     """Return the content of jupyter-lite.json, which makes the kernel load everything from the site itself."""
+    environment = {"PYTHONSTARTUP": f"{packages}/lesson/startup.py"}
+    if stands_alone:
+        environment["JOBKIT_STANDS_ALONE"] = "1"  # for lesson/browser.py
     python = {
         "pyodideUrl": "./static/pyodide/pyodide.mjs",
-        "loadPyodideOptions": {"packages": ["jobkit"]},
+        "loadPyodideOptions": {"packages": ["jobkit"], "env": environment},
         "disablePyPIFallback": True,
     }
-    page = {"litePluginSettings": {_KERNEL: python}, "disabledExtensions": _DISABLED_EXTENSIONS}
+    page = {
+        "litePluginSettings": {_KERNEL: python},
+        "disabledExtensions": _DISABLED_EXTENSIONS,
+        "exposeAppInBrowser": True,
+        "settingsOverrides": _LAB_SETTINGS,
+    }
     return {"jupyter-lite-schema-version": 0, "jupyter-config-data": page}
 
 
@@ -107,6 +137,21 @@ def _write_lessons(folder: Path) -> None:
             note += "To run it, install the kit and start `jobkit lab`."
             lesson["cells"].insert(1, {"cell_type": "markdown", "id": "needs", "metadata": {}, "source": note})
         (folder / path.name).write_text(json.dumps(lesson), encoding="utf-8")
+
+
+def _write_exercises(folder: Path) -> None:
+    """Write each exercise's notebook. One that a browser can't check has only its text, and says why."""
+    for exercise in catalogue():
+        notebook = exercise_notebook(exercise.folder, has_board=False)
+        task = notebook["cells"][0]
+        if feature := missing_feature(exercise):
+            note = needs_the_kit("This exercise", feature)
+            notebook["cells"] = [task | {"source": f"**{note}**\n\n{exercise.text('task.md')}"}]
+        elif exercise.id == OWN_QUEUE_ID:
+            task["source"] = re.sub(r"`jobkit build` [^.]*\.", _OWN_QUEUE_NOTE, task["source"])
+        for cell in notebook["cells"]:
+            cell["source"] = cell["source"].replace("with Shift+Enter", "with Shift+Enter, or the toolbar's ▶")
+        (folder / f"{exercise.id}.ipynb").write_text(json.dumps(notebook), encoding="utf-8")
 
 
 def _with_recorded_cells(cells: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:

@@ -15,6 +15,9 @@ from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
+from exercises.course import OWN_QUEUE_ID
+from exercises.grader.judging.catalogue import EXERCISES, catalogue, folders
+from exercises.in_browser import missing_feature, without_solution
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.lite_tools import run_tool
 
@@ -26,27 +29,34 @@ _KERNEL_NEEDS = ("micropip", "packaging", "ipython", "jedi")
 WIDGETS_EXTENSION = "jupyterlab_widgets==3.0.17"
 _WIDGETS = ("ipywidgets==8.1.9", "comm==0.2.3", WIDGETS_EXTENSION)
 _SIMPY = "simpy==4.1.2"
+_FOR_EXERCISES = ("click", "markdown-it-py", "mdurl")
 
-_OWN_DEPENDENCIES = {"jobkit": ["ipywidgets", "simpy"], "ipywidgets": ["comm", "jupyterlab-widgets", "ipython"]}
+_OWN_DEPENDENCIES = {
+    "jobkit": ["ipywidgets", "simpy", *_FOR_EXERCISES],
+    "ipywidgets": ["comm", "jupyterlab-widgets", "ipython"],
+}
 """The dependencies of the packages for which Pyodide's lock file has no entry."""
 
 _Entries = dict[str, dict[str, Any]]
 """Entries of a lock file, by package name or by file name."""
 
 
-def write_python(folder: Path, npm_package: Path) -> None:
-    """Write Pyodide's runtime, the wheels and their lock file into the folder that the kernel loads."""
+def write_python(folder: Path, npm_package: Path) -> str:
+    """Write Pyodide's runtime, the wheels and their lock file. Return where the kernel installs the wheels."""
     _unpack_runtime(npm_package, folder)
     lock = json.loads((folder / _LOCK).read_text(encoding="utf-8"))
     known = _kernel_packages(lock["packages"])
 
     # The npm package has no wheels, so pip downloads them, in the versions that the lock file names.
     pinned = [f"{entry['name']}=={entry['version']}" for entry in known.values()]
+    pinned += [f"{name}=={version(name)}" for name in _FOR_EXERCISES]
     _download_wheels([*pinned, *_WIDGETS, _SIMPY], folder, python_version=lock["info"]["python"])
     _write_kit(folder)
 
     lock["packages"] = dict(_lock_entries(folder, known))
     (folder / _LOCK).write_text(json.dumps(lock), encoding="utf-8")
+    major, minor, *_ = lock["info"]["python"].split(".")
+    return f"/lib/python{major}.{minor}/site-packages"
 
 
 def _unpack_runtime(npm_package: Path, folder: Path) -> None:
@@ -82,11 +92,15 @@ def _write_kit(folder: Path) -> None:
     """Write the kit as a wheel, in which the packages that lessons import, such as `lesson`, are top-level."""
     name = f"jobkit-{version('jobkit')}"
     with zipfile.ZipFile(folder / f"{name}-py3-none-any.whl", "w", zipfile.ZIP_DEFLATED) as wheel:
-        for top in ("jobqueue", "exercises", "notebooks"):
+        for top in ("jobqueue", "exercises", "webui", "notebooks"):
             base = NOTEBOOKS if top == "notebooks" else KIT  # what becomes the top of the wheel
             for path in sorted((KIT / top).rglob("*")):
                 if path.is_file() and _belongs_in_wheel(path.relative_to(KIT)):
                     wheel.write(path, path.relative_to(base))
+        for exercise in catalogue():
+            if exercise.is_own and not missing_feature(exercise):
+                for file, text in without_solution(exercise).items():
+                    wheel.writestr(f"exercises/{exercise.id}/{file}", text)
 
         # The three files that make a zip file a wheel.
         about = f"Metadata-Version: 2.1\nName: jobkit\nVersion: {version('jobkit')}\n"
@@ -100,6 +114,10 @@ def _belongs_in_wheel(path: Path) -> bool:
     """Return whether a file goes into the wheel. What a learner or a tool left among the lessons doesn't."""
     if any(part.startswith(".") or part == "__pycache__" for part in path.parts):
         return False
+    if path.parts[0] == "webui":  # for `jobkit check` and its like, which need no page
+        return path.suffix == ".py" and (path.parent.name in {"webui", "cli", "jupyter"})
+    if path.parts[1] == OWN_QUEUE_ID:  # a teacher's ex18 takes its place
+        return EXERCISES / OWN_QUEUE_ID in folders()
     if path.parts[0] != "notebooks":
         return True
     return path.parts[1] in {"feedback", "lesson", "lesson_exercise.py", "recorded"}

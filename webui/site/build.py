@@ -73,7 +73,7 @@ def _contents(folder: Path) -> list[str]:
 def _write_python_for_browsers(folder: Path, report: Callable[[str], None]) -> None:
     report("Making the lessons that run in the browser; this takes a minute or two ...")
     try:
-        lite.build(folder / LITE_FOLDER)
+        lite.build(folder / LITE_FOLDER, stands_alone=False)
     except LiteFailedError as error:
         raise SiteError(str(error)) from error
     report("Packing the pages that run in the browser ...")

@@ -13,8 +13,10 @@ from typing import NamedTuple
 from flask import Blueprint, Flask, render_template, request, url_for
 
 from exercises.course import IDEAS, PATHS, CoursePath, Idea
+from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
+from exercises.in_browser import missing_feature
 from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from webui.app import create_app
@@ -109,6 +111,12 @@ class Site:
             return ""
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={idea.lesson}.ipynb"
 
+    def notebook_address(self, exercise: Exercise) -> str:
+        """Return the JupyterLite URL of an exercise's notebook; empty if a browser can't check it."""
+        if not self.has_lite or missing_feature(exercise):
+            return ""
+        return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={exercise.id}.ipynb"
+
     def next_steps(self, idea: Idea) -> list[NextStep]:
         """Return each lesson that can follow this one. A static page can't know the reader's path."""
         steps: dict[str | None, NextStep] = {}  # by the following lesson's number
@@ -139,6 +147,7 @@ def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
         app.view_functions |= dict.fromkeys(("front.page", "front.bare_page"), _front_page)
         app.view_functions |= dict.fromkeys(_NEED_PYTHON, _needs_python_page)
     app.jinja_env.globals["site"] = site
+    app.jinja_env.globals["missing_feature"] = missing_feature
     return app
 
 

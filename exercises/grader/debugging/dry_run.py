@@ -8,7 +8,8 @@ from exercises.grader.debugging.debuggers import debugger_for
 from exercises.grader.debugging.local_answer import LocalAnswer, answer_environment
 from exercises.grader.debugging.plan import Message, Step
 from exercises.grader.judging.records import CheckResult
-from exercises.grader.process.answer_process import AnswerProcess, Stopped
+from exercises.grader.process.answer_process import Stopped
+from exercises.grader.process.browser_answer import start_answer
 from exercises.grader.process.workspace import working_folder
 
 
@@ -37,7 +38,7 @@ def dry_run_in_own_process(answer: AnswerCode, check: CheckResult) -> list[Step]
 
     with (
         working_folder() as folder,
-        closing(AnswerProcess(exercise.folder, exercise.limits, folder)) as process,
+        closing(start_answer(exercise.folder, exercise.limits, folder)) as process,
     ):
 
         def carry_out(command: Message, step: Step) -> Message:

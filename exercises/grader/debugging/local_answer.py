@@ -18,7 +18,7 @@ from exercises.grader.debugging.check_run import AnswerCode
 from exercises.grader.debugging.debuggers import Debugger
 from exercises.grader.debugging.plan import Step
 from exercises.grader.process.loaded_answer import LoadedAnswer
-from exercises.grader.process.stand_ins import stand_ins
+from exercises.grader.process.stand_ins import replaced, restore, stand_ins
 from exercises.grader.process.workspace import working_folder
 
 Function = Callable[..., Any]
@@ -39,13 +39,11 @@ def answer_environment(
         undo.callback(sys.path.remove, str(answer.path.parent))
         for helper in answer.helpers:
             module = helper.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
-            undo.callback(_restore, sys.modules, module, sys.modules.get(module))
+            undo.callback(restore, sys.modules, module, sys.modules.get(module))
 
         all_source = "\n".join([answer.source, *answer.helpers.values()])
         # Replace what the answer may use, such as `breakpoint()`, `pdb.set_trace` and a notebook's `display`.
-        for namespace, name, stand_in in stand_ins(all_source, on_breakpoint):
-            undo.callback(_restore, namespace, name, namespace.get(name))
-            namespace[name] = stand_in
+        undo.enter_context(replaced(stand_ins(all_source, on_breakpoint)))
 
         undo.callback(random.setstate, random.getstate())
         random.seed(0)  # the dry run and the real one must take the same steps
@@ -53,14 +51,6 @@ def answer_environment(
         debugger.heed_breakpoints(on=False)
         undo.callback(debugger.finish)
         yield
-
-
-def _restore(namespace: dict[str, Any], name: str, value: object) -> None:
-    """Put back a name's earlier value. None means that the name wasn't there."""
-    if value is None:
-        namespace.pop(name, None)
-    else:
-        namespace[name] = value
 
 
 class LocalAnswer(LoadedAnswer):

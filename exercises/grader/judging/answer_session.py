@@ -13,12 +13,14 @@ from dataclasses import dataclass, field
 from pathlib import PurePath
 from typing import Any
 
+from exercises.grader import IN_BROWSER
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.endings import Hole, Stop
+from exercises.grader.judging.endings import Hole, Stop, Undecided
 from exercises.grader.judging.records import How, SourceLine, Verdict
 from exercises.grader.judging.replies import Reply, problem_of, source_line
 from exercises.grader.judging.syntax import lines_of
-from exercises.grader.process.answer_process import AnswerProcess, NoAnswer, Serve, Starved, Stopped
+from exercises.grader.process.answer_process import NoAnswer, Serve, Starved, Stopped
+from exercises.grader.process.browser_answer import start_answer
 from exercises.grader.process.stopwatch import NET
 from exercises.grader.process.workspace import Host
 
@@ -92,7 +94,10 @@ class AnswerSession:
         Raises:
             Stopped: The command broke a limit, or the process ended.
             OutOfTime: The time for all checks has run out.
+            Undecided: The command needs threads, and this is a browser.
         """
+        if IN_BROWSER and command["do"] in {"meet", "crash_test"}:
+            raise Undecided(needs_the_kit("This check", "threads"))
         reply = self._ask_in_time(command, serve)
         if reply["threads"] > 1:  # the one is the grader's own listener
             self.has_stray_threads = True
@@ -151,7 +156,7 @@ class AnswerSession:
         self.end_process()
         before = time.monotonic()
         try:
-            self._host.process = AnswerProcess(self.exercise.folder, self.exercise.limits, self._host.folder)
+            self._host.process = start_answer(self.exercise.folder, self.exercise.limits, self._host.folder)
         except Stopped as stopped:
             reason = f"The grader could not start Python: {stopped.reason}"
             raise Unloadable(Verdict.GRADER_FAULT, reason) from None
@@ -187,6 +192,11 @@ def how_stopped(stop: Stop | Stopped) -> str:
     if isinstance(stop, Stop):
         return stop.how
     return How.NO_ANSWER if isinstance(stop, NoAnswer) else ""
+
+
+def needs_the_kit(what: str, feature: str) -> str:
+    """Return the sentences that say why something can't run in a browser."""
+    return f"{what} needs {feature}, which Python in a browser doesn't have. To run it, install the kit."
 
 
 def _raise_unless_loaded(reply: Reply, source: str) -> None:

@@ -2,6 +2,7 @@
 
 answer_process.py  the grader's side: starts it, sends it calls, and applies the limits
 command_writer.py, reply_reader.py, output_reader.py   its three pipes
+browser_answer.py  takes its place in a browser, which has no processes; watchdog.py stops a slow answer there
 child.py           the answer's side: takes the commands, and guards against the answer's tricks
 loaded_answer.py   executes the answer's file, and calls its methods
 answer_lines.py    finds the line that a call returned from, or raised in

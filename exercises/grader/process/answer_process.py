@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, Self
 
 from exercises.grader.channel import CANNOT_REPLY, TELL_WHERE, WATCHDOG_SHARE
 from exercises.grader.process.command_writer import CommandWriter
@@ -38,6 +38,7 @@ ENDING_SECONDS = 5.0  # the longest wait for a stack dump, or for a killed proce
 SPARE_CPU_SECONDS = 10  # the system's limit is only a last resort, well above what the `Stopwatch` enforces
 KILLED = -9  # the exit code after SIGKILL, as a number because Windows has no such signal
 MISUSED_PIPE = "Your code wrote into the grader's own pipe and was stopped."
+TOO_LARGE = "What your code answered is too large to be looked at."
 
 Serve = Callable[[dict[str, Any]], dict[str, Any]]  # responds to a request that the answer makes in mid-command
 
@@ -63,6 +64,11 @@ class Stopped(Exception):  # noqa: N818  a verdict, not a fault
 
 class NoAnswer(Stopped):
     """The answer's process didn't reply within the time limit of a command."""
+
+    @classmethod
+    def within(cls, seconds: float, frames: Iterable[Frame]) -> Self:
+        """Return the error for a call that has used up these seconds."""
+        return cls(f"Your code gave no answer within {seconds:.1f} s and was stopped.", frames)
 
 
 class Starved(Stopped):
@@ -142,7 +148,7 @@ class AnswerProcess:
                 self._respond(reply, serve, watch)
                 reply = self._await_reply(watch)
             if reply["kind"] == "too large":
-                raise Stopped("What your code answered is too large to be looked at.")  # noqa: TRY301
+                raise Stopped(TOO_LARGE)  # noqa: TRY301
         except Stopped:
             self.close()
             raise
@@ -257,8 +263,7 @@ class AnswerProcess:
     def _too_late(self, watch: Stopwatch) -> NoAnswer:
         if self._is_starting:
             return NoAnswer("Python itself didn't start in time.")
-        reason = f"Your code gave no answer within {watch.seconds:.1f} s and was stopped."
-        return NoAnswer(reason, self._replies.dump.frames)
+        return NoAnswer.within(watch.seconds, self._replies.dump.frames)
 
     def _why_it_ended(self, exit_code: int) -> str:
         if self._output.is_flooded or self._replies.is_flooded:

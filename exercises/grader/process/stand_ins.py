@@ -5,7 +5,8 @@ Like `print`, these cost no points. IPython itself isn't imported: it may be mis
 
 import builtins
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, contextmanager
 from types import ModuleType
 from typing import Any
 
@@ -31,6 +32,24 @@ def stand_ins(source: str, at_breakpoint: Callable[..., None]) -> list[Replaceme
         if package in source and package not in sys.modules:
             replacements.append((sys.modules, name, module))
     return replacements
+
+
+@contextmanager
+def replaced(replacements: Iterable[Replacement]) -> Iterator[None]:
+    """Make replacements for the time of a `with` block."""
+    with ExitStack() as undo:
+        for namespace, name, stand_in in replacements:
+            undo.callback(restore, namespace, name, namespace.get(name))
+            namespace[name] = stand_in
+        yield
+
+
+def restore(namespace: dict[str, Any], name: str, value: object) -> None:
+    """Put back a name's earlier value. None means that the name wasn't there."""
+    if value is None:
+        namespace.pop(name, None)
+    else:
+        namespace[name] = value
 
 
 def _modules(at_breakpoint: Callable[..., None]) -> dict[str, ModuleType]:

@@ -13,6 +13,7 @@ from exercises.grader.process.remove_tree import remove_tree
 
 if TYPE_CHECKING:
     from exercises.grader.process.answer_process import AnswerProcess
+    from exercises.grader.process.browser_answer import BrowserAnswer
 
 __all__ = ["Host", "host", "remove_tree", "working_folder"]
 
@@ -28,7 +29,7 @@ class Host:
     """
 
     folder: Path
-    process: "AnswerProcess | None" = None
+    process: "AnswerProcess | BrowserAnswer | None" = None
 
     def end(self) -> None:
         """End the process; the next caller starts another one."""

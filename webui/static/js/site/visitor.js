@@ -34,11 +34,18 @@ function change(how) {
 }
 
 const finish = () => change(({ done }) => ({ done: [...new Set([...done, here])] }));
-const isDone = (address) => read().done.includes(nameOf(address));
+const isDone = (address, task) => read().done.includes(nameOf(address) + (task ? `#task-${task}` : ""));
+
+/** Add what a notebook's kernel reports; see lesson/browser.py. */
+function noteNotebook({ data }) {
+  const news = JSON.parse(data);
+  change(({ done, path }) => ({ done: [...new Set([...done, ...news.done])], path: news.path || path, begun: true }));
+  show();
+}
 
 function showMarks() {
   for (const link of document.querySelectorAll("a.item:not(.done), .mission-list a:not(.done)")) {
-    if (!isDone(link.href)) continue;
+    if (!isDone(link.href, link.dataset.task)) continue;
     link.classList.add("done");
     link.querySelector("b, span").insertAdjacentHTML("afterbegin", '<span class="tick" role="img" aria-label="Done:">✓</span> ');
   }
@@ -101,5 +108,6 @@ if (find("#moves")) {
   const noteWin = () => find("#moves[data-won]") && finish();
   new MutationObserver(noteWin).observe(find("#moves"), { attributeFilter: ["data-won"] });
 }
+new BroadcastChannel(`progress ${TOP}`).onmessage = noteNotebook;
 show();
 addEventListener("pageshow", ({ persisted }) => persisted && show());

@@ -1,0 +1,169 @@
+"""Takes the place of `AnswerProcess` in a browser, whose Python has no processes and no threads.
+
+The answer runs in the grader's own Python. It gets the same commands and gives the same replies, so the checks,
+the diagnosis and the report don't differ. It has time limits (`watchdog.py`), but no memory limit and none of
+the guards of `child.py`: a result from here is for the learner, and a teacher grades the file again.
+"""
+
+import builtins
+import gc
+import io
+import json
+import os
+import sys
+import time
+from contextlib import ExitStack, redirect_stderr, redirect_stdout
+from pathlib import Path
+from time import monotonic
+from typing import Any, NoReturn
+
+from exercises.grader import IN_BROWSER
+from exercises.grader.process.answer_process import (
+    MISUSED_PIPE,
+    TOO_LARGE,
+    AnswerProcess,
+    Limits,
+    NoAnswer,
+    Serve,
+    Stopped,
+)
+from exercises.grader.process.loaded_answer import LoadedAnswer
+from exercises.grader.process.output_reader import SHOWN_BYTES
+from exercises.grader.process.remote_proxies import RemoteProxies
+from exercises.grader.process.stand_ins import Replacement, replaced, stand_ins
+from exercises.grader.process.watchdog import Watchdog, watchdog
+
+# How many seconds count as one. Python is slower in a browser, and only wall time can be measured there.
+CALL_SLOWDOWN = 4  # for one call's limit, which a learner with an endless loop has to wait for
+TOTAL_SLOWDOWN = 8  # for the sum of the calls that return, which must leave room for a slow phone
+
+
+def start_answer(closed_folder: Path, limits: Limits, working_folder: Path) -> "AnswerProcess | BrowserAnswer":
+    """Start an `AnswerProcess`, or in a browser its substitute."""
+    if IN_BROWSER:
+        return BrowserAnswer(working_folder)
+    return AnswerProcess(closed_folder, limits, working_folder)
+
+
+class BrowserAnswer:
+    """An answer in this Python, with the interface of `AnswerProcess`. Its first command must be a load."""
+
+    def __init__(self, working_folder: Path) -> None:
+        self.used_seconds = 0.0
+        self.ended = False
+        self._folder = working_folder
+        self._output = _Output()
+        self._serve: Serve | None = None
+        self._passed_breakpoint = False
+        self._watchdog = Watchdog(())
+        self._undo = ExitStack()  # what the last load has changed in this Python
+        self._former_folder = Path.cwd()
+        os.chdir(working_folder)
+        self._answer = LoadedAnswer(RemoteProxies(self._ask_back))
+        gc.freeze()  # each load collects garbage, and would go through all of the notebook's objects
+
+    def ask(
+        self,
+        command: dict[str, Any],
+        seconds: float,
+        serve: Serve | None = None,
+        net_seconds: float | None = None,  # noqa: ARG002  `seconds` is wall time already
+    ) -> dict[str, Any]:
+        """Carry out one command, and return its reply; see `AnswerProcess.ask`."""
+        if command["do"] == "load":
+            self._prepare(command)
+        self._serve = serve
+        self._passed_breakpoint = False
+        started_at = monotonic()
+        with (
+            redirect_stdout(self._output),
+            redirect_stderr(self._output),
+            self._watchdog.limit(seconds * CALL_SLOWDOWN),
+        ):
+            reply = self._answer.carry_out(_as_sent(command))
+
+        if self._watchdog.frames:
+            self.used_seconds += seconds
+            self.close()
+            raise NoAnswer.within(seconds, self._watchdog.frames)
+        self.used_seconds += (monotonic() - started_at) / TOTAL_SLOWDOWN
+        if reply["kind"] == "too large":
+            self.close()
+            raise Stopped(TOO_LARGE)
+        return _as_sent(reply) | {"at_breakpoint": self._passed_breakpoint}
+
+    def begin_output(self) -> None:
+        """Make `printed` return only what the answer prints from now on."""
+        self._output.seek(0)
+        self._output.truncate()
+
+    def printed(self) -> str:
+        """Return the start of what the answer has printed since `begin_output`."""
+        return self._output.getvalue()[:SHOWN_BYTES]
+
+    def close(self) -> None:
+        """Leave this Python as it was."""
+        self.ended = True
+        self._undo.close()
+        os.chdir(self._former_folder)
+        gc.unfreeze()
+
+    def _prepare(self, load: dict[str, Any]) -> None:
+        """Make this Python look like an answer's own process, until the next load or `close`."""
+        self._undo.close()
+        self._undo.callback(sys.setrecursionlimit, sys.getrecursionlimit())
+        if load.get("helpers"):
+            self._undo.callback(self._forget_helpers)
+        if load["threads"]:
+            from exercises.grader.races.patched_primitives import patched  # noqa: PLC0415  few exercises need it
+
+            self._undo.enter_context(patched())  # a lock that is taken twice then raises
+
+        source = "\n".join([load["source"], *load.get("helpers", {}).values()])
+        replacements: list[Replacement] = [
+            *stand_ins(source, self._pass_over_breakpoint),
+            (vars(builtins), "display", print),  # the notebook's own would add an output for each call
+            (vars(builtins), "input", _no_input),
+            (vars(time), "sleep", _busy_sleep),
+            (vars(sys), "path", list(sys.path)),
+        ]
+        self._undo.enter_context(replaced(replacements))
+        self._watchdog = self._undo.enter_context(watchdog(load["path"], str(self._folder)))
+
+    def _forget_helpers(self) -> None:
+        for name, module in list(sys.modules.items()):
+            if str(getattr(module, "__file__", "")).startswith(str(self._folder)):
+                del sys.modules[name]
+
+    def _pass_over_breakpoint(self, *_: object, **__: object) -> None:
+        self._passed_breakpoint = True
+
+    def _ask_back(self, request: dict[str, Any]) -> dict[str, Any]:
+        if self._serve is None:
+            raise Stopped(MISUSED_PIPE)
+        return _as_sent(self._serve(_as_sent(request)))
+
+
+class _Output(io.StringIO):
+    """Keeps only as much as a report can show."""
+
+    def write(self, text: str) -> int:
+        if self.tell() < SHOWN_BYTES:
+            super().write(text[:SHOWN_BYTES])
+        return len(text)
+
+
+def _as_sent(message: dict[str, Any]) -> dict[str, Any]:
+    """Return a message as a pipe would deliver it, so that the answer and the check share no object."""
+    return dict(json.loads(json.dumps(message)))
+
+
+def _no_input(_prompt: object = "") -> NoReturn:
+    raise EOFError("EOF when reading a line")
+
+
+def _busy_sleep(seconds: float) -> None:
+    """Sleep in a way that the watchdog can interrupt."""
+    deadline = monotonic() + seconds
+    while monotonic() < deadline:
+        pass

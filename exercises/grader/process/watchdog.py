@@ -1,0 +1,114 @@
+"""Interrupts an answer that takes too long under Pyodide, where there is no process to end.
+
+It uses a signal. A trace function would see only lines, and so miss one endless step, such as `2 ** 10**18`.
+"""
+
+import signal
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from importlib import import_module
+from time import monotonic
+from types import FrameType
+
+from exercises.grader.process.reply_reader import Frame
+
+# A timer can't fire while Python runs. But Pyodide keeps reading a signal's number from its interrupt buffer,
+# and this one has a getter that looks at the clock.
+_INTERRUPT_BUFFER = """(signal) => {
+  let dueAt = 0;
+  return {
+    get 0() {
+      if (performance.now() < dueAt) return 0;
+      dueAt = performance.now() + 50;
+      return signal;
+    },
+    set 0(cleared) {},
+  };
+}"""
+_MONITORING_ID = 4  # Python reserves this one for no tool
+
+
+class TooSlow(BaseException):
+    """Raised in an answer whose time is over."""
+
+
+class Watchdog:
+    """Limits the time of the modules whose `__file__` begins with one of `paths`. `watchdog` makes one.
+
+    Attributes:
+        frames: Where the answer was interrupted during the last `limit`, innermost first; else empty.
+    """
+
+    def __init__(self, paths: tuple[str, ...]) -> None:
+        self._paths = paths
+        self._deadline: float | None = None
+        self._undo = ExitStack()
+        self.frames: list[Frame] = []
+
+    @contextmanager
+    def limit(self, seconds: float) -> Iterator[None]:
+        """Raise `TooSlow` in the answer's code once the `with` block has taken this long."""
+        self.frames = []
+        self._deadline = monotonic() + seconds
+        try:
+            yield
+        finally:
+            self._deadline = None
+            self._undo.close()
+
+    def on_tick(self, _signal: int, frame: FrameType | None) -> None:
+        """Interrupt the answer if it's running, and its time is over."""
+        if self._deadline is None or monotonic() < self._deadline:
+            return
+        frames = []
+        while frame is not None:
+            if self._is_answers(frame):
+                code = frame.f_code
+                frames.append(Frame(code.co_filename, frame.f_lineno or code.co_firstlineno, code.co_name))
+            frame = frame.f_back
+        if not frames:
+            return
+        if not self.frames:
+            self.frames = frames
+            self._interrupt_each_line()
+        raise TooSlow("your code took too long, and was stopped")
+
+    def _interrupt_each_line(self) -> None:
+        """Keep raising, so that a bare `except` inside the loop doesn't save it."""
+        if sys.version_info >= (3, 12):
+            line_event = sys.monitoring.events.LINE
+            sys.monitoring.use_tool_id(_MONITORING_ID, "jobkit")
+            self._undo.callback(sys.monitoring.free_tool_id, _MONITORING_ID)
+            sys.monitoring.register_callback(_MONITORING_ID, line_event, self._on_line)
+            sys.monitoring.set_events(_MONITORING_ID, line_event)
+            self._undo.callback(sys.monitoring.set_events, _MONITORING_ID, 0)
+
+    def _on_line(self, *_: object) -> None:
+        if self._is_answers(sys._getframe(1)):  # noqa: SLF001  the documented way to the caller
+            raise TooSlow
+
+    def _is_answers(self, frame: FrameType) -> bool:
+        return str(frame.f_globals.get("__file__")).startswith(self._paths)
+
+
+@contextmanager
+def watchdog(*paths: str) -> Iterator[Watchdog]:
+    """Yield a `Watchdog` for these files and folders, which works during the `with` block."""
+    dog = Watchdog(paths)
+    with _ticks(dog.on_tick):
+        yield dog
+
+
+@contextmanager
+def _ticks(handler: Callable[[int, FrameType | None], None]) -> Iterator[None]:
+    """Call a signal handler about 20 times a second."""
+    pyodide = import_module("pyodide_js")
+    buffer = import_module("pyodide.code").run_js(_INTERRUPT_BUFFER)(int(signal.SIGALRM))
+    former_handler = signal.signal(signal.SIGALRM, handler)
+    pyodide.setInterruptBuffer(buffer)
+    try:
+        yield
+    finally:
+        pyodide.setInterruptBuffer(None)
+        signal.signal(signal.SIGALRM, former_handler)

@@ -1,0 +1,52 @@
+"""Which exercises Python in a browser can check, and which of a teacher's files a site publishes for that."""
+
+import json
+import tomllib
+from typing import Any
+
+from exercises.course import OWN_QUEUE_ID
+from exercises.grader.judging.catalogue import Exercise, check_files
+
+_NO_SOLUTION = "# Your teacher's solution isn't published on this site.\n"
+_QUOTES_OF_THE_SOLUTION: dict[str, object] = {
+    "old": [],
+    "new": [],
+    "report": "",
+    "equivalent": [],
+    "renamed": {},
+}
+"""The keys of mutants.toml and verdicts.toml that hold lines of the solution, each with an empty value."""
+
+
+def missing_feature(exercise: Exercise) -> str:
+    """Return what an exercise needs and a browser lacks; empty if it can be done there."""
+    if exercise.server:
+        return "a PostgreSQL server"
+    if exercise.id == OWN_QUEUE_ID:  # only its last task has races
+        return ""
+    checks = "".join(exercise.text(path.name) for path in check_files(exercise.folder))
+    uses_crash_test = "exercises.harness.jobs" in checks  # which runs each attempt in a thread
+    return "threads" if exercise.threads or uses_crash_test else ""
+
+
+def without_solution(exercise: Exercise) -> dict[str, str]:
+    """Return the texts that checking and hints need, by file name, with no line of the solution in them."""
+    names = ["task.md", "starter.py", "exercise.toml", *(path.name for path in check_files(exercise.folder))]
+    files = {name: exercise.text(name) for name in names}
+    files["solution.py"] = _NO_SOLUTION
+    for name in ("mutants.toml", "verdicts.toml"):
+        if (exercise.folder / name).is_file():
+            files[name] = "\n".join(_toml_pairs(tomllib.loads(exercise.text(name))))
+    return files
+
+
+def _toml_pairs(table: dict[str, Any]) -> list[str]:
+    return [f"{_toml(key)} = {_toml(_QUOTES_OF_THE_SOLUTION.get(key, value))}" for key, value in table.items()]
+
+
+def _toml(value: object) -> str:
+    if isinstance(value, dict):
+        return f"{{{', '.join(_toml_pairs(value))}}}"
+    if isinstance(value, list):
+        return f"[{', '.join(map(_toml, value))}]"
+    return json.dumps(value, ensure_ascii=False)

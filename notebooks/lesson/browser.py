@@ -1,0 +1,130 @@
+"""What a notebook does differently in JupyterLite: it runs `jobkit` in its kernel, and talks to the site.
+
+`jobkit site --lite` puts JupyterLite into a folder of the course's site. After `jobkit lite`, it stands alone.
+"""
+
+import io
+import json
+import os
+import shlex
+import sys
+from base64 import b64encode
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from importlib import import_module
+from pathlib import Path
+from typing import TextIO
+from urllib.parse import urljoin
+
+from exercises import grader
+from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID
+from exercises.grader.judging.answer_session import needs_the_kit
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.process.watchdog import TooSlow, watchdog
+from exercises.grader.progress.progress_file import Progress
+from jobqueue.simulation.drawing.svg import tag
+from lesson.display import Shown, card, rich
+from lesson.workplace import folder
+
+_COMMANDS = ("check", "hint", "solution", "trace", "scenarios")
+"""The commands of `jobkit` that work in a browser."""
+_DEMO_SECONDS = 10
+
+
+def shell_command(line: str) -> None:
+    """Run a cell's `!jobkit ...`, although a browser has no shell."""
+    match shlex.split(line, comments=True):
+        case ["jobkit", command, *arguments] if command in _COMMANDS:
+            output = _TextOnly(sys.stdout)
+            with redirect_stdout(output), redirect_stderr(output):
+                _run([command, *arguments])
+        case _:
+            sys.stdout.write(
+                f"A browser has no shell. Only !jobkit works here, with: {', '.join(_COMMANDS)}.\n"
+            )
+
+
+class _TextOnly(io.StringIO):
+    """Passes text on at once. The kernel's own stream accepts bytes, so Click sends those, and they get lost."""
+
+    def __init__(self, stream: TextIO) -> None:
+        super().__init__()
+        self._stream = stream
+
+    def write(self, text: str) -> int:
+        length = super().write(text)  # refuses bytes
+        self._stream.write(text)
+        return length
+
+
+def jobkit(arguments: Sequence[str]) -> tuple[str, int]:
+    """Run a `jobkit` command in this kernel, and return its output and its exit code."""
+    output = io.StringIO()
+    with redirect_stdout(output), redirect_stderr(output):
+        exit_code = _run(arguments)
+    return output.getvalue(), exit_code
+
+
+def _run(arguments: Sequence[str]) -> int:
+    from webui.cli import main  # noqa: PLC0415 - slow to load, and only exercises need it
+
+    try:
+        main.main(arguments, prog_name="jobkit")
+    except SystemExit as end:
+        share_progress(Progress.read(folder()))
+        return int(end.code or 0)
+
+
+@contextmanager
+def time_limit(answer: Path) -> Iterator[None]:
+    """Stop an endless loop in an answer's demo, which no check runs. Elsewhere, Jupyter's stop button does."""
+    if not grader.IN_BROWSER:
+        yield
+        return
+    try:
+        with watchdog(str(answer)) as dog, dog.limit(_DEMO_SECONDS):
+            yield
+    except TooSlow:
+        sys.stdout.write(f"After the check, your cell ran for {_DEMO_SECONDS} s and was stopped.\n")
+
+
+def below_report(exercise: Exercise, answer: Path) -> Shown:
+    """Return the links that download an answer, and lead back to the site."""
+    words = f"Download {answer.name} to hand in"
+    content = f"data:text/x-python;base64,{b64encode(answer.read_bytes()).decode()}"
+    links = [tag("a", words, href=content, download=answer.name), site_link("course", "Course map")]
+    html = tag("p", raw=" · ".join(filter(None, links)))
+
+    last_task = exercise.tasks[-1].number
+    if exercise.id == OWN_QUEUE_ID and Progress.read(folder()).current_task(exercise) == last_task:
+        note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file into its folder `answers`."
+        html = card([rich(note), " ", site_link("get", "Get the kit")]) + html
+    return Shown(html, words)
+
+
+def site_link(page: str, words: str) -> str:
+    """Return an HTML link to a page of the site, such as "missions/zombie"; empty if there is no site."""
+    if os.environ.get("JOBKIT_STANDS_ALONE"):
+        return ""
+    name, mark, anchor = page.partition("#")
+    return tag("a", words, href=f"{_site_address()}{name}.html{mark}{anchor}", target="_blank", rel="noopener")
+
+
+def _site_address() -> str:
+    """Return the site's whole URL: JupyterLab takes a relative link for one of the learner's files."""
+    worker = str(import_module("js").location.href) if grader.IN_BROWSER else ""
+    return urljoin(f"{worker.rpartition('/extensions/')[0]}/", "..")
+
+
+def share_progress(progress: Progress, *, with_path: bool = False) -> None:
+    """Tell the site which of its pages are done. A kernel can't reach its storage, so visitor.js listens."""
+    if not grader.IN_BROWSER:
+        return
+    done = [f"lessons/{idea.lesson}" for idea in IDEAS.values() if idea.number in progress.course.finished]
+    done += [f"exercises/{name.partition('_')[0]}" for name in progress.exercises if progress.has_passed(name)]
+    for idea in IDEAS.values():
+        done += [f"exercises/{OWN_QUEUE}#task-{task}" for task in idea.tasks if progress.has_built(task)]
+
+    channel = import_module("js").BroadcastChannel.new(f"progress {_site_address()}")
+    channel.postMessage(json.dumps({"done": done, "path": progress.course.path if with_path else ""}))
+    channel.close()
