@@ -30,6 +30,7 @@ OF_PAGE = {
     "pages.code": "core.py",
     "texts.lesson": "03_zombies_and_fencing",
     "texts.exercise": "ex03",
+    "texts.starter": "ex03",
     "manual.page": "docs/limits",
     "drawers.drawer": "log",
     "drawers.worker_card": "A",
