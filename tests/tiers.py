@@ -42,6 +42,7 @@ WEEKLY = {
     "exercises/test_crowds.py::": (),
     "exercises/test_debugging.py::": (),
     "exercises/test_hostile_answers.py::": (),
+    "exercises/test_in_browser.py::": ("test_a_teachers_", "test_an_endless_"),
     "exercises/test_job_exercises.py::": (),
     "exercises/test_later_slips.py::": (),
     "exercises/test_learners_tests.py::": (),

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from importlib import import_module
 from pathlib import Path
-from typing import TextIO
+from typing import Any, TextIO
 from urllib.parse import urljoin
 
 from exercises import grader
@@ -29,10 +29,16 @@ from lesson.workplace import folder
 _COMMANDS = ("check", "hint", "solution", "trace", "scenarios")
 """The commands of `jobkit` that work in a browser."""
 _DEMO_SECONDS = 10
+_STANDS_ALONE = "JOBKIT_STANDS_ALONE" in os.environ
 
 
-def shell_command(line: str) -> None:
-    """Run a cell's `!jobkit ...`, although a browser has no shell."""
+def add_commands(shell: Any) -> None:
+    """Let a cell run `!jobkit ...`. It works without the `!` too, since reports print it for a terminal."""
+    shell.system = _shell_command
+    shell.register_magic_function(lambda line: _shell_command(f"jobkit {line}"), magic_name="jobkit")
+
+
+def _shell_command(line: str) -> None:
     match shlex.split(line, comments=True):
         case ["jobkit", command, *arguments] if command in _COMMANDS:
             output = _TextOnly(sys.stdout)
@@ -45,7 +51,7 @@ def shell_command(line: str) -> None:
 
 
 class _TextOnly(io.StringIO):
-    """Passes text on at once. The kernel's own stream accepts bytes, so Click sends those, and they get lost."""
+    """Passes text on. The kernel's own stream accepts bytes, so Click sends those, and they get lost."""
 
     def __init__(self, stream: TextIO) -> None:
         super().__init__()
@@ -104,7 +110,7 @@ def below_report(exercise: Exercise, answer: Path) -> Shown:
 
 def site_link(page: str, words: str) -> str:
     """Return an HTML link to a page of the site, such as "missions/zombie"; empty if there is no site."""
-    if os.environ.get("JOBKIT_STANDS_ALONE"):
+    if _STANDS_ALONE:
         return ""
     name, mark, anchor = page.partition("#")
     return tag("a", words, href=f"{_site_address()}{name}.html{mark}{anchor}", target="_blank", rel="noopener")
@@ -118,7 +124,7 @@ def _site_address() -> str:
 
 def share_progress(progress: Progress, *, with_path: bool = False) -> None:
     """Tell the site which of its pages are done. A kernel can't reach its storage, so visitor.js listens."""
-    if not grader.IN_BROWSER:
+    if not grader.IN_BROWSER or _STANDS_ALONE:
         return
     done = [f"lessons/{idea.lesson}" for idea in IDEAS.values() if idea.number in progress.course.finished]
     done += [f"exercises/{name.partition('_')[0]}" for name in progress.exercises if progress.has_passed(name)]

@@ -18,11 +18,11 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise, find
+from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.judging.syntax import UNREADABLE, parse
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from exercises.grader.reports.feedback import Feedback
-from exercises.in_browser import missing_feature
 from jobqueue.installation import module_command
 from lesson import browser, kernel
 from lesson.definitions import define
@@ -44,7 +44,7 @@ def register(shell: Any) -> None:
     if shell is not None:
         shell.register_magic_function(exercise, magic_kind="cell", magic_name="exercise")
         if IN_BROWSER:
-            shell.system = browser.shell_command
+            browser.add_commands(shell)
         if _with_a_body not in shell.input_transformers_cleanup:
             shell.input_transformers_cleanup.insert(0, _with_the_magic_first)
             shell.input_transformers_cleanup.append(_with_a_body)
@@ -103,6 +103,8 @@ def _check(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown
         return _report(answer, chosen, cell, notes)
     from IPython.display import display  # noqa: PLC0415 - only a notebook gets here
 
+    if not answer.task.exists():  # the last hint points to this file
+        answer.start(chosen)
     with kernel.status_line() as say:
         say("Checking your answer ...")
         display(_report(answer, chosen, cell, notes))

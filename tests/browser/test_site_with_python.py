@@ -1,16 +1,22 @@
 """`jobkit site --lite`, built whole and served as plain files below a path: Python runs in the browser."""
 
+import re
 import shutil
 import threading
 from functools import partial
 from http.server import ThreadingHTTPServer
 
 import pytest
+from click.testing import CliRunner
 from playwright.sync_api import expect
 
+from exercises import OWN_EXERCISES
+from exercises.grader.judging.catalogue import catalogue
+from exercises.grader.judging.in_browser import missing_feature
 from jobqueue.simulation.load import PRESETS
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
 from tests.browser.test_site import OnlyFiles
+from webui.cli import main
 from webui.site.build import build
 from webui.site.pages import Site
 
@@ -25,6 +31,15 @@ class Host(OnlyFiles):
 
     def log_request(self, *_):
         self.asked.append(self.path)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def own_exercise(tmp_path_factory):
+    folder = str(tmp_path_factory.mktemp("own"))
+    CliRunner().invoke(main, ["new-exercise", "rate_limit", "--exercises", folder])
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv(OWN_EXERCISES, folder)
+        yield
 
 
 @pytest.fixture(scope="module")
@@ -160,3 +175,102 @@ def test_a_move_starts_python_and_so_does_a_shared_play(visitor, top, new_contex
     friend = new_context().new_page()
     friend.goto(visitor.url)
     expect(friend.get_by_role("navigation", name="Your moves")).to_contain_text("A polls", **STARTED)
+
+
+WAITING_ROOM = """\
+class WaitingRoom:
+    def __init__(self):
+        self.jobs, self.taken = {}, set()
+    def submit(self, priority=0, run_at=0):
+        name = f"J{len(self.jobs) + 1}"
+        self.jobs[name] = [-priority, run_at]
+        return name
+    def best(self, now):
+        ready = [name for name, job in self.jobs.items() if job[1] <= now and name not in self.taken]
+        return min(ready, key=self.jobs.get, default=None)
+    def take(self, now):
+        name = self.best(now)
+        self.taken.add(name)
+        return name
+    def give_back(self, job_id, run_at):
+        self.taken.remove(job_id)
+        self.jobs[job_id][1] = run_at
+"""
+STUBBORN_LOOP = "while True:\n    try:\n        print(2 ** 10**18)\n    except:\n        pass\n"
+
+
+def open_notebook(page):
+    """Follow the button on an exercise's page, and return the notebook's tab."""
+    with page.expect_popup() as opened:
+        page.get_by_role("link", name="Solve it in your browser").first.click()
+    lab = opened.value
+    lab.set_viewport_size(page.viewport_size)
+    expect(lab.locator("#jp-main-statusbar")).to_contain_text("Idle", **STARTED)
+    return lab
+
+
+def run_cell(lab, source, expected):
+    """Type into the answer's cell, press the toolbar's button, and wait for a text in the output."""
+    cell = lab.locator(".jp-CodeCell").nth(1)
+    cell.scroll_into_view_if_needed()
+    cell.locator(".cm-line").first.click()
+    lab.keyboard.press("ControlOrMeta+a")
+    lab.keyboard.insert_text(source)
+    lab.locator("[data-command='notebook:run-cell-and-select-next']").click()
+    output = cell.locator(".jp-OutputArea")
+    expect(output).to_contain_text(expected, **STARTED)
+    return output
+
+
+def as_own_work(exercise):
+    """The kit's answer with one more statement, since a plain copy is refused."""
+    return f"%%exercise {exercise.short}\n{exercise.text('solution.py')}\nMINE = True\n"
+
+
+@pytest.mark.parametrize(("width", "height"), [(1366, 768), (390, 664)])
+def test_a_student_with_only_the_link_passes_ex01(visitor, top, width, height):
+    page = visitor
+    page.set_viewport_size({"width": width, "height": height})
+    page.goto(f"{top}/course.html")
+    page.locator("a.item[href$='ex01.html']").click()
+    lab = open_notebook(page)
+    page.close()
+    assert lab.locator(".jp-Notebook").bounding_box()["width"] > 0.7 * width
+
+    output = run_cell(lab, f"%%exercise ex01\n{WAITING_ROOM.replace('-priority', 'priority')}", "of 27 points")
+    output.get_by_role("button", name="Hint").click()
+    expect(output).to_contain_text("Hint 2", **STARTED)
+    run_cell(lab, f"%%exercise ex01\n{STUBBORN_LOOP}", " 0 of 27 points")
+    run_cell(lab, f"%%exercise ex01\n{WAITING_ROOM}", "27 of 27 points")
+    with lab.expect_download() as download:
+        output.get_by_role("link", name="Download").click()
+    assert download.value.suggested_filename == "ex01_who_is_next.py"
+    assert download.value.path().read_text() == WAITING_ROOM
+    with lab.expect_popup() as opened:
+        output.get_by_role("link", name="Course map").click()
+    expect(opened.value.locator("a.item.done")).to_have_attribute("href", "exercises/ex01.html")
+
+
+def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(visitor, top):
+    page = visitor
+    page.goto(f"{top}/exercises/ex06.html")
+    expect(page.locator("main")).to_contain_text("It needs threads")
+    page.goto(f"{top}/exercises/ex51.html")
+    lab = open_notebook(page)
+    page.goto(f"{top}/course.html")
+    for exercise in catalogue():
+        if feature := missing_feature(exercise):
+            expected = f"{exercise.short} needs {feature}"
+        elif exercise.short == "ex18":
+            expected = "Task 8 needs threads"
+        else:
+            expected = re.compile(rf"{exercise.short} .* {exercise.points} of {exercise.points} points")
+        run_cell(lab, as_own_work(exercise), expected)
+    expect(page.locator("a.item.done[data-task]")).to_have_count(7)
+
+    run_cell(lab, "!jobkit solution ex01", "class WaitingRoom")
+    run_cell(lab, "jobkit check ex01", "27 of 27 points")
+    run_cell(lab, f"%%exercise ex01\n{WAITING_ROOM}while __name__ == '__main__': pass", "was stopped")
+    output = run_cell(lab, "import lesson\nlesson.finish('03')\nlesson.mission('zombie')", "Play the mission")
+    expect(output.get_by_role("link")).to_have_attribute("href", f"{top}/missions/zombie.html")
+    expect(page.locator("a.item.done[href*='03_zombies']")).to_have_count(1)

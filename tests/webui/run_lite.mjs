@@ -5,7 +5,7 @@ const site = process.argv[2];
 const { loadPyodide } = await import(`${site}/static/pyodide/pyodide.mjs`);
 const quiet = () => {};
 const python = await loadPyodide({
-  indexURL: `${site}/static/pyodide/`, packages: ["jobkit", "ipython"], stdout: quiet, stderr: quiet,
+  indexURL: `${site}/static/pyodide/`, packages: ["jobkit", "ipython"], stdout: quiet, stderr: quiet, env: { JOBKIT_STANDS_ALONE: "1" },
 });
 python.runPython(`
 import ast, json, linecache
@@ -30,7 +30,7 @@ def failures(cells):
     return json.dumps(failed)
 `);
 const failed = {};
-for (const file of readdirSync(`${site}/files`).filter((name) => name.endsWith(".ipynb"))) {
+for (const file of readdirSync(`${site}/files`).filter((name) => name.endsWith(".ipynb") && !name.startsWith("ex"))) {
   const { cells } = JSON.parse(readFileSync(`${site}/files/${file}`));
   const code = cells.filter((cell) => cell.cell_type === "code").map((cell) => [cell.source].flat().join(""));
   failed[file.replace(".ipynb", "")] = JSON.parse(python.globals.get("failures")(JSON.stringify(code)));

@@ -18,7 +18,7 @@ from typing import Any
 from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.catalogue import catalogue
-from exercises.in_browser import missing_feature
+from exercises.grader.judging.in_browser import missing_feature
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.exercise_notebooks import exercise_notebook
 from webui.jupyter.lab_settings import DEFAULTS

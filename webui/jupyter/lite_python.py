@@ -17,7 +17,7 @@ from typing import Any
 
 from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging.catalogue import EXERCISES, catalogue, folders
-from exercises.in_browser import missing_feature, without_solution
+from exercises.grader.judging.in_browser import missing_feature, without_solution
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.lite_tools import run_tool
 

@@ -14,9 +14,9 @@ from flask import Blueprint, Flask, render_template, request, url_for
 
 from exercises.course import IDEAS, PATHS, CoursePath, Idea
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
-from exercises.in_browser import missing_feature
 from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from webui.app import create_app

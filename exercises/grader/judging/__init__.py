@@ -8,6 +8,7 @@ stubs.py              which tasks has the learner begun?
 check_loop.py         runs the checks, one after another
 waiting.py            tries the skipped checks that may not need what has failed
 answer_session.py     keeps the answer loaded in its process, within its time limits
+in_browser.py         which exercises a browser can check, and what a site publishes of a teacher's own
 check.py              a check: a named promise with points
 case.py               what a check sees: passes calls on to the answer, and writes the trace
 replies.py            interprets what comes back; shown_lines.py chooses the learner's line to show

@@ -30,6 +30,7 @@ from exercises.grader.process.answer_process import (
 from exercises.grader.process.loaded_answer import LoadedAnswer
 from exercises.grader.process.output_reader import SHOWN_BYTES
 from exercises.grader.process.remote_proxies import RemoteProxies
+from exercises.grader.process.seeding import seeded
 from exercises.grader.process.stand_ins import Replacement, replaced, stand_ins
 from exercises.grader.process.watchdog import Watchdog, watchdog
 
@@ -112,6 +113,7 @@ class BrowserAnswer:
         """Make this Python look like an answer's own process, until the next load or `close`."""
         self._undo.close()
         self._undo.callback(sys.setrecursionlimit, sys.getrecursionlimit())
+        self._undo.enter_context(seeded(load.get("seed", "")))
         if load.get("helpers"):
             self._undo.callback(self._forget_helpers)
         if load["threads"]:

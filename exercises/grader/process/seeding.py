@@ -2,6 +2,8 @@
 
 import os
 import random
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from typing import Any
 
 _SOURCE = random.Random()  # noqa: S311  nothing in an answer's process is a secret
@@ -19,6 +21,17 @@ def seed_randomness(seed: str) -> None:
     random.Random.seed = _seed  # type: ignore[method-assign]
     random.seed = vars(random)["_inst"].seed  # it was bound to the old method
     random.seed()
+
+
+@contextmanager
+def seeded(seed: str) -> Iterator[None]:
+    """Apply `seed_randomness` only during a `with` block."""
+    with ExitStack() as undo:
+        for owner, name in ((os, "urandom"), (random, "_urandom"), (random.Random, "seed"), (random, "seed")):
+            undo.callback(setattr, owner, name, getattr(owner, name))
+        undo.callback(random.setstate, random.getstate())
+        seed_randomness(seed)
+        yield
 
 
 def _seed(self: random.Random, a: Any = None, version: int = 2) -> None:

@@ -4,13 +4,11 @@ import "./visitor.js";
 
 const NARROW = matchMedia("(max-width: 760px)");
 
-function makeRoom(shell) {
+function fitSides(shell) {
   for (const side of ["left", "right"]) {
-    if (shell.isSideTabBarVisible(side)) shell.toggleSideTabBarVisibility(side);
+    if (shell.isSideTabBarVisible(side) === NARROW.matches) shell.toggleSideTabBarVisibility(side);
   }
-  // JupyterLite opens the list of files whenever it follows a link to a notebook.
-  shell.layoutModified.connect(() => shell.leftCollapsed || shell.collapseLeft());
-  shell.collapseLeft();
+  if (NARROW.matches) shell.collapseLeft();
 }
 
 new MutationObserver(async (_, observer) => {
@@ -18,5 +16,8 @@ new MutationObserver(async (_, observer) => {
   if (!app) return;
   observer.disconnect();
   await app.restored;
-  if (NARROW.matches) makeRoom(app.shell);
+  // JupyterLite opens the list of files when it follows a link to a notebook.
+  app.shell.layoutModified.connect(() => NARROW.matches && !app.shell.leftCollapsed && app.shell.collapseLeft());
+  NARROW.addEventListener("change", () => fitSides(app.shell));
+  fitSides(app.shell);
 }).observe(document.body, { childList: true, subtree: true });

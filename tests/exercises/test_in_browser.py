@@ -1,0 +1,124 @@
+"""Checking an answer without a process. Pyodide itself runs in tests/browser/test_site_with_python.py."""
+
+import builtins
+import signal
+import sys
+import threading
+import time
+import zipfile
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from exercises import OWN_EXERCISES
+from exercises.grader.judging import answer_session, runner
+from exercises.grader.judging.catalogue import catalogue, find, load, patient
+from exercises.grader.judging.in_browser import missing_feature
+from exercises.grader.judging.records import Verdict
+from exercises.grader.process import browser_answer, watchdog
+from webui.cli import main
+from webui.jupyter import lite, lite_python
+
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
+
+
+@contextmanager
+def timer_ticks(handler):
+    former = signal.signal(signal.SIGVTALRM, handler)
+    signal.setitimer(signal.ITIMER_VIRTUAL, 0.05, 0.05)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        signal.signal(signal.SIGVTALRM, former)
+
+
+def graded(exercise, source, **options):
+    return runner.run(
+        patient(exercise, 10), source.encode(), Path("answer.py"), copies=False, seed=1, **options
+    )
+
+
+def graded_in_browser(exercise, source, **options):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(browser_answer, "IN_BROWSER", True)
+        patch.setattr(answer_session, "IN_BROWSER", True)
+        patch.setattr(watchdog, "_ticks", timer_ticks)
+        return graded(exercise, source, **options)
+
+
+def submitting(statement):
+    return f"import time\nclass WaitingRoom:\n    def submit(self, *args, **options):\n        {statement}\n"
+
+
+@pytest.mark.parametrize("name", ["ex01", "ex04", "ex13", "ex18"])
+def test_a_known_mistake_gets_the_result_that_a_process_gives(name):
+    exercise = find(name)
+    source = exercise.misconceptions[0].applied_to(exercise.text("solution.py"))
+    result = graded_in_browser(exercise, source)
+    assert result.diagnosis
+    assert result == graded(exercise, source)
+
+
+@pytest.mark.parametrize("statement", ["print('hello')", "input()", "breakpoint()", "raise SystemExit", "def"])
+def test_what_is_left_from_debugging_gets_the_result_that_a_process_gives(statement):
+    assert graded_in_browser(find("ex01"), submitting(statement)) == graded(find("ex01"), submitting(statement))
+
+
+@pytest.mark.parametrize("statement", ["while True: print('again')", "3 ** 10**9", "time.sleep(10**6)"])
+def test_an_endless_call_is_stopped_at_its_line(statement):
+    exercise = runner.with_only(find("ex01"), "happy_path")
+    exercise = replace(exercise, limits=replace(exercise.limits, call_seconds=0.25))
+    check = graded_in_browser(exercise, submitting(statement)).reported_check
+    assert (check.verdict, check.line.number) == (Verdict.STOPPED, 4)
+
+
+def test_a_changed_helper_module_is_read_again():
+    exercise = runner.with_only(find("ex01"), "happy_path")
+    for file, passes in (("starter.py", False), ("solution.py", True)):
+        helpers = {"room.py": exercise.text(file)}
+        assert graded_in_browser(exercise, "from room import *", helpers=helpers).passed == passes
+
+
+def test_seven_tasks_of_ex18_pass_and_the_notebooks_python_stays_as_it_was():
+    def state():
+        return Path.cwd(), sys.stdout, list(sys.path), builtins.input, time.sleep, time.time, threading.Lock
+
+    exercise = find("ex18")
+    before = state()
+    graded_in_browser(exercise, exercise.text("starter.py"))
+    result = graded_in_browser(exercise, exercise.text("solution.py"))
+    assert state() == before
+    assert result.open_task == 8
+    assert "needs threads" in result.reported_check.reason
+
+
+def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
+    lite._write_exercises(tmp_path)
+    for exercise in catalogue():
+        text = (tmp_path / f"{exercise.id}.ipynb").read_text()
+        feature = missing_feature(exercise)
+        assert (f"This exercise needs {feature}" if feature else f"%%exercise {exercise.short}") in text
+        assert "jobkit build" not in text
+    assert "takes the oldest" in (tmp_path / "ex18_your_own_queue.ipynb").read_text()
+
+
+def test_a_teachers_exercise_is_published_with_its_hints_and_without_its_solution(tmp_path, monkeypatch):
+    CliRunner().invoke(main, ["new-exercise", "rate_limit", "--exercises", str(tmp_path / "own")])
+    monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
+    CliRunner().invoke(main, ["verify", "ex51", "--write"])
+    own = find("ex51")
+    (own.folder / "notes.txt").write_text("self._limit")
+    lite_python._write_kit(tmp_path)
+    with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
+        names = [name for name in wheel.namelist() if own.id in name]
+        assert [name for name in names if b"self._limit" in wheel.read(name)] == []
+        wheel.extractall(tmp_path, names)
+
+    source = own.misconceptions[0].applied_to(own.text("solution.py"))
+    result = graded_in_browser(load(tmp_path / "exercises" / own.id), source)
+    assert result.diagnosis.hints
+    assert result == graded(own, source)
