@@ -15,6 +15,7 @@ from openpyxl import load_workbook
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.grading import worker_pool
 from exercises.grader.classroom.learner_work.answer_files import Recogniser
+from exercises.grader.classroom.rosters.enrolment import flag_unmatched
 from exercises.grader.classroom.rosters.export_shapes import export_of
 from exercises.grader.classroom.rosters.matching import match
 from exercises.grader.classroom.rosters.roster import read_roster
@@ -114,6 +115,15 @@ def test_only_bo_is_missing(tmp_path, roster):
         (["Quill, Ada(bt)/ex01.py"], "Name,Username\nAda Quill,aq\nBo Tern,bt", [None]),
         (["Quill, Ada(aq)/ex01.py"], "ID,Name\naq,Ada Quill", ["Ada Quill"]),
         (["_1_9_ex01.py"], "Student,ID\n李伟,1", ["李伟"]),
+        (["quillada_71_9_ex01.py"], "ID,Email\n71,u1@example.edu\n72,u2@example.edu", ["u1@example.edu"]),
+        (["quillada_71_9_ex01.py"], "Student ID\n0071\n0072", ["0071"]),
+        (["quillada_71_9_ex01.py"], "71\n72", ["71"]),
+        (["Ada Quill_71_assignsubmission_file/ex01.py"], "ID,Username\n71,u1", ["u1"]),
+        (["HW_aq_attempt_2026-03-01-12-00-00_ex01.py"], "ID,Email\naq,u1@example.edu", ["u1@example.edu"]),
+        (["4712_Lark_Bo/ex01.py"], "ID\n4711\n4712", ["4712"]),
+        (["Quill, Ada(aq)/ex01.py"], "Username\naq\nbt", ["aq"]),
+        (["quillada_71_9_ex01.py", "ternbo_85_8_ex01.py"], "ID\n70\n71\n72", [None, None]),
+        (["1-8 - Ada Quill - Mar 1, 2026 215 PM/ex01.py"], "OrgDefinedId,Username\n#1,#bt", [None]),
         (["Ada Lark/ex01.py"], "Name,Username\nAda Quill,ada", [None]),
         (["Wei Lark/ex01.py"], "Name,ID\nWei Lark,1\nWei Lark,2", [None]),
         (["ada/ex01.py", "Ada Quill/ex01.py"], "Ada Quill\nAda Tern", ["Ada Quill", None]),
@@ -132,6 +142,14 @@ def test_people_are_matched_only_where_there_is_no_choice(tmp_path, files, roste
 def test_what_is_no_roster_names_its_cause(tmp_path, content, says):
     with pytest.raises(ExerciseError, match=says):
         matched(tmp_path, CLASS, content)
+
+
+def test_a_roster_without_names_that_fits_nobody_asks_for_names(tmp_path):
+    (tmp_path / "roster").write_text("ID\n71\n72", encoding="utf-8")
+    download = sorted_out(tmp_path, CLASS)
+    roster = read_roster(tmp_path / "roster")
+    flag_unmatched(download, roster, match(download, roster), needs_all=True)
+    assert "add a column headed Name" in download.learners["Ada Quill"].flags[-1]
 
 
 def test_a_dry_run_lists_learners_files_and_matches(tmp_path):

@@ -48,8 +48,11 @@ def flag_unmatched(download: SortedDownload, roster: Roster, matches: Matches, *
     for label, why in matches.disputed.items():
         download.learners[label].flags.append(f"In {file_name}, {why}.")
     if needs_all or matches.missing:
+        flag = f"Not found in {file_name}."
+        if not any(entry.has_name for entry in roster.entries):
+            flag += " It has no names to compare; add a column headed Name."
         for label in matches.unknown:
-            download.learners[label].flags.append(f"Not found in {file_name}.")
+            download.learners[label].flags.append(flag)
 
 
 def enrol(download: SortedDownload, matches: Matches) -> None:

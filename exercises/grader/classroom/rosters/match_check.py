@@ -77,6 +77,8 @@ class MatchCheck:
         """Object if the name and the login in a folder like `Lark, Bo(blark)` seem to be different people."""
         # The name is what is left without the login's last occurrence, digits and brackets: "lark, bo".
         login = max(keys.logins_and_ids(entry) & keys.login_parts(learner.name), key=len)
+        if not entry.has_name and f"({login})" in learner.name.casefold():
+            return ""  # there are no two names to compare
         without_login = " ".join(learner.name.casefold().rsplit(login, 1))
         name = re.sub(r"[^\w,]|\d", " ", without_login)
 

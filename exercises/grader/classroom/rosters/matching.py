@@ -73,7 +73,11 @@ def _match_by_rules(found: SortedDownload, roster: Roster) -> Matches:
     remaining = {label: learner for label, learner in found.learners.items() if not learner.is_missing}
     taken: set[Entry] = set()
 
-    for rule in keys.rules(has_same_ids=has_same_ids):
+    rules = keys.rules(has_same_ids=has_same_ids)
+    if _ids_suffice(list(remaining.values()), roster):
+        rules.append(keys.id_alone_rule())
+
+    for rule in rules:
         if not remaining:
             break
         claims = _claims(rule, remaining, roster, taken, has_same_ids=has_same_ids)
@@ -93,6 +97,19 @@ def _match_by_rules(found: SortedDownload, roster: Roster) -> Matches:
                 del remaining[label]
     matches.unknown = list(remaining)
     return matches
+
+
+def _ids_suffice(learners: Sequence[Learner], roster: Roster) -> bool:
+    """Return whether a teacher's list without names has the ids of the download.
+
+    Another system's number can be the same by chance, so most of the shorter list has to fit.
+    """
+    if roster.export.system:  # `Roster.has_ids_of` knows which downloads have an export's ids
+        return False
+    rule = keys.id_alone_rule()
+    index = index_entries(roster.entries, rule.entry_keys)
+    fitting = [learner for learner in learners if look_up(index, rule.learner_keys(learner))]
+    return len(fitting) > min(len(learners), len(roster.entries)) / 2
 
 
 def _claims(

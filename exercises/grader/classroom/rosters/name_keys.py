@@ -14,10 +14,12 @@ from exercises.grader.classroom.owners.learners import Learner
 from exercises.grader.classroom.rosters.roster_entry import Entry
 
 UMLAUTS = str.maketrans({"ä": "ae", "ö": "oe", "ü": "ue", "ø": "oe", "å": "aa"})  # codespell:ignore ue
+_ID_IN_A_NAME = re.compile(r"[^\W_]*\d[^\W_]*")  # a word with a digit
 
 # The rules' names, as a dry run shows them.
 ID = "id"
 ID_AND_NAME = "id and name"
+ID_ALONE = "id, without a name"
 LOGIN = "login"
 NAME = "name"
 LOGIN_IN_THE_NAME = "login in the name"
@@ -63,6 +65,15 @@ def rules(*, has_same_ids: bool) -> list[Rule]:
         _name_rule(PART_OF_THE_NAME, lambda name: {letters(name)}, single_words),
     ]
     return [by_shared_id, *others] if has_same_ids else others
+
+
+def id_alone_rule() -> Rule:
+    """Return the rule for entries that have no name to confirm their id."""
+    return Rule(
+        ID_ALONE,
+        lambda learner: _learners_id(learner) or map(id_key, _ID_IN_A_NAME.findall(learner.name)),
+        lambda entry: [] if entry.has_name else map(id_key, entry.ids),
+    )
 
 
 def _name_rule(name: str, in_download: Callable[[str], set[str]], on_roster: Callable[[str], set[str]]) -> Rule:
@@ -144,7 +155,7 @@ def _learners_ids_with_name(learner: Learner) -> set[str]:
 
     # A folder's name can hold an id, as `4712_Lark_Bo` does.
     keys: set[str] = set()
-    for id in re.findall(r"[^\W_]*\d[^\W_]*", learner.name):
+    for id in _ID_IN_A_NAME.findall(learner.name):
         keys |= _ids_with_name([id], learner.name.replace(id, " "))
     return keys
 

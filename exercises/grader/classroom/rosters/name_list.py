@@ -44,7 +44,7 @@ def guess_entry(row_index: int, row: Sequence[str]) -> Entry | None:
     if NO_LEARNER.fullmatch(name):
         return None
     substitutes = [*logins, *ids, line]
-    return Entry(row_index, name or substitutes[0], tuple(ids), tuple(logins))
+    return Entry(row_index, name or substitutes[0], tuple(ids), tuple(logins), has_name=bool(name))
 
 
 def is_title(row: Sequence[str]) -> bool:
