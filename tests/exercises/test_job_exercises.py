@@ -1,5 +1,6 @@
 """The exercises in which the learner writes a job: fresh answers get just grades, and a failure is a story."""
 
+import re
 from pathlib import Path, PurePosixPath
 
 import pytest
@@ -158,3 +159,29 @@ def test_a_retry_meets_another_process_another_day_an_outage_and_other_writers(n
     answer = find(name).text("solution.py").replace(old, new)
     result = runner.run(find(name), answer.encode(), Path("a.py"), copies=False)
     assert broken in [check.name for check in result.checks if check.verdict == "fail"]
+
+
+_SEND = "mail.send(order.customer, charge_id)"
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "new", "job", "step"),
+    [
+        ("ex14", "spent = spent + ?", "spent = ?", "J2", "(500, 'ada')"),
+        ("ex14", "if is_new:", "if is_new and order.cents > 500:", "J2", "completes"),
+        ("ex14", "order-{order.id}", "{order.customer}", "J2", "bank.charge('ada'"),
+        ("ex14", "(order.id, charge_id)", "(order.id, order.cents)", "J1", "(17, 1200)"),
+        ("ex14", _SEND, "mail.send(order.customer, order.id)", "J1", "mail.send('ada', 17)"),
+        ("ex14", _SEND, f"{_SEND}; {_SEND}", "J1", "mail.send('ada', 'ch_51')"),
+        ("ex14", _SEND, "pass", "J1", "completes"),
+        ("ex15", "if context.cancelled:", "if False:", "J1", "source.read(9)"),
+        ("ex15", "[(line, product, cents)", "[(line, cents, product)", "J1", "-> 3 rows"),
+        ("ex16", "else change.email", "else change.contact", "J1", "crm.put('ada', 'ada'"),
+        ("ex16", "None if change.deleted else ", "", "J2", "crm.put('ada', 'ada@old', 11"),
+    ],
+)
+def test_the_marked_step_belongs_to_the_stated_failure(name, old, new, job, step):
+    check = grade(name, find(name).text("solution.py").replace(old, new)).reported_check
+    jobs = ["J1", *re.findall(r"takes (J\d+)", "\n".join(check.trace[: check.here]))]
+    assert jobs[-1] == job
+    assert step in check.trace[check.here]
