@@ -144,7 +144,11 @@ def very_many(case: Case) -> None:
     except NoAnswer as late:
         case.line = _line_in_rest(case, late)
         case.broken("wait 60000 ms, at once", "no answer within a second", "too slow")
-    backoff(case, 0, 60_000).rest(1_000_000_000, gives=0)
+    try:
+        backoff(case, 0, 60_000).rest(1_000_000_000, gives=0)
+    except NoAnswer as late:
+        case.line = _line_in_rest(case, late)
+        case.broken("wait 0 ms, at once", "no answer within a second", "too slow for a base of 0")
 
 
 def _line_in_rest(case: Case, late: NoAnswer) -> SourceLine | None:
