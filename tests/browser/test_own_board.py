@@ -99,6 +99,27 @@ def test_a_zombie_charges_twice_and_after_the_fix_once(lab):
     expect(lab.page.locator(".jobkit-pinned")).to_have_count(0)
 
 
+def test_a_pinned_board_fits_a_laptop_and_leaves_the_keys_to_the_notebook(lab):
+    lab.page.set_viewport_size({"width": 1366, "height": 768})
+    lab.write(f"runs = []{NEW_QUEUE}board(queue, 3, runs.append)", "f'{len(runs)} runs'")
+    lab.run(0)
+    lab.page.get_by_role("button", name="Pin beside the cells").click()
+    for button, words in [("#step", "A is working"), ("#step", "A did the work"), ("#crash-A", "A crashed")]:
+        lab.pinned.locator(button).click()
+        lab.pinned.get_by_text(words).wait_for()
+    lab.pinned.get_by_role("button", name="+10 s").click()
+    expect(lab.pinned.locator("#life")).to_be_in_viewport(ratio=1)
+    expect(lab.pinned.locator("#caption")).to_be_in_viewport(ratio=1)
+
+    expect(lab.page.locator(".jp-Cell.jp-mod-active")).to_be_focused()
+    with lab.page.expect_response(lambda answer: answer.request.method == "PUT" and lab.file in answer.url):
+        lab.page.keyboard.press("ControlOrMeta+s")
+    lab.page.keyboard.press("ArrowDown")  # pinning has selected the first cell
+    lab.page.keyboard.press("Shift+Enter")
+    lab.page.get_by_text("'2 runs'").wait_for()
+    expect(lab.pinned.locator("time")).to_have_text("12.0 s")
+
+
 def test_interrupt_stops_a_hanging_handler_and_its_fix_can_use_a_cells_connection(lab):
     lab.write(
         f"def work(context):\n    while True: print('still here'){NEW_QUEUE}board(queue, handler=work)",
@@ -177,7 +198,7 @@ def test_a_full_board_is_accessible_and_covers_no_button(page, complaints):
         check_access(page, ALL_LOOKS)
         for width in (390, 700, 1280):
             page.set_viewport_size({"width": width, "height": 1400})
-            for selector in ("#pause", "#step", "#freeze-A", "#crash-F", "#close", "#ledger", "#caption"):
+            for selector in ("#pause", "#skip-ahead", "#freeze-A", "#crash-F", "#close", "#ledger", "#caption"):
                 assert is_uncovered(page, selector), (width, selector)
         page.goto("about:blank")
     # Leaving the page can cut off a tick, and htmx logs that.

@@ -6,13 +6,14 @@ import lesson
 import pytest
 from lesson.cell_errors import _names_defined_by, disorder
 
-from tests.notebooks.conftest import code_cells, prose, read, run
+from tests.notebooks.conftest import code_cells, read, run
 from webui import create_app
 from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.own.watch import Watch
 
 LEASES, ZOMBIES, BACKOFF = LESSONS = "02_leases_and_expiry", "03_zombies_and_fencing", "04_backoff_and_jitter"
 ZOMBIE = ["step", "freeze A", *["step"] * 10, "wake A", *["step"] * 3]
+CRASH = ["step", "step", "crash A", "skip"]
 
 
 @pytest.fixture
@@ -46,15 +47,59 @@ def test_its_page_opens_it_in_jupyter(monkeypatch):
     assert 'href="/lab/tree/playground.ipynb"' in create_app().test_client().get("/lessons/playground").text
 
 
-def test_a_zombie_charges_twice_until_the_function_is_fixed(press):
-    session = run("playground")
-    press(ZOMBIE)
+def answer_in(cell_id):
+    (text,) = [cell.source for cell in read("playground").cells if cell.id == cell_id]
+    return re.search(r"```python\n(.*?)```", text, re.DOTALL)[1]
+
+
+def solved(project, line):
+    """Return a project's cell, with its folded answer in place of the line that begins so."""
+    return re.sub(re.escape(line) + r".*\n", answer_in(f"{project}-answer"), code_cells("playground")[project])
+
+
+@pytest.mark.parametrize("moves", [ZOMBIE, CRASH])
+def test_a_zombie_or_a_crash_charges_twice_until_the_function_is_fixed(press, moves):
+    session = run("playground", ["start", "shop"])
+    press(moves)
     assert session.names["charges"] == [1071, 1071]
 
-    (fixed,) = re.findall(r"```python\n(.*?)```", prose("playground"), re.DOTALL)
+    fixed = answer_in("fix")
     session.run("shop", re.sub(r"def charge.*\n( .*\n)+", fixed, code_cells("playground")["shop"]))
-    press(ZOMBIE)
+    press(moves)
     assert session.names["charges"] == [1071]
+
+
+def test_a_longer_backoff_gets_all_orders_through_the_outage(press):
+    session = run("playground", ["outage"])
+    press(["skip"] * 5)
+    assert len(session.names["queue"].dead_letters()) == 10
+
+    session.run("outage", solved("outage", "policy ="))
+    press(["skip"] * 5)
+    stats = session.names["queue"].stats()
+    assert (stats.by_status["SUCCEEDED"], stats.attempts_started) == (10, 30)
+
+
+@pytest.mark.parametrize(("moves", "receipts"), [(CRASH, 1), ([*["step"] * 4, "crash B", "skip"], 2)])
+def test_a_key_prevents_a_second_receipt_job_but_not_a_second_run(press, moves, receipts):
+    session = run("playground", ["receipt"])
+    press(moves)
+    assert len(session.names["receipts"]) == 2
+
+    session.run("receipt", solved("receipt", 'queue.submit("receipt"'))
+    press(moves)
+    assert len(session.names["receipts"]) == receipts
+    assert [job.status for job in session.names["queue"].list_jobs()] == ["SUCCEEDED"] * 2
+
+
+def test_the_bakery_gets_its_photo_sooner_when_tenants_take_turns(press):
+    session = run("playground", ["start"])
+    fair = solved("share", "queue =")
+    cells = {18.8: code_cells("playground")["share"], 4.8: fair, 10.4: fair.replace("priority=0", "priority=1")}
+    for second, source in cells.items():
+        session.run("share", source)
+        press(["skip"] * 2)
+        assert session.names["queue"].view("J7").result == f"bakery, at {second} s"
 
 
 def test_b_gets_the_job_of_a_crashed_worker_and_a_short_lease_never_suffices(press):

@@ -7,11 +7,13 @@ import logging
 import random
 import re
 import shlex
+import sys
 import threading
 import weakref
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
+import flask
 import pytest
 
 from jobqueue import (
@@ -35,6 +37,7 @@ from webui.own import server
 from webui.own.kernel import Kernel
 from webui.own.peek import MOST_ATTEMPTS, MOST_READ
 from webui.own.picture import picture_of
+from webui.own.printed import Printed
 from webui.own.server import MOST_WATCHES, OwnBoards
 from webui.own.watch import MOST_EVENTS
 
@@ -302,7 +305,7 @@ def test_while_a_cell_runs_the_clock_stands_still_and_a_click_waits(queue, clock
     notebook.is_running_cell = True
     for _ in range(8):
         notebook.real_time.advance(200)
-        page.press("tick", "step")
+        page.press("tick", "step", "skip")
     assert "The kernel is busy" in page.press("freeze A")
     assert clock.now() == 200
     notebook.end_cell()
@@ -333,6 +336,37 @@ def test_a_zombies_second_run_is_called_that_whether_or_not_it_hurts(notebook, q
     assert queue.view("J1").result == "1 charged"
 
 
+@pytest.mark.parametrize("due_at", range(0, 1001, 200))
+def test_a_step_stops_between_work_and_report_whenever_the_job_starts(notebook, queue, due_at):
+    runs = []
+    queue.submit("charge", run_at_millis=due_at)
+    page = Page(notebook, queue, 2, runs.append)
+    for _ in range(3):
+        if not runs:
+            assert "did the work" not in page.press()
+            page.press("step")
+    assert "A did the work" in page.press()
+    assert "What if A crashes now" in page.press()
+    assert "A did J1's work, but stopped before its report." in page.press("crash A")
+    assert "A second run of append() for J1." in page.press("skip")
+
+
+def test_a_tile_and_its_drawer_show_tenant_and_priority(notebook, queue):
+    queue.submit("photo", tenant="<bakery>", priority=-2)
+    queue.submit("mail")
+    page = Page(notebook, queue)
+    assert "J1 photo for <bakery> at priority -2" in page.press("show J1")
+    assert "<small>&lt;bakery&gt;</small><small>-2</small>" in page.html
+    assert page.html.count('class="tags"') == 1
+
+
+def test_a_capture_that_somebody_puts_back_swallows_nothing(capsys):
+    with Printed().capturing():
+        write = sys.stdout.write
+    write("later")
+    assert capsys.readouterr().out == "later"
+
+
 async def slow_sum(context):
     return {"sum": sum(await asyncio.to_thread(context.json))}
 
@@ -357,7 +391,10 @@ def test_a_handler_ends_its_job_as_under_a_real_worker(notebook, function):
     shown, real = JobQueue(ManualClock()), JobQueue(ManualClock())
     for queue in (shown, real):
         queue.submit("sum", [1, 2])
-    Page(notebook, shown, 1, function).press("step", "step", "step")
+    page = Page(notebook, shown, 1, function)
+    page.press("step", "step")
+    if shown.view("J1").status == "RUNNING":  # only a failure is reported at once
+        page.press("step")
     Worker(real, {"sum": function}, worker_id="A", lease_millis=60_000).run_once()
 
     def ending(queue):
@@ -450,7 +487,7 @@ def test_an_interrupt_stops_all_workers_and_costs_no_attempt(notebook, queue):
     queue.submit_many(["mail"] * 3)
     page = Page(notebook, queue, 3, raising(KeyboardInterrupt()))
     page.play_until("You interrupted the workers.")
-    page.press("step")
+    page.press("step", "skip")
     assert (len(page.watch.runs.latest), page.watch.is_paused) == (1, True)
     page.watch.staff(3, lambda _: "fixed", 5000)
     page.play_until("3 done")
@@ -478,6 +515,21 @@ def test_a_move_runs_in_the_kernels_thread_and_can_have_an_event_loop_of_its_own
     assert seen == [thread, True]
 
 
+def test_a_move_runs_outside_the_request_that_asked_for_it():
+    seen = []
+
+    async def kernel():
+        with flask.Flask("board").test_request_context():
+            has_ended = Kernel(asyncio.get_running_loop()).submit(
+                lambda: seen.extend([flask.has_request_context(), flask.has_app_context()])
+            )
+        await asyncio.to_thread(has_ended.wait)
+
+    with ThreadPoolExecutor(1) as thread:
+        thread.submit(asyncio.run, kernel()).result()
+    assert seen == [False, False]
+
+
 # -- guards and arguments ----------------------------------------------------------------------------------
 
 
@@ -498,7 +550,7 @@ def test_users_text_stays_text(notebook, queue):
     queue.submit(text, text)
     queue.submit(text, text)
     queue.poll(text)
-    assert page.press("step", "step", "step").count(text) == 7
+    assert page.press("step", "step").count(text) == 7
     assert "<script" not in page.html
     assert "hunter2" not in page.html
 

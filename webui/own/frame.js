@@ -58,17 +58,21 @@ function showPin() {
   box.querySelector("button").textContent = isPinned() ? "Unpin the board" : "Pin beside the cells";
 }
 
+const focusActiveCell = () => panel?.querySelector(".jp-Cell.jp-mod-active")?.focus({ preventScroll: true });
+
 function onMessage({ source, data }) {
-  if (source !== frame.contentWindow || typeof data?.boardHeight !== "number") return;
+  if (source !== frame.contentWindow) return;
+  if (data?.wasClicked && document.activeElement === frame) focusActiveCell();
+  if (typeof data?.boardHeight !== "number") return;
   box.dataset.state = "live";
   if (data.boardHeight > 0) frame.style.height = `${data.boardHeight}px`;
 }
 
-box.querySelector("button").onclick = ({ target }) => {
+box.querySelector("button").onclick = () => {
   if (isPinned()) pinned().remove();
   else pin();
   announcePin();
-  target.closest(".jp-Cell")?.focus({ preventScroll: true }); // or Shift+Enter would press the button again
+  focusActiveCell(); // or Shift+Enter would press the button again
 };
 frame.onload = () => {
   sendTheme();

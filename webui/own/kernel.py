@@ -5,6 +5,7 @@ connection, and Jupyter's Interrupt button stops a handler that hangs.
 """
 
 import asyncio
+import contextvars
 import signal
 import threading
 from collections.abc import Callable
@@ -20,7 +21,8 @@ class Kernel:
     def submit(self, work: Callable[[], None]) -> threading.Event:
         """Run `work` as soon as the kernel is free; return an event that is set when it has ended."""
         has_ended = threading.Event()
-        self._loop.call_soon_threadsafe(self._run, work, has_ended)
+        # By default, asyncio copies the caller's context variables, and with them the board's Flask request.
+        self._loop.call_soon_threadsafe(self._run, work, has_ended, context=contextvars.Context())
         return has_ended
 
     def _run(self, work: Callable[[], None], has_ended: threading.Event) -> None:

@@ -22,7 +22,7 @@ class Printed:
 
     def __init__(self) -> None:
         self.text = ""
-        self._thread = threading.current_thread()
+        self._thread: threading.Thread | None = None  # whose output is being captured
 
     @contextmanager
     def capturing(self) -> Iterator[None]:
@@ -34,7 +34,13 @@ class Printed:
             if hasattr(publisher, "register_hook"):
                 publisher.register_hook(self._display)
                 stack.callback(publisher.unregister_hook, self._display)
-            yield
+
+            self._thread = threading.current_thread()
+            try:
+                yield
+            finally:
+                # IPython swaps `write` too. A subshell's cell that outlasts this block puts ours back.
+                self._thread = None
 
     def _write(self, write_to_stream: Callable[[str], int], text: str) -> int:
         if threading.current_thread() is not self._thread:

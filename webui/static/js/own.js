@@ -12,6 +12,13 @@ addEventListener("message", ({ source, data }) => {
   if (source === parent && data?.isLight) document.documentElement.dataset.theme = data.isLight === "true" ? "light" : "dark";
 });
 
+// After a click, the keyboard goes back to the notebook, for Shift+Enter and Ctrl+S. A key's "click" has no detail.
+addEventListener("click", ({ detail, target }) => {
+  const isSelecting = !target.closest("button") && !getSelection().isCollapsed;
+  const needsKeys = isSelecting || target.closest("input, select, textarea, [popover], [popovertarget]");
+  if (detail > 0 && !needsKeys) parent.postMessage({ wasClicked: true }, "*");
+});
+
 // After its kernel has ended, another program can get the port. So the page stops asking, until the next click.
 let failures = 0;
 document.addEventListener("htmx:finally:request", ({ detail: { ctx } }) => {
