@@ -24,6 +24,7 @@ FIELD = {
     "band": Term("A priority class: H is high, N normal, L low.", "07"),
     "broker": Term("The server that keeps the jobs, such as Redis or RabbitMQ for Celery.", "01b"),
     "checkpoint": Term("A note of how far a long job got. The next attempt continues from there."),
+    "circuit breaker": Term("It stops all calls to a failing service, and tries again later.", "10"),
     "dead letter": Term("A job that the queue has given up on. It waits for an operator.", "05"),
     "deadline": Term("The instant from which a job is no longer worth starting.", "05"),
     "fencing": Term(
@@ -87,7 +88,7 @@ KIT = {
     "crash test": Term(
         "A test that runs your job many times, with a crash or another fault at each step.", "08b"
     ),
-    "era": Term("How often a job has been redriven. Attempts count from 1 again in each era.", "05b"),
+    "era": Term("How often a job has been redriven. Attempts count from 1 again in each era."),
     "guarantee": Term("A promise of the queue that the simulator checks after each event."),
     "hand-out": Term("One delivery of a job to a worker. It starts an attempt and a lease.", "03"),
     "manual clock": Term("A clock that moves only when your code advances it, so nothing has to wait.", "01"),

@@ -1,5 +1,6 @@
 """Lesson 08b tells the truth: about what holds, what its changes break, and its slider."""
 
+import re
 import subprocess
 import sys
 
@@ -23,6 +24,18 @@ def test_a_stable_key_and_one_transaction_hold(cell, in_order):
 def test_no_report_names_the_cure_before_the_lesson_does(cell, in_order):
     assert "unsafe when" in in_order.text(cell)
     assert "key" not in in_order.text(cell)
+
+
+@pytest.mark.parametrize("idea", ["after", "ask", "key", "before", "lock"])
+def test_a_repaired_job_passes_without_a_warning(idea):
+    cells = code_cells(NAME)
+    session = run(NAME, ["imports", "test"])
+    head = re.search(r"def .*", cells[f"{idea}-job"])[0]
+    session.run("job", f"{head}\n    bank.charge(17{KEY})\n    cache.set('paid')")
+    session.run("run", cells[f"{idea}-run"])
+    assert session.failed == {}
+    assert re.search(r"Your run's answer is “(1 charge|none)”", session.text("run"))
+    assert "Warning" not in session.text("run")
 
 
 def test_the_slider_trades_a_zombie_for_a_blocked_retry(in_order):

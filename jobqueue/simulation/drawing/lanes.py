@@ -99,6 +99,8 @@ def _cap_style(cap: Cap, job_type: str, *, show_type: bool) -> tuple[str, Words]
     # Tenants that the reader doesn't follow share one colour, so a bar too short for a name gets an icon.
     if cap.look == "other":
         return "run", (*label, f"icon-{kind.icon}")
+    if cap.look == "followed":
+        return cap.look, (*label, f"icon-{kind.icon}")
     return cap.look, label
 
 

@@ -6,7 +6,7 @@ statements. The result is a `Report`.
 """
 
 from collections.abc import Callable
-from dataclasses import fields
+from dataclasses import fields, replace
 from typing import TYPE_CHECKING, Any
 
 from lesson.display import Shown
@@ -84,13 +84,17 @@ def shop_database(trial: "Trial") -> Callable[[], Any]:
 
 
 def without_advice(report: "Report") -> "Report":
-    """Return a copy of a crash test's report without its advice, which would give the lesson's cure away."""
+    """Return a copy of a crash test's report without its advice.
+
+    After a failure, that would give the lesson's cure away. After a pass, it's about the lesson's own fakes.
+    """
     from jobqueue.testing import Report  # noqa: PLC0415 - every lesson imports this module
 
     class StoryOnly(Report):
         def _paragraphs_after_failure(self, story: Any) -> list[str]:  # noqa: ARG002 - as in `Report`
             return []
 
+    report = replace(report, doubts=())
     return StoryOnly(**{field.name: getattr(report, field.name) for field in fields(report)})
 
 
