@@ -54,7 +54,7 @@ def submitting(statement):
     return f"import time\nclass WaitingRoom:\n    def submit(self, *args, **options):\n        {statement}\n"
 
 
-@pytest.mark.parametrize("name", ["ex01", "ex04", "ex13", "ex18"])
+@pytest.mark.parametrize("name", ["ex01", "ex04", "ex10", "ex13"])
 def test_a_known_mistake_gets_the_result_that_a_process_gives(name):
     exercise = find(name)
     source = exercise.misconceptions[0].applied_to(exercise.text("solution.py"))

@@ -49,6 +49,10 @@ _KERNEL = "@jupyterlite/pyodide-kernel-extension:kernel"
 _DISABLED_EXTENSIONS = ["@jupyterlab/apputils-extension:announcements", "@jupyterhub/jupyter-server-proxy"]
 _LAB_SETTINGS = {
     "@jupyterlab/docmanager-extension:plugin": {"autosaveInterval": 5},  # seconds; a phone closes tabs unasked
+    # First, or a phone hides this button in the toolbar's menu.
+    "@jupyterlab/notebook-extension:panel": {
+        "toolbar": [{"name": "run", "command": "notebook:run-cell-and-select-next", "rank": 1}]
+    },
     **DEFAULTS,
 }
 _SITE_SCRIPT = '<script type="module" src="../../static/js/site/notebook.js"></script>'

@@ -20,7 +20,7 @@ from exercises.grader.judging.records import How, SourceLine, Verdict
 from exercises.grader.judging.replies import Reply, problem_of, source_line
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.answer_process import NoAnswer, Serve, Starved, Stopped
-from exercises.grader.process.browser_answer import start_answer
+from exercises.grader.process.browser_answer import CALL_SLOWDOWN, start_answer
 from exercises.grader.process.stopwatch import NET
 from exercises.grader.process.workspace import Host
 
@@ -65,7 +65,8 @@ class AnswerSession:
         self.has_stray_threads = False  # whether a call has left threads running in the current process
 
         self.used_seconds = 0.0
-        self._wall_deadline = time.monotonic() + exercise.limits.total_seconds * NET
+        net = NET * CALL_SLOWDOWN if IN_BROWSER else NET  # the checks themselves are slower there, too
+        self._wall_deadline = time.monotonic() + exercise.limits.total_seconds * net
 
         # Each load gets another seed, made of these two: a reload must not draw the same random values again.
         self._check_name = ""
