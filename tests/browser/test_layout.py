@@ -50,6 +50,14 @@ ANSWER = """() => {
   if (box(innerWidth > 760 ? '.bar' : '#answered').bottom > innerHeight) found.push('the answer scrolls');
   return found;
 }"""
+OUT_OF_SIGHT = """() => {
+  const fold = Math.min(innerHeight, document.querySelector('.bar').getBoundingClientRect().top + scrollY);
+  const parts = '.scene, #narrator, .tiles, #whole-run, #answered, .values a, #rule, .note';
+  return [...document.querySelectorAll(parts)].flatMap((part) => {
+    const below = Math.floor(part.getBoundingClientRect().bottom + scrollY - fold);
+    return below > 0 ? [`${part.id || part.className} lacks ${below} px`] : [];
+  });
+}"""
 
 
 def keys_of(name: str) -> list[str]:
@@ -184,13 +192,35 @@ def test_a_list_has_pictures_and_is_short(page: Page, site: str, path: str) -> N
     assert page.evaluate("() => document.documentElement.scrollHeight") <= 2500
 
 
-def test_a_low_phone_shows_each_first_guess_and_move_without_scrolling(page: Page, site: str) -> None:
+def problems_on_a_low_phone(page):
+    return page.evaluate(PROBLEMS) + page.evaluate(OUT_OF_SIGHT)
+
+
+@pytest.fixture
+def low_phone(page):
+    page.emulate_media(reduced_motion="reduce")
     page.set_viewport_size({"width": 390, "height": 664})
-    stories = [f"scenarios/{name}" for name, story in SCENARIOS.items() if story.guide and story.guide.options]
-    hidden = []
-    for path in (*stories, *(f"missions/{name}" for name in MISSIONS)):
-        page.goto(f"{site}/{path}")
-        page.wait_for_selector("#stage.set")
-        if not all(is_uncovered(page, f".tile:visible >> nth={end}") for end in (0, -1)):
-            hidden.append(path)
-    assert hidden == []
+    return page
+
+
+@pytest.mark.parametrize("name", SCENARIOS)
+def test_a_low_phone_shows_each_moment_of_a_story_without_scrolling(low_phone, name):
+    visit(low_phone, f"/scenarios/{name}")
+    problems = problems_on_a_low_phone(low_phone)
+    for moment, key in enumerate(keys_of(name), 1):
+        low_phone.keyboard.press(key)
+        problems += [f"{moment}: {problem}" for problem in problems_on_a_low_phone(low_phone)]
+    assert not problems, "; ".join(problems)
+    assert is_uncovered(low_phone, "#following")
+
+
+@pytest.mark.parametrize("name", MISSIONS)
+def test_a_low_phone_shows_each_move_of_a_mission_without_scrolling(low_phone, name):
+    visit(low_phone, f"/missions/{name}")
+    problems = problems_on_a_low_phone(low_phone)
+    for number, move in enumerate(proofs()[name].way, 1):
+        low_phone.get_by_role("button", name=move, exact=True).click()
+        expect(low_phone.locator("#stage:not(.playing) .made a")).to_have_count(number + 1)
+        problems += [f"{number}: {problem}" for problem in problems_on_a_low_phone(low_phone)]
+    assert not problems, "; ".join(problems)
+    assert is_uncovered(low_phone, ".bar .primary")

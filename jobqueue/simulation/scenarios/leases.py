@@ -493,7 +493,7 @@ ZOMBIE = story(
             Caption(
                 On("done", "J1", attempt=2),
                 "B finishes the same job, and a second invoice goes out.",
-                "The token protects the queue's record, not the world outside. A has also sent a mail, J2.",
+                "The token protects the queue's record, not the world outside.",
             ),
         ),
         answer=Answer(

@@ -6,7 +6,7 @@ import { roomFor } from "./stage.js";
 const COMFORTABLE = { alone: 940, compared: 1280 }, // pixels: a wider picture is enlarged, as far as the height allows
   LARGEST = 1.7,
   MOST_STRETCH = 2,
-  LEAST_ON_A_PHONE = 250;
+  LEAST_ON_A_PHONE = 200;
 const all = (selector) => [...document.querySelectorAll(selector)];
 
 export class Knob {

@@ -5,7 +5,8 @@ import { Scene, scaleOf } from "./scene.js";
 import { statesOf } from "./states.js";
 
 const FLAT = 700, // pixels: on a narrower stage the wall lies flat
-  MEDIUM = 1020;
+  MEDIUM = 1020,
+  TIGHT = 410; // pixels of height: with less, a flat scene folds its rows together
 const WIDTHS = { flat: 25, medium: 58, wide: 74 }; // in em
 const SMALLEST = 12,
   COMFORTABLE = 13.5; // pixels: a picture that would need a smaller font leaves out details instead
@@ -63,6 +64,7 @@ export class Stage {
         const looks = {
           [`scene ${shape} ${density}`]: true,
           crowd: workers.length > MOST_ROOMY_WORKERS,
+          "many-lanes": Object.values(scale.lanes).reduce((sum, lanes) => sum + lanes, 0) > 2,
           tokens: plan.tokens,
           costs: plan.costs,
           "long-lines": !plan.tokens && (scale.isLong || workers.length > MOST_ROOMY_WORKERS),
@@ -86,8 +88,11 @@ export class Stage {
       };
     if (!width) return; // in a frame that isn't shown yet
     root.style.minHeight = "";
-    const roomy = scenes.length === 1 && workers.length <= MOST_ROOMY_WORKERS && attempt("roomy"),
-      { size, height } = roomy.fits ? roomy : attempt("compact");
+    // A tight picture has no room for Tinker's buttons, or for the free lab's long names.
+    const canTighten = shape === "flat" && (plan.isMission || (player.story.told && !this.view.isTinkering)),
+      isTight = canTighten && room < TIGHT * scenes.length,
+      roomy = !isTight && scenes.length === 1 && workers.length <= MOST_ROOMY_WORKERS && attempt("roomy"),
+      { size, height } = roomy.fits ? roomy : attempt(isTight ? "compact tight" : "compact");
     root.style.minHeight = `${Math.floor(clamp(room, height, Math.max(height, size * (shape === "flat" ? 46 : isShort ? 24 : 36))))}px`;
     this.draw(false);
   }
