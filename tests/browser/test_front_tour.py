@@ -48,6 +48,12 @@ def test_each_held_picture_and_its_caption_are_wholly_in_sight(new_context, site
         comparisons.append(page.locator("#comparison").count())
     assert comparisons == [0, 1] * 5
 
+    for part in ("#results", "#build"):
+        expect(page.locator(part)).to_be_in_viewport(ratio=0.99)
+    if not address:
+        page.get_by_role("link", name="Build your own queue").click()
+        expect(page.get_by_role("heading", name="Task 1:")).to_be_in_viewport()
+
 
 def test_no_held_picture_has_an_overlap_or_a_barrier(new_context, site):
     page = new_context().new_page()

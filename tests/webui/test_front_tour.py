@@ -47,13 +47,18 @@ def test_somebody_who_only_obeys_cures_all_six_and_sees_each_gain_and_cost(visit
 
     assert visitor.green == set(TROUBLES)
     assert not {"restart A", "wake A", "bank on", "cancel"} & set(visitor.moves)
-    assert (results["payments"], results["attempts"], results["retries"]) == ([2, 1], [4, 1], [3, 0])
+    assert (results["payments"], results["attempts"], results["lost"]) == ([2, 1], [4, 1], [0, 1])
     for gain in ("stuck", "calls", "pending"):
         assert results[gain][0] > results[gain][1] > 0
     for cost in ("keys", "heartbeats", "held", "away"):
         assert 0 == results[cost][0] < results[cost][1]
     first, second = map(sum, zip(results["pending"], results["away"], results["taken"], strict=True))
     assert first == second
+
+    ending = visitor.html.partition('id="results"')[2].partition("</div>")[0]
+    assert "missed calls: {:g} → {:g}".format(*results["calls"]) in ending
+    assert re.findall(r'href="/lessons/(\w+?)_', ending) == ["03", "08b", "02b", "05", "10", "10"]
+    assert re.search(r'id="build"[^>]*href="/exercises/ex18"', ending)
 
 
 @pytest.mark.parametrize("trouble", CAUSES)
@@ -107,7 +112,46 @@ def test_the_storm_and_its_replay_take_the_same_time_of_at_most_eight_seconds(vi
     visitor.press("bank off")
     seconds = visitor.wait_for_hold()
     visitor.press(visitor.offer, "again")
-    assert visitor.wait_for_hold() == seconds <= 8
+    began = visitor.world.clock.now()
+    visitor.wait_for("the bank is back")
+    assert (visitor.world.clock.now() - began) / 1000 == seconds <= 8
+
+
+def test_the_breakers_replay_ends_with_the_held_invoices_paid(visitor):
+    discover(visitor, "storm")
+    visitor.press(visitor.offer, "again")
+    visitor.wait_for("the bank is back")
+    held = visitor.world.queue.list_jobs(status="PENDING", type="invoice")
+    visitor.wait_for_hold()
+    assert {visitor.world.queue.view(job.id).status for job in held} == {"SUCCEEDED"}
+    assert f"has paid {len(held)} of {len(held)}" in visitor.caption
+
+
+def test_fail_fast_loses_a_job_that_a_retry_saved(visitor):
+    discover(visitor, "dead")
+    first_queue = visitor.world.queue
+    visitor.press(visitor.offer, "again")
+    visitor.wait_for_hold()
+    lost = re.search(r"so did photo (J\d+)", visitor.caption)[1]
+    assert (first_queue.view(lost).status, first_queue.view(lost).attempts) == ("SUCCEEDED", 2)
+    assert visitor.world.queue.view(lost).status == "DEAD"
+
+
+def test_after_many_troubles_at_once_only_comparisons_cure_and_the_tour_still_ends(visitor):
+    visitor.press("bank off", "rate 5", "crash A")
+    visitor.wait(10)
+    visitor.press("cure storm on", "cure backlog on", "cure crash on")
+    assert "Now restart A. Then crash a busy worker." in visitor.caption
+    assert visitor.nudged == ["restart A"]
+    visitor.wait(10)
+    assert visitor.green == set()
+
+    visitor.press("next")
+    for _ in range(600):
+        visitor.post(visitor.nudged[0] if visitor.nudged else "tick", after=3 * TICK)
+        if 'id="results"' in visitor.html:
+            break
+    assert set(visitor.world.gains) == {"twice", *CAUSES}, visitor.caption
 
 
 @pytest.mark.parametrize("trouble", CAUSES)

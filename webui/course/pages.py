@@ -23,12 +23,23 @@ from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.missions import MISSIONS
 from webui.course import learner
-from webui.course.map import BEGUN, DONE, beyond_path, exercise_item, exercises, lesson_item, row_of, task_item
+from webui.course.map import (
+    BEGUN,
+    DONE,
+    beyond_path,
+    exercise_item,
+    exercises,
+    lesson_item,
+    own_queue_address,
+    row_of,
+    task_item,
+)
 from webui.course.questions import Question, find_question, missed_questions
 from webui.reading.prose import prose
 
 course = Blueprint("course", __name__)
 course.add_app_template_global(task_words)
+course.add_app_template_global(own_queue_address)
 
 
 @course.app_template_global()

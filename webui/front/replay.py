@@ -17,6 +17,7 @@ from webui.front.workers import Cure
 MOST_MOVES = 200
 MOST_MILLIS = 900_000
 LONGEST_MOVE = 40  # characters; a request can name a job by any text
+LONGEST_AFTERMATH = 20_000  # milliseconds; in a backlog, a job can starve
 
 CAUSES = {"woke": "twice", "crashed": "crash", "broken": "dead", "bank": "storm", "rate": "backlog"}
 """By the news that answers a move: the trouble that this move can cause."""
@@ -28,6 +29,16 @@ class Move(NamedTuple):
     at: int
     text: str
     gets_invoice: bool = False  # whether its worker is handed an invoice first
+    adds_flaky_job: bool = False  # whether a job that fails only once arrives with it
+
+
+class Aftermath(NamedTuple):
+    """The end of a replay, which waits for the jobs that bear the cure's cost."""
+
+    news: News
+    results: dict[str, float]  # as measured when that news came
+    job_ids: list[str]
+    deadline: int
 
 
 @dataclass
@@ -58,11 +69,12 @@ class Trial:
     without_cure: dict[str, float] | None = None  # the results, by `Measure.name`
     with_cure: dict[str, float] | None = None
     is_replaying: bool = False
+    aftermath: Aftermath | None = None
 
     def ends_with(self, sight: News) -> bool:
         """Return whether the run that is under way was waiting for this sight."""
         is_under_way = self.is_replaying or not (self.without_cure or sight.is_cured)
-        return is_under_way and (sight.what, sight.job_id) == (self.trouble, self.job_id)
+        return is_under_way and not self.aftermath and (sight.what, sight.job_id) == (self.trouble, self.job_id)
 
     def measure(self, news: News, queue: JobQueue, bank: Bank, totals: dict[str, int]) -> dict[str, float]:
         """Measure a run that ends with this news. `Trouble.measures` picks the results to show."""
@@ -76,7 +88,6 @@ class Trial:
             "keys": sum(payment.key is not None for payment in bank.payments.values()),
             "stuck": news.millis / 1000,
             "attempts": news.attempt,
-            "retries": news.attempt - 1,
             "calls": bank.missed_calls,
             "held": sum(job.type in paused for job in pending),
             "pending": len(pending),

@@ -26,6 +26,7 @@ class Trouble:
     hue: str  # the CSS class of its colour
     how: str  # how to cause it
     story: str | None  # the story that explains it; None for the load lab
+    lesson: str  # the number of the lesson that teaches its cure
     cure: Cure
     cure_title: str
     cure_does: str  # what the cure does, and what it doesn't
@@ -40,6 +41,7 @@ TROUBLES = {
         hue="ghost",
         how="Freeze a worker, and wake it after its lease expires.",
         story="zombie",
+        lesson="03",
         cure=Cure.TOKEN,
         cure_title="Token check",
         cure_does="Refuses a zombie's report. It can't stop its work.",
@@ -49,6 +51,7 @@ TROUBLES = {
         hue="dead",
         how="Make a zombie that holds an invoice, and wake it.",
         story="zombie",
+        lesson="08b",
         cure=Cure.KEY,
         cure_title="Idempotency key",
         cure_does="The job still runs twice, but the bank pays once.",
@@ -60,6 +63,7 @@ TROUBLES = {
         hue="run",
         how="Crash a busy worker.",
         story="late_poll",
+        lesson="02b",
         cure=Cure.HEARTBEATS,
         cure_title="Heartbeats",
         cure_does="Workers keep saying “still here”, so leases can be short.",
@@ -74,16 +78,18 @@ TROUBLES = {
         hue="dead",
         how="Submit a broken job.",
         story="redrive",
+        lesson="05",
         cure=Cure.FAIL_FAST,
         cure_title="Fail fast",
         cure_does="The job still dies, but wastes no retries.",
-        measures=(Measure("attempts", "wasted attempts"), Measure("retries", "second chances")),
+        measures=(Measure("attempts", "wasted attempts"), Measure("lost", "good jobs lost")),
     ),
     "storm": Trouble(
         title="A retry storm",
         hue="run",
         how="Switch the bank off.",
         story="retry_storm",
+        lesson="10",
         cure=Cure.BREAKER,
         cure_title="Circuit breaker",
         cure_does="Stops the calls. Invoices wait for the bank.",
@@ -95,6 +101,7 @@ TROUBLES = {
         hue="ready",
         how="Let 5 jobs a second arrive.",
         story=None,
+        lesson="10",
         cure=Cure.BACKPRESSURE,
         cure_title="Backpressure",
         cure_does="The line stops growing, but jobs are turned away.",
