@@ -41,6 +41,7 @@ WEEKLY = {
     "exercises/test_coding_round.py::": (),
     "exercises/test_crowds.py::": (),
     "exercises/test_debugging.py::": (),
+    "exercises/test_every_method.py::": (),
     "exercises/test_hostile_answers.py::": (),
     "exercises/test_in_browser.py::": ("test_a_teachers_", "test_an_endless_"),
     "exercises/test_job_exercises.py::": (),

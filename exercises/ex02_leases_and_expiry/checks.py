@@ -4,13 +4,13 @@ from functools import partial
 from pathlib import Path
 
 from exercises.grader.judging.case import Case
-from exercises.harness.driver import AnswerClass
+from exercises.harness.driver import AnswerClass, broken_as
 from exercises.harness.oracle import Followed, Oracle
 from exercises.harness.queues.crowds import DENSE, TIED, WIDE, Crowd, Times, crowded_walks
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import MANY, Kind, hard_walk, walk
 from exercises.harness.queues.removals import removal_walks
-from exercises.harness.scripts import checks
+from exercises.harness.scripts import checks, steps_of, take
 
 QUEUE = AnswerClass(
     "LeaseQueue",
@@ -81,6 +81,10 @@ CROWDS = (
         seeds=(14, 17),
     ),
 )
+TWO_EXPIRED = """
+submit -> J1 J2; poll A -> J1; poll B -> J2
+12_000: complete B -> refused PENDING; view J2 -> run_at=13_000
+"""
 
 
 def any_story(case: Case) -> None:
@@ -89,6 +93,9 @@ def any_story(case: Case) -> None:
         walk(case, _kind(most, rest), partial(_followed, most=most, rest=rest), widths, calls=40)
     hard_walk(case, _kind(MANY, 30), partial(_followed, most=MANY, rest=30))
     removal_walks(case, _followed, ("complete", "renew"), policy=(1, 3_000))
+    case.retell(())
+    with broken_as("in one method"):
+        take(partial(QueueDriver, QUEUE, case), steps_of(TWO_EXPIRED))
     crowded_walks(case, _followed, CROWDS, sweeps=True)
 
 

@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 
 from exercises.grader.judging.case import Case
-from exercises.harness.driver import AnswerClass, named_failures
+from exercises.harness.driver import AnswerClass, broken_as, named_failures
 from exercises.harness.oracle import Followed, Oracle
 from exercises.harness.queues.crowds import DENSE, TIED, Crowd, Times, crowded_walks
 from exercises.harness.queues.queue_driver import QueueDriver
@@ -116,6 +116,38 @@ SHORT_SPREAD = """
 begin 1; submit -> J1 J2; poll A -> J1; fail A "disk full"; poll A -> J2; fail A "disk full"
 redrive_many J1 J2 spread=250 -> J1:done J2:done; view J2 -> run_at=250
 """
+# The three ways to redrive share their rules, and so do all calls that can be refused.
+REDRIVES = {
+    "retry_dead J1": "first",
+    "redrive J1 second": "first second",
+    "redrive_many J1 note=second -> J1:done": "first second",
+}
+"""Each way, and the job's notes afterwards."""
+THE_REST_STAYS = """
+submit deadline=10_000 -> J1; poll A -> J1; fail A full permanent=True; redrive J1 first
+poll A -> J1; fail A down permanent=True
+8_000: submit -> J2; {redrive}; notes J1 -> {notes}; history J1 -> 1/1/failed/full 1/2/failed/down; dead ->
+view J1 -> status=PENDING attempts=0 run_at=8_000 last_error=down failed_at=None dead_reason=None
+poll B -> J1 token=J1:3; fail B down; view J1 -> status=DEAD dead_reason=deadline
+"""
+STATES = (
+    ("PENDING", 1, "", ""),
+    ("RUNNING", 2, "poll B -> J1;", "2/2"),
+    ("SUCCEEDED", 2, "poll B -> J1; complete B;", "2/2/succeeded"),
+)
+"""Each status, with the job's attempts, the steps that lead there, and what those add to its history."""
+REFUSALS = (
+    "complete A -> refused {status}",
+    "fail A -> refused {status}",
+    "retry_dead J1 -> refused {status} {attempts}",
+    "redrive J1 why -> refused {status} {attempts}",
+    "redrive_many J1 -> J1:wrong_state",
+)
+NOTHING_CHANGES = """
+submit -> J1; poll A -> J1; fail A full
+5_000: {steps} {refusal}; view J1 -> status={status} attempts={attempts} run_at=3_000 last_error=full
+history J1 -> 1/1/failed/full {history}; notes J1 ->
+"""
 
 
 def brought_back(case: Case) -> None:
@@ -144,7 +176,20 @@ def any_story(case: Case) -> None:
     hard_walk(case, Kind(oracle, ACTS, leases=()), partial(_followed, most=MANY, rest=30))
     case.retell(())
     take(partial(queue, case), steps_of(SHORT_SPREAD))
+    for script in _scripts_for_each_method():
+        case.retell(())
+        with broken_as("in one method"):
+            take(partial(queue, case), steps_of(script))
     crowded_walks(case, _followed, CROWDS)
+
+
+def _scripts_for_each_method() -> Iterator[str]:
+    for redrive, notes in REDRIVES.items():
+        yield THE_REST_STAYS.format(redrive=redrive, notes=notes)
+    for status, attempts, steps, history in STATES:
+        job = {"status": status, "attempts": attempts}
+        for refusal in REFUSALS:
+            yield NOTHING_CHANGES.format(steps=steps, refusal=refusal.format(**job), history=history, **job)
 
 
 def _followed(case: Case, most: int, rest: int) -> Followed:

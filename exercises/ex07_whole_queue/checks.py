@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+from exercises.harness.queues.every_method import in_every_method
 from exercises.harness.queues.whole_queue import WholeQueue
 from exercises.harness.queues.whole_queue_families import FAMILIES
 from exercises.harness.queues.whole_queue_races import RACES
@@ -9,6 +10,6 @@ from exercises.harness.scripts import checks
 
 CHECKS = (
     *checks(Path(__file__).parent, WholeQueue, all_can_go=True),
-    *FAMILIES.bound_to(WholeQueue),
+    *in_every_method(FAMILIES.bound_to(WholeQueue), WholeQueue),
     *RACES.bound_to(WholeQueue.declared),
 )

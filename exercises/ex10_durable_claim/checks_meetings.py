@@ -107,12 +107,20 @@ def _meet(case: Case, begin: str, mine: str, theirs: tuple[str, ...], place: int
             got.append(calls[act]("B"))
         else:
             got.append({"submit": str, "fail": lambda _: True}.get(act, lease)(other))
-    got += [view("J1"), view("J2")]
     allowed = [_in_order(begin, mine, theirs, before) for before in range(len(theirs) + 1)]
-    if got not in allowed:
-        found = f"A: {got[0]}; B: {', '.join(map(str, got[1:-2]))}; then J1 is {got[-2]}, J2 is {got[-1]}"
-        case.broken("what the calls give one after the other, in some order", found, NO_ORDER)
+    found = f"A: {got[0]}; B: {', '.join(map(str, got[1:]))}"
+    _require_an_order(case, got, allowed, found)
+    for job_id in ("J1", "J2"):
+        got.append(view(job_id))
+        found += f"; then {job_id} is {got[-1]}"
+        _require_an_order(case, got, allowed, found)
     return True
+
+
+def _require_an_order(case: Case, got: list[Any], allowed: list[list[Any]], found: str) -> None:
+    """Judge the results so far, so that a trace ends as soon as no order explains them."""
+    if got not in [results[: len(got)] for results in allowed]:
+        case.broken("what the calls give one after the other, in some order", found, NO_ORDER)
 
 
 def _in_order(begin: str, mine: str, theirs: tuple[str, ...], before: int) -> list[Any]:

@@ -7,11 +7,12 @@ from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.check import check
-from exercises.harness.databases.database_driver import sqlite_queue
-from exercises.harness.driver import HeldLease
+from exercises.harness.databases.database_driver import closed_after_errors, sqlite_queue
+from exercises.harness.driver import HeldLease, broken_as
 from exercises.harness.oracle import Job, Oracle
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN
 from exercises.harness.queues.queue_scripts import Kind, hard_walk, walk
+from exercises.harness.scripts import steps_of, take
 
 ACTS = {"poll": 7, "complete": 2, "fail": 3, "view": 3, "sweep": 2, "submit": 1, "restart": 1}
 new_oracle = partial(Oracle, base=1_000, cap=1_000)
@@ -19,6 +20,10 @@ DRAWN = Kind(new_oracle, ACTS, looks=0.4)
 WIDTHS = {1: 1, 2: 2, 3: 3, 4: 4, 5: 12}  # by seed, and fixed: the same answer gets the same verdict tomorrow
 VIEW = ("status", "attempts", "run_at", "last_error")
 PROCESSES = ("A", "B", "C")
+EXPIRED_BEFORE_A_REPORT = """
+submit -> J1 J2 J3; claim A -> J1; claim B -> J2; claim C 60_000 -> J3
+12_000: {report} B -> refused; {report} C; view J2 -> status=PENDING run_at=11_000 last_error="lease expired"
+"""
 
 
 class Followed:
@@ -118,13 +123,14 @@ class Followed:
     needs=("refused_and_closed", "any_text"),
 )
 def broken_and_closed(case: Case) -> None:
-    """A fails J1 with an error message that SQLite can't encode. B must still be able to submit afterwards."""
+    """A fails J1 with a text that SQLite can't encode. Then each query of each method raises in turn."""
     queue = sqlite_queue(case)
     queue.submit(gives="J1")
     held = queue.claim("A", gives="J1")
     with suppress(Broken):
         queue.fail(held, "no such file: photo-\udce9.txt")
     queue.submit(gives="J2", by="B")
+    closed_after_errors(case, sqlite_queue, "submit", "claim", "view", "complete", "fail", "sweep")
 
 
 @check(
@@ -140,4 +146,8 @@ def broken_and_closed(case: Case) -> None:
 def any_story(case: Case) -> None:
     """This script of calls is random. Compare each of its steps with the rules of the task."""
     walk(case, DRAWN, Followed, WIDTHS, calls=40)
+    for report in ("complete", "fail"):  # each can have its own copy of the expiry
+        case.retell(())
+        with broken_as("in one method"):
+            take(partial(sqlite_queue, case), steps_of(EXPIRED_BEFORE_A_REPORT.format(report=report)))
     hard_walk(case, DRAWN, Followed)

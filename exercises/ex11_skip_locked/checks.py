@@ -6,7 +6,7 @@ from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.check import check
-from exercises.harness.databases.database_driver import HALF
+from exercises.harness.databases.database_driver import HALF, closed_after_errors
 from exercises.harness.databases.database_steps import Action, each_place, expires_in_its_claim
 from exercises.harness.databases.server_driver import WAITS_FOR_A_ROW, ServerDriver
 from exercises.harness.driver import seconds
@@ -82,7 +82,7 @@ def fails_in_between(case: Case) -> None:
     # Real time passes too, so on a busy machine the lease or the backoff can be over already.
     if queue.reports(held, "fail"):
         queue.at(10_000)
-        if queue.claimed("A") is not None and queue.row("J1")["ready_in"] > 0:
+        if queue.claimed("A") is not None and _time_in_row(queue, "ready_in") > 0:
             case.broken("A gets nothing", "A gets J1, which is still backing off", "gets a job")
 
 
@@ -95,6 +95,7 @@ def _each_gets_one(case: Case, theirs: Callable[[ServerDriver], Action]) -> None
         call = lambda: mine.append(queue.claimed("A"))  # noqa: E731  recorded where it happens
         reached, others = queue.meets("A", place, call, theirs(queue))
         if reached and others[0] == WAITS:
+            queue.mark(theirs(queue))
             case.broken("B gets a job at once", "B waits until A has claimed", WAITS_FOR_A_ROW)
         if reached:
             queue.one_each(mine[0], others[0], jobs=2)
@@ -166,7 +167,7 @@ def whole_lease(case: Case) -> None:
             "A", place, lambda: queue.claim("A", 10_999, gives="J1"), queue.lingering()
         )
         if reached and queue.writes_after():
-            until = queue.row("J1", ("status",))["lease_until"]
+            until = _time_in_row(queue, "lease_until")
             if until is None or until < others[0] + 10_999:
                 short = "no end" if until is None else "less: it is rounded, or counts from before"
                 case.broken("10.999 s from the moment that has passed", short, SHORT)
@@ -188,9 +189,17 @@ def _with_a_job(case: Case) -> ServerDriver:
     return queue
 
 
+def _time_in_row(queue: ServerDriver, column: str) -> Any:
+    """Read a time in J1's row without adding a step, so that a report marks the answer's call."""
+    trace = queue.case.trace
+    found = queue.row("J1")[column]
+    queue.case.retell(trace)
+    return found
+
+
 def _require_time(queue: ServerDriver, column: str, before: int, millis: int) -> None:
     """Require a time in J1's row to be `millis` after some instant from `before` to now."""
-    found = queue.row("J1", ("status",))[column] or 0
+    found = _time_in_row(queue, column) or 0
     expected = f"{column} {seconds(millis)} s after the call began"
     if found < before + millis - 1:  # both times are rounded
         queue.case.broken(expected, "an earlier time", f"early {column}")
@@ -248,7 +257,7 @@ def _waits_at_its_second_statement(case: Case, method: str) -> None:
 @check(
     task=4,
     points=1,
-    promise="PENDING jobs are cancelled, and the others are left alone.",
+    promise="cancel takes the given PENDING jobs, leaves the others alone, and commits.",
     needs=("handed_out",),
 )
 def cancelled(case: Case) -> None:
@@ -264,15 +273,20 @@ def cancelled(case: Case) -> None:
     queue.view("J1", status="RUNNING")
     queue.view("J2", status="CANCELLED")
     case.same("cancelled ids", [], queue.cancelled("B", []))
+    queue.is_closed("B")
+    case.same("cancelled ids", [], queue.cancelled("B", ["J1", "J2"]))
+    queue.is_closed("B")
     queue.submit(gives=tuple(f"J{number}" for number in range(4, 12)))
     case.same("cancelled ids", ["J4", "J10", "J11"], queue.cancelled("B", ["J11", "J4", "J10", "J4", "J2"]))
     queue.is_closed("B")
     queue.view("J5", status="PENDING")
 
 
-@check(task=4, points=1, promise="All jobs are cancelled at the same time.", needs=(cancelled,))
+@check(
+    task=4, points=1, promise="A cancel is one transaction, which ends even after an error.", needs=(cancelled,)
+)
 def all_at_once(case: Case) -> None:
-    """Another client reads two jobs in the middle of A's cancel. It must see both cancelled, or neither."""
+    """During A's cancel, a reader must see both jobs cancelled, or neither. Then each query raises in turn."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -280,10 +294,12 @@ def all_at_once(case: Case) -> None:
         queue.submit(gives="J2")
         reached, others = queue.meets("A", place, lambda: queue.cancelled("A", ["J1", "J2"]), queue.counting())
         if reached and len(set(others[0])) != 1:
+            queue.mark(queue.counting())
             case.broken("both as before, or both CANCELLED", ", ".join(others[0]), HALF)
         return reached
 
     each_place(case, story)
+    closed_after_errors(case, ServerDriver, "cancel")
 
 
 @check(task=4, points=1, promise="A cancel waits for a row that somebody else has locked.", needs=(cancelled,))
@@ -354,9 +370,11 @@ def no_circle(case: Case) -> None:
         queue.submit(gives="J2")
         got: list[Any] = []
         call = lambda: got.append(queue.cancelled("A", ["J1", "J2"]))  # noqa: E731  recorded where it happens
-        reached, others = queue.meets("A", place, call, queue.cancelling("B", ["J2", "J1"]))
+        theirs = queue.cancelling("B", ["J2", "J1"])
+        reached, others = queue.meets("A", place, call, theirs)
         if reached and others[0] == WAITS and (held := queue.held_while_waiting()):
             found = f"B holds {', '.join(held)} and waits for a row of A's, and A needs {', '.join(held)}"
+            queue.mark(theirs)
             case.broken("B waits without holding a row, or doesn't wait", found, DEADLOCK)
         if reached:
             both = [*(got[0] or []), *(others[0] if others[0] != WAITS else [])]

@@ -9,6 +9,7 @@ from exercises.grader.races.play import AFTER, BEFORE
 from exercises.grader.races.race_test import Call, Seen, Wrong
 from exercises.harness.driver import seconds
 from exercises.harness.queues.coding_round import CodingRound
+from exercises.harness.queues.every_method import in_every_method
 from exercises.harness.queues.two_threads import COMPLETE, FAIL, RUNNING_CLOCK, SUBMIT, VIEW, Race, require
 from exercises.harness.queues.whole_queue_families import FAMILIES
 from exercises.harness.queues.whole_queue_races import RACES
@@ -28,7 +29,7 @@ def many_attempts(case: Case) -> None:
 
 CHECKS = (
     *checks(Path(__file__).parent, CodingRound, many_attempts, all_can_go=True),
-    *FAMILIES.bound_to(CodingRound, without={"renewals"}),
+    *in_every_method(FAMILIES.bound_to(CodingRound, without={"renewals"}), CodingRound),
     *(
         replace(race, points=1) if race.name == "time_while_waiting" else race  # shared with the check below
         for race in RACES.bound_to(CodingRound.declared, without={"own_lease"})

@@ -12,15 +12,16 @@ answer's process. One operation has up to three methods here:
 """
 
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
+from itertools import product
 from typing import Any
 
-from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.case import Broken, Case, Hole
 from exercises.grader.judging.records import How
 from exercises.grader.wire import Handle
-from exercises.harness.databases.database_steps import Action, complete_words, lease_words
+from exercises.harness.databases.database_steps import MOST_PLACES, Action, complete_words, lease_words
 from exercises.harness.driver import (
     GETS_NOTHING,
     AnswerClass,
@@ -42,6 +43,8 @@ LOST = "lost"
 HALF = "half a change"
 BOTH = "both"
 CARELESS = "careless"
+LEFT_OPEN = "left open"
+OPEN_AFTER_AN_ERROR = "open after an error"
 
 
 class DatabaseDriver(Driver):
@@ -281,6 +284,19 @@ class DatabaseDriver(Driver):
                 raise
             self.case.broken(expected="anybody else can open the database", got="it is locked", how=LOCKED)
 
+    def is_closed(self, worker_id: str, how: str = LEFT_OPEN) -> None:
+        """Require that a worker has left no transaction open."""
+        if self.case.glance(self.object, "is_open", worker_id):
+            self.case.broken(expected="no open transaction", got="a transaction that is still open", how=how)
+
+    def breaks_off(self, method: str, args: tuple[Any, ...], place: int, source: str) -> bool:
+        """Let A make a call whose read or write number `place` raises. Return whether it got that far."""
+        self.queue("A")  # created now, so that its constructor's statements aren't counted
+        self.case.glance(self.object, "fail_at", place, source)
+        with suppress(Broken, Hole):  # other checks judge results, and methods that aren't written yet
+            self._call("A", f"A calls {method}, and its query no. {place} fails", method, *args)
+        return bool(self.case.glance(self.object, "stop_failing"))
+
     def safe(self) -> None:
         """Require that the answer hasn't weakened durability, for example with `PRAGMA synchronous = OFF`."""
         careless = self.case.glance(self.object, "careless")
@@ -364,6 +380,11 @@ class DatabaseDriver(Driver):
         )
         return bool(reached)
 
+    def mark(self, action: Action) -> None:
+        """Mark an action of the last `meets` as the failing step, instead of the call that it interrupted."""
+        rows = [row.strip() for row in self.case.trace]
+        self.case.here = max(index for index, row in enumerate(rows) if row.startswith(action.words))
+
     def _outcome(self, number: int, action: Action) -> Any:
         """Return an action's result, or fail the check if the action raised an unexpected error."""
         # The action is in the trace already, so this call must leave no mark.
@@ -377,6 +398,36 @@ class DatabaseDriver(Driver):
     def power_comes_back(self) -> None:
         """Continue with the data that was committed when the `cutting` action ran."""
         self._disconnect("the power comes back", "go_on_with_what_was_kept")
+
+
+def closed_after_errors(case: Case, make: Callable[[Case], DatabaseDriver], *methods: str) -> None:
+    """Let each read and write of these methods raise in turn, and require that no transaction stays open."""
+    for method, source in product(methods, ("database", "other")):
+        for place in range(1, MOST_PLACES + 1):
+            case.retell(())
+            queue = make(case)
+            if not queue.breaks_off(method, _prepare_call(queue, method), place, source):
+                break
+            queue.is_closed("A", OPEN_AFTER_AN_ERROR)
+
+
+def _prepare_call(queue: DatabaseDriver, method: str) -> tuple[Any, ...]:
+    """Give a method something to do, and return the arguments for A's call."""
+    queue.submit(gives="J1")
+    if method == "cancel":
+        return (["J1"],)
+    held = queue.claim("A", gives="J1")
+    if method not in {"complete", "fail"}:
+        queue.at(20_000)  # so there is a lease to expire
+    arguments: dict[str, tuple[Any, ...]] = {
+        "submit": ("mail", ""),
+        "claim": ("A", 10_000),
+        "view": ("J1",),
+        "complete": ("J1", held.token),
+        "fail": ("J1", held.token, "disk full"),
+        "sweep": (),
+    }
+    return arguments[method]
 
 
 def _number_in(job_id: str) -> int:

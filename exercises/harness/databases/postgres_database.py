@@ -16,8 +16,8 @@ from psycopg import sql
 from psycopg.errors import LockNotAvailable
 from psycopg.pq import TransactionStatus
 
+from exercises.harness.databases.failing_statement import FailingStatement
 from exercises.harness.databases.watched_connection import Watched, WatchedCursor
-from exercises.harness.interleaving import Interleaving
 
 # Matches `UPDATE jobs`, also with a schema, as in `update app.jobs`.
 WRITES = re.compile(r"\bupdate\s+\S*jobs\b", re.IGNORECASE)
@@ -99,8 +99,10 @@ _admins: dict[str, psycopg.Connection[Any]] = {}  # by schema
 _opened: dict[str, Watched] = {}  # by client
 
 
-class Database(Interleaving):
+class Database(FailingStatement):
     """A `jobs` table that starts empty. A new `Database` truncates the previous one's table."""
+
+    error_class = psycopg.OperationalError
 
     def __init__(self, url: str, schema: str) -> None:
         super().__init__()
@@ -227,6 +229,7 @@ class Database(Interleaving):
 
     def statement(self, caller: str, text: str) -> None:
         """Record a statement and the row locks around it, and run the actions if it is the chosen statement."""
+        self.raise_if_due(text)
         # While the actions run, any statement may be the one that times out, so note the locks before each.
         if self.are_actions_running and not self._has_waited:
             self._locked_by_others = [f"J{number}" for number in sorted(self._locked() - self._locked_before)]

@@ -12,13 +12,14 @@ from typing import Any
 
 from exercises import postgres_server
 from exercises.grader.judging.case import Broken, Case, Hole
-from exercises.harness.databases.database_driver import LOCKED, LOST, DatabaseDriver
+from exercises.harness.databases import database_driver
+from exercises.harness.databases.database_driver import LOCKED, LOST, DatabaseDriver, closed_after_errors
 from exercises.harness.databases.database_steps import Action
 from exercises.harness.driver import AnswerClass, seconds
 from exercises.harness.queues.queue_words import several
 
 WAITS_FOR_A_ROW = "waits for a row"
-LEFT_OPEN = "left open"
+LEFT_OPEN = database_driver.LEFT_OPEN
 # The columns of `postgres_database.LOOK`, in its order.
 FIELDS = ("status", "attempts", "last_error", "worker_id", "ready_in", "lease_until", "run_at", "generation")
 MODULE = "exercises.harness.databases.postgres_database"
@@ -83,12 +84,9 @@ class ServerDriver(DatabaseDriver):
             self.case.broken(expected=f"{job_id} is {status}", got=f"{job_id} is {found}", how=LOST)
         self.case.same("status", status, found)
 
-    def is_closed(self, worker_id: str) -> None:
-        """Require that a worker has left no transaction open."""
-        if self.case.glance(self.object, "is_open", worker_id):
-            self.case.broken(
-                expected="no open transaction", got="a transaction that is still open", how=LEFT_OPEN
-            )
+    def rolls_back(self, *methods: str) -> None:
+        """Run `closed_after_errors` as the last step of a script. It starts again with an empty table."""
+        closed_after_errors(self.case, ServerDriver, *methods)
 
     def somebody_locks(self, job_id: str) -> None:
         """Lock a job's row from another connection, as a worker does in the middle of a claim."""

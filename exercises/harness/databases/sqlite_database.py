@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Self
 
-from exercises.harness.interleaving import Interleaving
+from exercises.harness.databases.failing_statement import FailingStatement
 
 FILE = "queue.db"
 COPY = "left_by_the_power_cut.db"
@@ -30,7 +30,7 @@ CARELESS = re.compile(
 )
 
 # Kept in the module, so that the next `Database` can close the connections of this one.
-_opened: list[sqlite3.Connection] = []
+_opened: list["_Connection"] = []
 
 
 class _WouldWait(BaseException):
@@ -39,10 +39,11 @@ class _WouldWait(BaseException):
 
 class _Cursor(sqlite3.Cursor):
     def execute(self, sql: str, parameters: Any = (), /) -> Self:
+        connection: Any = self.connection
+        connection.database.raise_if_due(sql)
         try:
             return super().execute(sql, parameters)
         except sqlite3.OperationalError as error:
-            connection: Any = self.connection
             if LOCKED in str(error) and connection.database.are_actions_running:
                 connection.database.waiting.add(connection)
                 raise _WouldWait from None
@@ -53,6 +54,7 @@ class _Connection(sqlite3.Connection):
     """An answer's connection. It never waits for a lock, whose holder can't go on before this call ends."""
 
     database: "Database"
+    client: str
 
     def cursor(self, factory: Any = _Cursor) -> Any:
         return super().cursor(factory)
@@ -66,8 +68,10 @@ def _ignore_busy_timeout(action: int, name: str | None, value: str | None, *_: o
     return sqlite3.SQLITE_IGNORE if sets_it else sqlite3.SQLITE_OK
 
 
-class Database(Interleaving):
+class Database(FailingStatement):
     """A SQLite file that starts empty. A new `Database` closes the previous one and reuses its file."""
+
+    error_class = sqlite3.OperationalError
 
     def __init__(self) -> None:
         super().__init__()
@@ -81,6 +85,7 @@ class Database(Interleaving):
         """Open a connection in autocommit mode, whose statements are recorded under `name`."""
         opened: _Connection = _connect(self._path, _Connection)
         opened.database = self
+        opened.client = name
         opened.set_authorizer(_ignore_busy_timeout)
         opened.set_trace_callback(partial(self._traced, name))
         _opened.append(opened)
@@ -97,6 +102,10 @@ class Database(Interleaving):
         while self.waiting:
             self.waiting.pop().rollback()
         return has_waited
+
+    def is_open(self, name: str) -> bool:
+        """Return whether the named client has left a transaction open."""
+        return any(opened.in_transaction for opened in _opened if opened.client == name)
 
     def careless(self) -> list[str]:
         """Return the PRAGMA statements with which the answer weakened durability, like `synchronous = OFF`."""
@@ -135,7 +144,7 @@ def open_connection(database: Database, name: str) -> sqlite3.Connection:
 
 def _connect(path: str, factory: type[sqlite3.Connection] = sqlite3.Connection) -> Any:
     opened = sqlite3.connect(path, isolation_level=None, timeout=NO_PATIENCE, factory=factory)
-    opened.execute("PRAGMA synchronous = OFF")  # for speed: power cuts here are only simulated
+    opened.executescript("PRAGMA synchronous = OFF")  # for speed: power cuts here are only simulated
     return opened
 
 

@@ -1,0 +1,64 @@
+"""A rule that a task states for several methods is checked in each of them."""
+
+import ast
+import re
+import textwrap
+
+import pytest
+
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.runner import with_only
+from exercises.grader.verify.grading_pool import Text, grading_pool
+
+SIX = "submit claim view complete fail sweep"
+REDRIVES = "retry_dead redrive redrive_many"
+BY_ID = "complete fail cancel retry_dead view"
+
+
+def with_slip(source, method, old, new):
+    """Give one method its own copy of all helpers, and make the change only there."""
+    queue = next(node for node in ast.parse(source).body if getattr(node, "name", "").endswith("Queue"))
+    functions = {node.name: ast.unparse(node) for node in queue.body if isinstance(node, ast.FunctionDef)}
+    helpers = [name for name in functions if re.match("_[a-z]|sweep", name) and name != method]
+    copy = "\n".join(functions[name] for name in (method, *helpers))
+    copy = re.sub(rf"\b({'|'.join(helpers)})\(", r"\1_copy(", copy)
+    assert old in copy
+    return f"{source}\nclass {queue.name}({queue.name}):\n{textwrap.indent(copy.replace(old, new), '    ')}\n"
+
+
+@pytest.mark.parametrize(
+    ("name", "check", "methods", "old", "new"),
+    [
+        ("ex02", "any_story", "complete renew", "in due:", "in due[:1]:"),
+        ("ex05", "any_story", REDRIVES, "job.failed_at = None", "job.failed_at = job.deadline = None"),
+        ("ex05", "any_story", REDRIVES, "job.attempts = 0", "job.attempts = 0; job.notes.clear()"),
+        ("ex05", "any_story", "redrive", "job.run_at = run_at", "pass"),
+        ("ex05", "any_story", "redrive", "is not Status.DEAD", "is Status.PENDING"),
+        ("ex05", "any_story", "redrive", "raise NotDead", "job.attempts = 0; raise NotDead"),
+        ("ex07", "anything", f"{BY_ID} renew dead_letters", "(job, job.lease_until", "(job, now"),
+        ("ex07", "anything", "fail renew", "job_id not in self._jobs", "int(job_id[1:]) > len(self._jobs)"),
+        ("ex07", "anything", "renew", "raise Stale", "job.lease_until += 5000; raise Stale"),
+        ("ex10", "any_story", "complete fail", "ended_at +", "now +"),
+        ("ex17", "anything", "complete fail", "!= RUNNING", "not in (RUNNING, CANCELLED)"),
+        ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, UnicodeError)"),
+        ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, sqlite3.Error)"),
+    ],
+)
+def test_a_slip_in_one_method_fails_a_check_that_the_solution_passes(name, check, methods, old, new):
+    exercise = with_only(find(name), check)
+    solution = exercise.text("solution.py")
+    methods = methods.split()
+    answers = [with_slip(solution, methods[0], old, old)]
+    answers += [with_slip(solution, method, old, new) for method in methods]
+
+    with grading_pool(exercise, hosts=1) as pool:
+        verdicts = [result.verdict for (result,) in pool.grade(map(Text, answers))]
+    assert verdicts == ["pass", *["fail"] * len(methods)]
+
+
+def test_a_method_that_is_not_written_yet_has_nothing_to_roll_back():
+    exercise = with_only(find("ex10"), "broken_and_closed")
+    answer = exercise.text("solution.py").replace("return self._expire_due(now)", "raise NotImplementedError")
+    with grading_pool(exercise, hosts=1) as pool:
+        ((result,),) = pool.grade([Text(answer)])
+    assert result.verdict == "pass"
