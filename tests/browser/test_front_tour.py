@@ -51,6 +51,8 @@ def test_each_held_picture_and_its_caption_are_wholly_in_sight(new_context, site
     for part in ("#results", "#build"):
         expect(page.locator(part)).to_be_in_viewport(ratio=0.99)
     if not address:
+        check_access(page, [("light", width), ("dark", width)])
+        page.set_viewport_size({"width": width, "height": height})
         page.get_by_role("link", name="Build your own queue").click()
         expect(page.get_by_role("heading", name="Task 1:")).to_be_in_viewport()
 
