@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from exercises.harness.queues.every_method import in_every_method
+from exercises.harness.queues.every_method import in_every_method, with_waiting_reports
 from exercises.harness.queues.whole_queue import WholeQueue
 from exercises.harness.queues.whole_queue_families import FAMILIES
 from exercises.harness.queues.whole_queue_races import RACES
@@ -11,5 +11,5 @@ from exercises.harness.scripts import checks
 CHECKS = (
     *checks(Path(__file__).parent, WholeQueue, all_can_go=True),
     *in_every_method(FAMILIES.bound_to(WholeQueue), WholeQueue),
-    *RACES.bound_to(WholeQueue.declared),
+    *with_waiting_reports(RACES.bound_to(WholeQueue.declared), WholeQueue.declared),
 )

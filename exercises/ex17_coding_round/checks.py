@@ -5,12 +5,8 @@ from pathlib import Path
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import check
-from exercises.grader.races.play import AFTER, BEFORE
-from exercises.grader.races.race_test import Call, Seen, Wrong
-from exercises.harness.driver import seconds
 from exercises.harness.queues.coding_round import CodingRound
-from exercises.harness.queues.every_method import in_every_method
-from exercises.harness.queues.two_threads import COMPLETE, FAIL, RUNNING_CLOCK, SUBMIT, VIEW, Race, require
+from exercises.harness.queues.every_method import in_every_method, reports_after_waiting
 from exercises.harness.queues.whole_queue_families import FAMILIES
 from exercises.harness.queues.whole_queue_races import RACES
 from exercises.harness.scripts import checks
@@ -48,24 +44,4 @@ def report_after_waiting(case: Case) -> None:
 
     J2's run_at tells the time of B's submit. If B then sees J1 RUNNING, A's report comes later than that.
     """
-
-    def judge(seen: Seen) -> Wrong | None:
-        reported, viewed = seen.of("A")[0], seen.of("B")[1]
-        run_at, submitted = (view.field("next_run_at") for view in seen.of(AFTER))
-        if reported.kind != "value" or viewed.field("status") != "RUNNING" or None in (run_at, submitted):
-            return None
-        until, calls = seen.of(BEFORE)[1].field("lease_until"), (("A", 0),)
-        running = f"J1 was still RUNNING at {seconds(submitted)} s"
-        if until <= submitted:
-            wanted = f"A is refused: {running}, and the lease ended at {seconds(until)} s"
-            return Wrong(wanted, "A is accepted", "a report with an old time", calls=calls)
-        if seen.of(AFTER)[0].field("status") == "PENDING" and run_at < submitted:
-            wanted, found = f"a failure no earlier than B's submit: {running}", f"one at {seconds(run_at)} s"
-            return Wrong(wanted, found, "a report with an old time", calls=calls)
-        return None
-
-    for report, lease_millis in ((COMPLETE, 1_500), (FAIL, 60_000)):
-        before = (SUBMIT, Call(f"W polls, lease {seconds(lease_millis)} s", "poll", ("W", lease_millis)))
-        after = (VIEW, Call("view J2", "view", ("J2",)))
-        race = Race(before=before, a=(report,), b=(SUBMIT, VIEW), after=after, clock=RUNNING_CLOCK)
-        require(case, CodingRound.declared, race, judge)
+    reports_after_waiting(case, CodingRound.declared)

@@ -39,6 +39,13 @@ def with_slip(source, method, old, new):
         ("ex07", "anything", "fail renew", "job_id not in self._jobs", "int(job_id[1:]) > len(self._jobs)"),
         ("ex07", "anything", "renew", "raise Stale", "job.lease_until += 5000; raise Stale"),
         ("ex10", "any_story", "complete fail", "ended_at +", "now +"),
+        (
+            "ex07",
+            "time_while_waiting",
+            "fail",
+            "with self._lock:\n        job, now =",
+            "now = self._clock.now()\n    with self._lock:\n        job, _ =",
+        ),
         ("ex17", "anything", "complete fail", "!= RUNNING", "not in (RUNNING, CANCELLED)"),
         ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, UnicodeError)"),
         ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, sqlite3.Error)"),

@@ -10,24 +10,27 @@ from itertools import product
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import Check
-from exercises.harness.driver import HeldLease
+from exercises.grader.races.play import AFTER, BEFORE
+from exercises.grader.races.race_test import Call, Seen, Wrong
+from exercises.harness.driver import AnswerClass, HeldLease, seconds
 from exercises.harness.oracle import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED
+from exercises.harness.queues.two_threads import COMPLETE, FAIL, RUNNING_CLOCK, SUBMIT, VIEW, Race, require
 from exercises.harness.queues.whole_queue import WholeQueue, made_up
 
 LEASE_MILLIS = 1_000
 
-Call = Callable[[WholeQueue, HeldLease], object]
-WITH_A_TOKEN: tuple[Call, ...] = (
+Act = Callable[[WholeQueue, HeldLease], object]
+WITH_A_TOKEN: tuple[Act, ...] = (
     lambda queue, held: queue.complete(held),
     lambda queue, held: queue.fail(held, "no paper"),
     lambda queue, held: queue.renew(held, 5_000),
 )
-WITH_AN_ID: tuple[Call, ...] = (
+WITH_AN_ID: tuple[Act, ...] = (
     lambda queue, held: queue.cancel(int(held.job_id[1:])),
     lambda queue, held: queue.retry_dead(int(held.job_id[1:])),
     lambda queue, held: queue.view(int(held.job_id[1:])),
 )
-WITHOUT_A_JOB: tuple[Call, ...] = (lambda queue, _: queue.poll("C"), lambda queue, _: queue.dead())
+WITHOUT_A_JOB: tuple[Act, ...] = (lambda queue, _: queue.poll("C"), lambda queue, _: queue.dead())
 
 
 def in_every_method(families: tuple[Check, ...], kind: type[WholeQueue]) -> tuple[Check, ...]:
@@ -102,3 +105,39 @@ def _look(queue: WholeQueue, number: int) -> None:
     queue.view(number)
     if queue.oracle.jobs[number].status in {PENDING, DEAD}:
         queue.view_run_at(number)
+
+
+def with_waiting_reports(races: tuple[Check, ...], queue: AnswerClass) -> tuple[Check, ...]:
+    """Return the race checks, with `reports_after_waiting` at the end of the one about the clock."""
+    waiting = next(race for race in races if race.name == "time_while_waiting")
+
+    def run(case: Case) -> None:
+        waiting.run(case)
+        reports_after_waiting(case, queue)
+
+    return tuple(replace(race, run=run) if race is waiting else race for race in races)
+
+
+def reports_after_waiting(case: Case, queue: AnswerClass) -> None:
+    """Require a report that comes after another thread's submit to use no earlier time than that submit."""
+
+    def judge(seen: Seen) -> Wrong | None:
+        reported, viewed = seen.of("A")[0], seen.of("B")[1]
+        run_at, submitted = (view.field("next_run_at") for view in seen.of(AFTER))
+        if reported.kind != "value" or viewed.field("status") != "RUNNING" or None in (run_at, submitted):
+            return None
+        until, calls = seen.of(BEFORE)[1].field("lease_until"), (("A", 0),)
+        running = f"J1 was still RUNNING at {seconds(submitted)} s"
+        if until <= submitted:
+            wanted = f"A is refused: {running}, and the lease ended at {seconds(until)} s"
+            return Wrong(wanted, "A is accepted", "a report with an old time", calls=calls)
+        if seen.of(AFTER)[0].field("status") == "PENDING" and run_at < submitted:
+            wanted, found = f"a failure no earlier than B's submit: {running}", f"one at {seconds(run_at)} s"
+            return Wrong(wanted, found, "a report with an old time", calls=calls)
+        return None
+
+    for report, lease_millis in ((COMPLETE, 1_500), (FAIL, 60_000)):
+        before = (SUBMIT, Call(f"W polls, lease {seconds(lease_millis)} s", "poll", ("W", lease_millis)))
+        after = (VIEW, Call("view J2", "view", ("J2",)))
+        race = Race(before=before, a=(report,), b=(SUBMIT, VIEW), after=after, clock=RUNNING_CLOCK)
+        require(case, queue, race, judge)
