@@ -5,6 +5,7 @@ import shutil
 import threading
 from functools import partial
 from http.server import ThreadingHTTPServer
+from urllib.parse import urljoin
 
 import pytest
 from click.testing import CliRunner
@@ -61,7 +62,8 @@ def visitor(new_context, top):
     context.set_default_timeout(STARTED["timeout"])
     Host.asked.clear()
     yield context.new_page()
-    assert [url for url in asked if not url.startswith(top)] == []
+    heartbeat = urljoin(top, "/api/service-worker-heartbeat")  # JupyterLite's, to its own service worker
+    assert [url for url in asked if not url.startswith(top) and url != heartbeat] == []
     assert errors == []
 
 
@@ -231,8 +233,9 @@ def as_own_work(exercise):
 def test_a_student_with_only_the_link_passes_ex01(visitor, top, width, height):
     page = visitor
     page.set_viewport_size({"width": width, "height": height})
-    page.goto(f"{top}/course.html")
-    page.locator("a.item[href$='ex01.html']").click()
+    page.goto(f"{top}/index.html")
+    page.get_by_role("link", name="Exercises", exact=True).click()
+    page.locator("main a[href$='ex01.html']").first.click()
     lab = open_notebook(page)
     page.close()
     assert lab.locator(".jp-Notebook").bounding_box()["width"] > 0.7 * width

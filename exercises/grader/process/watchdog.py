@@ -26,7 +26,7 @@ _INTERRUPT_BUFFER = """(signal) => {
     set 0(cleared) {},
   };
 }"""
-_MONITORING_ID = 4  # Python reserves this one for no tool
+_TOOL_IDS = range(6)  # all that `sys.monitoring` has
 
 
 class TooSlow(BaseException):
@@ -77,12 +77,13 @@ class Watchdog:
     def _interrupt_each_line(self) -> None:
         """Keep raising, so that a bare `except` inside the loop doesn't save it."""
         if sys.version_info >= (3, 12):
+            tool = next(tool for tool in _TOOL_IDS if sys.monitoring.get_tool(tool) is None)
             line_event = sys.monitoring.events.LINE
-            sys.monitoring.use_tool_id(_MONITORING_ID, "jobkit")
-            self._undo.callback(sys.monitoring.free_tool_id, _MONITORING_ID)
-            sys.monitoring.register_callback(_MONITORING_ID, line_event, self._on_line)
-            sys.monitoring.set_events(_MONITORING_ID, line_event)
-            self._undo.callback(sys.monitoring.set_events, _MONITORING_ID, 0)
+            sys.monitoring.use_tool_id(tool, "jobkit")
+            self._undo.callback(sys.monitoring.free_tool_id, tool)
+            sys.monitoring.register_callback(tool, line_event, self._on_line)
+            sys.monitoring.set_events(tool, line_event)
+            self._undo.callback(sys.monitoring.set_events, tool, 0)
 
     def _on_line(self, *_: object) -> None:
         if self._is_answers(sys._getframe(1)):  # noqa: SLF001  the documented way to the caller
