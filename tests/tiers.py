@@ -54,6 +54,7 @@ WEEKLY = {
     "exercises/test_right_work.py::": (),
     "exercises/test_rosters.py::": (),
     "exercises/test_tasks.py::": (),
+    "exercises/test_waiting.py::": ("test_a_task_", "test_refusing_"),
     "notebooks/test_changes.py::": (),
     "recipes/test_commands.py::": (),
     "recipes/test_production_setup.py::": (),

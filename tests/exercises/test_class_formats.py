@@ -365,3 +365,10 @@ def test_a_mistake_is_answered_in_one_line(
     said = jobkit_notebook(*words)
     assert (said.exit_code, len(said.output.splitlines())) == (2, 1)
     assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.parametrize(("skipped", "is_pointed_out"), [(7, False), (8, True)])
+def test_the_class_page_points_out_a_mark_that_is_mostly_skipped_checks(skipped, is_pointed_out):
+    grade = replace(GOOD, checks=(*CHECKS[:2], replace(CHECKS[3], points=skipped)), possible=7 + skipped)
+    text = class_page(Course((Record("ada", (grade,)),), 4711, {}))
+    assert (f"{skipped} points are in skipped checks" in text) is is_pointed_out

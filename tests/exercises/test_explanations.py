@@ -1,0 +1,57 @@
+"""A report states only what a repair has proved, shows the learner's own values, and has a next step."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.misconceptions import edited
+from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
+
+DEBUGGER = "jobkit check ex03 --debug"
+JOBS = "self._jobs: dict[str, _Job] = {}"
+
+
+def report_on(*edits, last="says_why"):
+    exercise = replace(up_to(patient(EXERCISE), last), independent=())
+    source = edited(SOLUTION, edits, "solution.py")
+    result = runner.run(exercise, source.encode(), Path("answer.py"), copies=False, seed=1)
+    return " ".join(report_text(result, EXERCISE).split())
+
+
+def test_a_proved_slip_shows_its_line_and_no_harmless_one_of_its_kind():
+    report = report_on(("job.last_error = error", "unused = 1,\n        job.last_error = error,"))
+    assert "The mistake in your code: A comma" in report
+    assert "job.last_error = error, repaired job.last_error = error Hint" in report
+    assert "got last_error ('lease expired',)" in report
+    assert "unused" not in report
+
+
+def test_a_likeness_is_only_a_common_cause():
+    report = report_on(('"lease expired")', '"expired")'))
+    assert "A common cause of this failure: The wrong error text. Check whether" in report
+    assert "mistake in your code" not in report
+    assert "state survives" not in report
+
+
+def test_a_shared_default_is_proved_at_its_function():
+    report = report_on(("clock: TimeSource)", "clock, jobs={})"), (JOBS, "self._jobs = jobs"), last="any_story")
+    assert "def __init__(self, clock, jobs={})" in report
+
+
+def test_a_trace_says_that_a_global_survives_from_other_runs():
+    edits = [("class TokenQueue:", "JOBS = {}\nclass TokenQueue:"), (JOBS, "self._jobs = JOBS")]
+    assert "state survives from earlier runs" in report_on(*edits, last="any_story")
+
+
+def test_a_returned_error_is_shown_as_the_learner_wrote_it():
+    assert "StaleTokenError('late')" in report_on(("return job_id", "return StaleTokenError('late')"))
+
+
+@pytest.mark.parametrize("statement", ["raise MemoryError", "return job_idd", "return 7"])
+def test_a_failure_without_a_diagnosis_has_its_rule_its_line_and_the_debugger(statement):
+    report = report_on(("return job_id", statement))
+    assert f"In the check: {EXERCISE.checks[0].promise}" in report
+    assert statement in report
+    assert DEBUGGER in report
