@@ -5,8 +5,8 @@ type. Only its fields cross the pipe, and the grader compares what `unpack` retu
 
     value                 packed                                              unpacked
     None, 1, 1.5, "a"     as it is                                            as it is
-    a list                a list                                              a list
-    a tuple               {"tuple": [...]}                                    a list that prints as a tuple
+    a list or tuple       a list                                              a list
+    a tuple of one item   {"tuple": [...]}                                    a list that prints as a tuple
     a dict                {"pairs": [[key, value], ...]}                      a dict
     Lease(token="J1:1")   {"record": "Lease", "fields": {"token": "J1:1"}}    `Record`
     anything else         {"opaque": "a value of type set"}                   `Opaque`
@@ -63,7 +63,10 @@ class Opaque:
 
 
 class _Tuple(list[Any]):
-    """A tuple of the answer. Checks accept it for a list, but a report shows what the learner has returned."""
+    """A tuple of one item, as a stray comma makes. Checks accept it for a list, but a report shows the comma.
+
+    Longer tuples become plain lists: checks in teachers' copies compare rows by their text.
+    """
 
     def __repr__(self) -> str:
         return repr(tuple(self))
@@ -177,7 +180,7 @@ class _Packer:
         for sequence in (list, tuple):
             if sequence in ancestors and sequence.__len__(value) <= MOST_ITEMS:
                 items = [self.pack(item, depth + 1) for item in sequence.__iter__(value)]
-                return items if sequence is list else {"tuple": items}
+                return {"tuple": items} if sequence is tuple and len(items) == 1 else items
         if dict in ancestors and dict.__len__(value) <= MOST_ITEMS:
             items = list(dict.items(value))
             return {"pairs": [[self.pack(key, depth + 1), self.pack(item, depth + 1)] for key, item in items]}

@@ -133,7 +133,9 @@ def test_hints_come_one_by_one_and_end() -> None:
     assert "Hint 3 of 3" in third
     assert "Those are all the hints" not in third
     assert "Those are all the hints. What the last check found:\nThis check fails: " in last
-    assert "jobkit check" not in last
+    assert "If that isn't it" in third
+    assert "jobkit check ex03 --debug" in third
+    assert "jobkit check" not in last.replace("jobkit check ex03 --debug", "")
     assert jobkit("hint").output == last
 
 

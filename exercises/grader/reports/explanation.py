@@ -131,7 +131,7 @@ def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanati
     if diagnosis.rivals:
         causes = (f"{diagnosis.title}. {diagnosis.sentence}", *diagnosis.rivals)
         lead = "Common causes of this failure. Check whether one of these describes your answer:"
-        return replace(explanation, lead=lead, details=tuple(f'- "{cause}"' for cause in causes))
+        return replace(explanation, lead=lead, details=tuple(f"- {cause}" for cause in causes))
 
     lead = named_cause(diagnosis.title, is_proved=diagnosis.is_proved)
     explanation = replace(explanation, lead=lead, hints=diagnosis.hints)

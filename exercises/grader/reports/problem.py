@@ -19,7 +19,7 @@ PRINTED_LINES_IF_SHORTENED = 2
 
 
 def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
-    """Return the lines about the first problem, its trace shortened to fit `room`; with None, whole."""
+    """Return the lines about the first problem, at most `room` of them; with None, however many it takes."""
     check = result.reported_check
     if check is None:
         return [Line("There is nothing to check here.")]
@@ -46,7 +46,10 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     if room is None:
         return [*above, *story(check, result), *below]
     trace = _fitted_trace(check, result, room - len(above) - len(below))
-    return [*map(_truncate, [*above, *trace][:room]), *below]
+    lines = [*map(_truncate, [*above, *trace]), *below]
+    if len(lines) > room:
+        lines = [line for line in lines if line.text]
+    return lines[:room]
 
 
 def _fitted_trace(check: CheckResult, result: Result, room: int) -> list[Line]:
@@ -54,7 +57,7 @@ def _fitted_trace(check: CheckResult, result: Result, room: int) -> list[Line]:
     lines = list(story(check, result))
     if check.schedule and len(lines) > room:
         check = folded(check)
-    for most in range(len(check.trace), FEWEST_STEPS - 1, -1):
+    for most in range(max(len(check.trace), FEWEST_STEPS), FEWEST_STEPS - 1, -1):
         if len(lines) <= room:
             break
         lines = list(story(check, result, most=most, printed=PRINTED_LINES_IF_SHORTENED))
