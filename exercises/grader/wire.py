@@ -65,7 +65,7 @@ class Opaque:
 class _Tuple(list[Any]):
     """A tuple of one item, as a stray comma makes. Checks accept it for a list, but a report shows the comma.
 
-    Longer tuples become plain lists: checks in teachers' copies compare rows by their text.
+    Longer tuples become plain lists: a check can compare rows by their text, as `QueueDriver` does.
     """
 
     def __repr__(self) -> str:
