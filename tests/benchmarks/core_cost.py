@@ -11,7 +11,6 @@ import time
 import tracemalloc
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 
@@ -23,7 +22,7 @@ THREADS = 16
 Cycle = Callable[[], object]
 
 
-def kit(ready: int, **options: Any) -> Cycle:
+def kit(ready: int, **options) -> Cycle:
     """Return a cycle on a queue of this kit with so many ready jobs."""
     queue = JobQueue(ManualClock(), RetryPolicy(3, 1000, 60_000), **options)
     for number in range(ready):

@@ -127,14 +127,14 @@ def mail(number: int, run_at: int | None = None) -> dict[str, Any]:
     return {"type": "mail", "tenant": tenant, "priority": number % 3 - 1, "run_at_millis": run_at}
 
 
-def fill_jobkit(url: str, jobs: int, **options: Any) -> None:
+def fill_jobkit(url: str, jobs: int, **options) -> None:
     """Submit jobs that are ready."""
     with open_queue(url, **options) as queue:
         queue.poll("w", 1, types=["mail"])  # it makes the indexes
         queue.submit_many(map(mail, range(jobs)))
 
 
-def fill_behind(url: str, jobs: int, **options: Any) -> None:
+def fill_behind(url: str, jobs: int, **options) -> None:
     """Submit a backlog that has built up over minutes, and jobs that fall due one by one."""
     began_at = SystemClock().now() - BACKLOG_MILLIS
     with open_queue(url, ManualClock(began_at), **options) as queue:
@@ -148,7 +148,7 @@ def fill_behind(url: str, jobs: int, **options: Any) -> None:
 
 
 def work_jobkit(
-    url: str, batch: int, count_job: CountJob, *, fails: bool = False, together: bool = False, **options: Any
+    url: str, batch: int, count_job: CountJob, *, fails: bool = False, together: bool = False, **options
 ) -> None:
     """Run the worker that `jobkit worker --batch` runs, without its log."""
     attempts = count(1)

@@ -48,7 +48,7 @@ _FINISHED = {"run_at": 0, "status": "SUCCEEDED", "tried": 1, "worker": "'w'", "i
 _FINISHED |= {"outcome": "'succeeded'", "due_at": "NULL", "order": "n"}
 
 
-def fill(queue: Any, kind: str) -> None:
+def fill(queue, kind: str) -> None:
     """Put the jobs in that are not ready: later ones and finished ones."""
     database = queue._database
     database.begin()
@@ -116,7 +116,7 @@ def ceiling(title: str, contestants: list[Contestant], place: NewPlace, batch: i
     spent, ratios = [0.0], []
 
     def timed(call: Callable[..., Any]) -> Callable[..., Any]:
-        def timing(*args: Any) -> Any:
+        def timing(*args):
             begin = time.perf_counter()
             result = call(*args)
             spent[0] += time.perf_counter() - begin

@@ -6,7 +6,7 @@ import re
 from importlib import import_module
 from inspect import getmembers, isfunction
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 import pytest
@@ -58,7 +58,7 @@ PAGES = {
 
 
 @pytest.fixture
-def expected(complaints: list[str]) -> Any:
+def expected(complaints: list[str]):
     """Let a page answer 400 without that being a complaint."""
     yield
     complaints[:] = [text for text in complaints if "400" not in text]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from contextlib import closing
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 from playwright.sync_api import Page, expect
@@ -30,7 +30,7 @@ class LiveSite:
     def __init__(self, url: str, store: JobQueue, service: Service) -> None:
         self.url, self.store, self.service = url, store, service
 
-    def dead(self, count: int, **order: Any) -> list[str]:
+    def dead(self, count: int, **order) -> list[str]:
         """Let so many jobs die."""
         ids = [self.store.submit("report", **order) for _ in range(count)]
         for lease in self.store.poll_many("w", 60_000, count, types=["report"]):

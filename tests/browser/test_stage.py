@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import time
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 from playwright.sync_api import Page, Route, expect
@@ -60,7 +60,7 @@ def at(page: Page, position: int) -> None:
     expect(stage_of(page)).to_have_attribute("data-position", str(position))
 
 
-def drawn(page: Page) -> Any:
+def drawn(page: Page):
     """Return each job's state and place, once they stand still."""
     before = None
     while (now := page.evaluate(DRAWN)) != before:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import Any
 
 import pytest
 
@@ -79,7 +78,7 @@ def make_queue(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPath
         return
     places: list[Place] = []
 
-    def make(time: TimeSource, policy: RetryPolicy, **options: Any) -> JobQueue:
+    def make(time: TimeSource, policy: RetryPolicy, **options) -> JobQueue:
         places.append(PLACES[request.param](tmp_path_factory.mktemp(request.param)))
         return places[-1].open(time, policy, **options)
 

@@ -40,7 +40,7 @@ def everything(queue: JobQueue, submitted: int) -> dict[str, Any]:
     return state
 
 
-def outcome(call: Any, *args: Any, **options: Any) -> Any:
+def outcome(call, *args, **options):
     """Return what the call returned, or the error that it was refused with."""
     try:
         return call(*args, **options)
@@ -91,7 +91,7 @@ def polled_ids(queue: JobQueue, limit: int = 1000) -> list[str]:
 PRIORITIES = {"H": 1, "N": 0, "L": -1}
 
 
-def banded(make_queue: Callable[..., JobQueue], clock: Any, scheduler: Any = None, **options: Any) -> JobQueue:
+def banded(make_queue: Callable[..., JobQueue], clock, scheduler=None, **options) -> JobQueue:
     """Return a queue with weighted bands, the default ones unless told otherwise, and retries at once."""
     return make_queue(clock, RetryPolicy(20, 0, 0), scheduler=scheduler or WeightedBands(), **options)
 
@@ -110,20 +110,20 @@ def fill_tenants(queue: JobQueue, **jobs: int) -> None:
             queue.submit("mail", tenant=tenant)
 
 
-def bands_served(queue: JobQueue, polls: int, **options: Any) -> str:
+def bands_served(queue: JobQueue, polls: int, **options) -> str:
     """Poll so often and return the bands of what was handed out, by the jobs' own priorities."""
     letters = {priority: band for band, priority in PRIORITIES.items()}
     leases = [queue.poll("w", 1_000_000, **options) for _ in range(polls)]
     return "".join(letters[queue.view(lease.job_id).priority] for lease in leases if lease)
 
 
-def tenants_served(queue: JobQueue, polls: int, **options: Any) -> str:
+def tenants_served(queue: JobQueue, polls: int, **options) -> str:
     """Poll so often and return the tenants of what was handed out."""
     leases = [queue.poll("w", 1_000_000, **options) for _ in range(polls)]
     return " ".join(lease.tenant for lease in leases if lease)
 
 
-def last_error_after(queue: JobQueue, error: Any) -> Any:
+def last_error_after(queue: JobQueue, error):
     """Submit a job, fail its first attempt with `error` and return its last_error."""
     job_id = queue.submit("mail")
     queue.fail(job_id, polled(queue).token, error)
@@ -132,7 +132,7 @@ def last_error_after(queue: JobQueue, error: Any) -> Any:
     return row.error
 
 
-def submit_dead(queue: JobQueue, jobs: Any) -> None:
+def submit_dead(queue: JobQueue, jobs) -> None:
     """Submit so many jobs to a queue with one attempt per job and fail each."""
     for _ in range(jobs):
         queue.submit("mail")
@@ -148,9 +148,7 @@ REPORTS = {
 }
 
 
-def assert_refused(
-    queue: JobQueue, call: Any, job_id: str, token: Any, reason: Any, *, submitted: Any = 2
-) -> None:
+def assert_refused(queue: JobQueue, call, job_id: str, token, reason, *, submitted=2) -> None:
     """Assert that the call is refused for `reason`, and that it changed nothing that can be seen."""
     before = everything(queue, submitted)
     refusal = outcome(call, queue, job_id, token)
@@ -161,29 +159,29 @@ def assert_refused(
 def by_cost(
     make_queue: Callable[..., JobQueue],
     clock: ManualClock,
-    quantum: Any = 10,
-    cycle: Any = "N",
-    aging_millis: Any = None,
-    **options: Any,
-) -> Any:
+    quantum=10,
+    cycle="N",
+    aging_millis=None,
+    **options,
+):
     """Return a queue whose tenants take turns by cost."""
     tenants = DeficitRoundRobin(quantum=quantum)
     bands = WeightedBands(cycle, tenants=tenants, aging_millis=aging_millis)
     return banded(make_queue, clock, bands, **options)
 
 
-def submit_costs(queue: JobQueue, tenant: Any, *costs: Any, **options: Any) -> Any:
+def submit_costs(queue: JobQueue, tenant, *costs, **options):
     """Submit one job for each cost."""
     return [queue.submit("mail", tenant=tenant, cost=cost, **options) for cost in costs]
 
 
-def attempt_row(number: Any, worker_id: Any, started_at: Any, *ending: Any) -> Any:
+def attempt_row(number, worker_id, started_at, *ending):
     """Return attempt `number`; `ending` is its ended_at, outcome and error, left out while it runs."""
     ended_at, outcome, error = ending or (None, None, None)
     return Attempt(number, number, worker_id, started_at, ended_at, outcome, error, era=0)
 
 
-def expected_view(**changes: Any) -> Any:
+def expected_view(**changes):
     """Return the view of a job submitted at 5 with every option left out, and the changes made to it."""
     values = dict.fromkeys(JobView.__dataclass_fields__) | {
         "id": "J1",

@@ -14,17 +14,17 @@ if TYPE_CHECKING:
 
 
 @pytest.fixture
-def ageing(make_queue: Callable[..., JobQueue], clock: ManualClock) -> Any:
+def ageing(make_queue: Callable[..., JobQueue], clock: ManualClock):
     """Return a queue where the best band is always served first, and a job gains one each minute."""
     return banded(make_queue, clock, WeightedBands("H", aging_millis=60_000))
 
 
-def first(queue: JobQueue) -> Any:
+def first(queue: JobQueue):
     """Return the job that is next, and leave it."""
     return queue.next_up(1)[0]
 
 
-def test_a_low_job_passes_a_normal_one_after_a_minute(ageing: Any, clock: ManualClock) -> None:
+def test_a_low_job_passes_a_normal_one_after_a_minute(ageing, clock: ManualClock) -> None:
     """First it is as good as normal, and the longest ready there."""
     ageing.submit("mail", priority=-1)
     clock.advance_to(59_999)
@@ -34,7 +34,7 @@ def test_a_low_job_passes_a_normal_one_after_a_minute(ageing: Any, clock: Manual
     assert first(ageing) == "J1"
 
 
-def test_ready_time_counts_from_run_at_and_not_from_the_submit(ageing: Any, clock: ManualClock) -> None:
+def test_ready_time_counts_from_run_at_and_not_from_the_submit(ageing, clock: ManualClock) -> None:
     """A job that was submitted long ago and is due now is young."""
     ageing.submit("mail", run_at_millis=100_000)
     clock.advance_to(159_999)
@@ -44,7 +44,7 @@ def test_ready_time_counts_from_run_at_and_not_from_the_submit(ageing: Any, cloc
     assert first(ageing) == "J1"
 
 
-def test_ready_time_counts_from_the_submit_if_run_at_was_before(ageing: Any, clock: ManualClock) -> None:
+def test_ready_time_counts_from_the_submit_if_run_at_was_before(ageing, clock: ManualClock) -> None:
     """A run_at in the past gives nobody a lead."""
     clock.advance_to(50_000)
     ageing.submit("mail", run_at_millis=-500_000)
@@ -57,7 +57,7 @@ def test_ready_time_counts_from_the_submit_if_run_at_was_before(ageing: Any, clo
 
 @pytest.mark.parametrize("how", ["retry", "redrive"])
 def test_a_retry_and_a_redrive_start_the_time_again(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, how: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, how
 ) -> None:
     """It became PENDING anew, so what it waited before is past."""
     queue = banded(make_queue, clock, WeightedBands("H", aging_millis=60_000))
@@ -86,7 +86,7 @@ def test_an_aged_job_counts_in_its_new_band_only(
     assert polled_ids(queue) == ["J1", "J3", "J2", "J4"]
 
 
-def test_aged_jobs_come_before_their_own_tenants_flood(ageing: Any, clock: ManualClock) -> None:
+def test_aged_jobs_come_before_their_own_tenants_flood(ageing, clock: ManualClock) -> None:
     """The longest ready first, whatever the priority of those that were always in the band."""
     ageing.submit("mail", priority=0)
     clock.advance_to(10)
@@ -98,7 +98,7 @@ def test_aged_jobs_come_before_their_own_tenants_flood(ageing: Any, clock: Manua
     assert polled_ids(ageing) == ["J1", "J2", "J3", "J4", "J6", "J5"]
 
 
-def test_a_steady_flood_does_not_starve_a_low_job(make_queue: Any, clock: Any) -> None:
+def test_a_steady_flood_does_not_starve_a_low_job(make_queue, clock) -> None:
     """One new high job for each poll: the low one runs at the first poll at or after two minutes."""
     served: dict[Any, Any] = {}
     for name, bands in (("strict", StrictPriority()), ("ageing", WeightedBands("H", aging_millis=60_000))):
@@ -142,7 +142,7 @@ def test_an_aged_job_is_shown_as_such(make_queue: Callable[..., JobQueue], clock
     assert queue.view("J2").priority == -1
 
 
-def test_aging_stops_at_the_highest_band(ageing: Any, clock: ManualClock) -> None:
+def test_aging_stops_at_the_highest_band(ageing, clock: ManualClock) -> None:
     """An old high job is a high job; one that aged into the band goes before it, being the older claim."""
     ageing.submit("mail", priority=1)
     ageing.submit("mail", priority=0)
@@ -162,7 +162,7 @@ def test_without_aging_a_job_stays_in_its_band(make_queue: Callable[..., JobQueu
 @pytest.mark.parametrize(
     ("aging", "error"), [(0, ValueError), (-1, ValueError), (True, TypeError), (0.5, TypeError)]
 )
-def test_aging_millis_is_checked(aging: Any, error: Any) -> None:
+def test_aging_millis_is_checked(aging, error) -> None:
     """At least a millisecond."""
     with pytest.raises(error, match="aging_millis"):
         WeightedBands(aging_millis=aging)

@@ -42,7 +42,7 @@ def busy(queue: JobQueue) -> JobQueue:
     return queue
 
 
-def is_refused(queue: JobQueue, error: type[Exception], call: Call, value: Any, word: str = "") -> bool:
+def is_refused(queue: JobQueue, error: type[Exception], call: Call, value, word: str = "") -> bool:
     """Return whether the call is refused with `error`, naming `word`, and changed nothing that can be seen."""
     before = everything(queue, submitted=2)
     refusal = outcome(call, queue, value)
@@ -211,7 +211,7 @@ def test_an_id_that_was_never_handed_out_is_unknown(busy: JobQueue, call: Call) 
     ("value", "error"),
     [(-1, ValueError), (True, TypeError), (1.0, TypeError), ("1", TypeError), (2**53, ValueError)],
 )
-def test_an_invalid_retention_is_refused(make_queue: Any, value: Any, error: type[Exception]) -> None:
+def test_an_invalid_retention_is_refused(make_queue, value, error: type[Exception]) -> None:
     """keep_finished is a number of jobs, or None for all of them."""
     with pytest.raises(error):
         make_queue(ManualClock(), RetryPolicy(3, 1000, 60_000), keep_finished=value)

@@ -29,13 +29,13 @@ if TYPE_CHECKING:
         (9, 60_000),
     ],
 )
-def test_the_wait_doubles_from_base_to_cap(attempt: Any, millis: Any) -> None:
+def test_the_wait_doubles_from_base_to_cap(attempt, millis) -> None:
     """After the n-th attempt: min(cap, base * 2**(n-1))."""
     assert RetryPolicy(3, 1000, 60_000).backoff_millis(attempt) == millis
 
 
 @pytest.mark.parametrize("attempt", [62, 63, 64, 65, 66, 1000, 1024, 1075, 100_000, 10**9, 2**53 - 1])
-def test_a_late_attempt_waits_for_the_cap(attempt: Any) -> None:
+def test_a_late_attempt_waits_for_the_cap(attempt) -> None:
     """There is no overflow and no power too large to compute, however late the attempt."""
     assert RetryPolicy(3, 1, 60_000).backoff_millis(attempt) == 60_000
     assert RetryPolicy(3, 1, 2**53 - 1).backoff_millis(attempt) == 2**53 - 1
@@ -51,14 +51,14 @@ def test_the_wait_is_exact_where_floats_are_not() -> None:
 
 
 @pytest.mark.parametrize("attempt", [1, 2, 64, 100_000, 2**53 - 1])
-def test_a_base_of_zero_never_waits(attempt: Any) -> None:
+def test_a_base_of_zero_never_waits(attempt) -> None:
     """Nothing doubled stays nothing, with whatever cap."""
     assert RetryPolicy(3, 0, 60_000).backoff_millis(attempt) == 0
     assert RetryPolicy(3, 0, 0).backoff_millis(attempt) == 0
 
 
 @pytest.mark.parametrize("attempt", [1, 2, 64])
-def test_a_base_at_its_cap_always_waits_the_same(attempt: Any) -> None:
+def test_a_base_at_its_cap_always_waits_the_same(attempt) -> None:
     """A base that equals the cap is allowed and means a constant wait."""
     assert RetryPolicy(3, 500, 500).backoff_millis(attempt) == 500
 
@@ -82,7 +82,7 @@ def test_the_limit_of_attempts_does_not_change_the_wait() -> None:
         (2**53, 0, 0),
     ],
 )
-def test_a_policy_that_makes_no_sense_is_refused(values: Any) -> None:
+def test_a_policy_that_makes_no_sense_is_refused(values) -> None:
     """At least one attempt, no negative wait, a base within the cap, integers within +-(2**53 - 1)."""
     with pytest.raises(ValueError, match=r"\d"):
         RetryPolicy(*values)
@@ -90,7 +90,7 @@ def test_a_policy_that_makes_no_sense_is_refused(values: Any) -> None:
 
 @pytest.mark.parametrize("value", [2.5, 3.0, True, "3", None, b"3"])
 @pytest.mark.parametrize("position", [0, 1, 2])
-def test_a_policy_takes_integers_alone(position: Any, value: Any) -> None:
+def test_a_policy_takes_integers_alone(position, value) -> None:
     """A float, a bool or a text is no number of attempts and no duration."""
     values = [3, 1, 60_000]
     values[position] = value
@@ -101,7 +101,7 @@ def test_a_policy_takes_integers_alone(position: Any, value: Any) -> None:
 @pytest.mark.parametrize(
     ("attempt", "error"), [(0, ValueError), (-1, ValueError), (1.0, TypeError), (True, TypeError)]
 )
-def test_backoff_needs_a_positive_attempt_number(attempt: Any, error: Any) -> None:
+def test_backoff_needs_a_positive_attempt_number(attempt, error) -> None:
     """Attempts count from 1."""
     with pytest.raises(error):
         RetryPolicy(3, 1000, 60_000).backoff_millis(attempt)
@@ -120,9 +120,7 @@ KINDS = {"full": Jitter.full, "equal": Jitter.equal, "decorrelated": Jitter.deco
 every_kind = pytest.mark.parametrize("kind", KINDS)
 
 
-def rests(
-    make_queue: Callable[..., JobQueue], policy: Any, jitter: Any, jobs: Any = 1, order: Any = None
-) -> Any:
+def rests(make_queue: Callable[..., JobQueue], policy, jitter, jobs=1, order=None):
     """Fail each job until it is dead and return the rests of each, in submission order.
 
     `order` is the order in which the jobs are failed at each round.
@@ -147,9 +145,7 @@ def rests(
     ("kind", "least"), [("full", lambda _backoff: 0), ("equal", lambda backoff: backoff // 2)]
 )
 @pytest.mark.one_store("one pure rule that every store asks")
-def test_a_backoff_is_within_the_range_of_its_jitter(
-    make_queue: Callable[..., JobQueue], kind: Any, least: Any
-) -> None:
+def test_a_backoff_is_within_the_range_of_its_jitter(make_queue: Callable[..., JobQueue], kind, least) -> None:
     """Full: from 0 to the capped backoff; equal: from half of it. Both ends are met, nothing lies outside."""
     policy = RetryPolicy(5, 3, 12)
     drawn = rests(make_queue, policy, KINDS[kind](seed=1), jobs=600)
@@ -186,7 +182,7 @@ def test_a_redrive_resets_decorrelated_jitter_to_the_base(
 
 @every_kind
 @pytest.mark.one_store("one pure rule that every store asks")
-def test_jitter_never_exceeds_the_cap(make_queue: Callable[..., JobQueue], kind: Any) -> None:
+def test_jitter_never_exceeds_the_cap(make_queue: Callable[..., JobQueue], kind) -> None:
     """Jitter is drawn within the cap, not added to it, at any attempt and for many seeds."""
     for seed in range(40):
         for job in rests(make_queue, RetryPolicy(12, 1000, 60_000), KINDS[kind](seed), jobs=2):
@@ -195,20 +191,20 @@ def test_jitter_never_exceeds_the_cap(make_queue: Callable[..., JobQueue], kind:
 
 @every_kind
 @pytest.mark.parametrize(("base", "cap"), [(0, 0), (0, 1000)])
-def test_no_backoff_has_no_jitter(make_queue: Callable[..., JobQueue], kind: Any, base: Any, cap: Any) -> None:
+def test_no_backoff_has_no_jitter(make_queue: Callable[..., JobQueue], kind, base, cap) -> None:
     """A base of 0 means: at once, whatever the kind."""
     assert rests(make_queue, RetryPolicy(4, base, cap), KINDS[kind](seed=3), jobs=5) == [[0, 0, 0]] * 5
 
 
 @every_kind
-def test_a_backoff_of_one_millisecond_is_never_negative(make_queue: Callable[..., JobQueue], kind: Any) -> None:
+def test_a_backoff_of_one_millisecond_is_never_negative(make_queue: Callable[..., JobQueue], kind) -> None:
     """The smallest range has nothing below zero in it."""
     drawn = rests(make_queue, RetryPolicy(2, 1, 1), KINDS[kind](seed=2), jobs=50)
     assert {job[0] for job in drawn} <= {0, 1}
 
 
 @every_kind
-def test_a_draw_does_not_depend_on_the_order_of_draws(make_queue: Callable[..., JobQueue], kind: Any) -> None:
+def test_a_draw_does_not_depend_on_the_order_of_draws(make_queue: Callable[..., JobQueue], kind) -> None:
     """The same jobs, failing in the opposite order, rest for the same times."""
     policy, jitter = RetryPolicy(4, 1000, 60_000), KINDS[kind](seed=5)
     forwards = rests(make_queue, policy, jitter, jobs=20)
@@ -218,7 +214,7 @@ def test_a_draw_does_not_depend_on_the_order_of_draws(make_queue: Callable[..., 
 
 @every_kind
 @pytest.mark.one_store("one pure rule that every store asks")
-def test_draws_differ_between_jobs_hand_outs_and_seeds(make_queue: Callable[..., JobQueue], kind: Any) -> None:
+def test_draws_differ_between_jobs_hand_outs_and_seeds(make_queue: Callable[..., JobQueue], kind) -> None:
     """Else those that failed together would come back together."""
     policy = RetryPolicy(4, 10_000, 60_000)
     drawn = rests(make_queue, policy, KINDS[kind](seed=5), jobs=20)
@@ -254,7 +250,7 @@ def test_each_generation_draws_its_own_jitter(make_queue: Callable[..., JobQueue
 
 @every_kind
 def test_a_replay_has_the_same_backoffs(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, kind: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, kind
 ) -> None:
     """What was drawn is drawn again: a job that runs in a replay fails into the same instant."""
     queue = make_queue(clock, RetryPolicy(5, 1000, 60_000), jitter=KINDS[kind](seed=4), log=log)
@@ -271,7 +267,7 @@ def test_a_replay_has_the_same_backoffs(
 @pytest.mark.parametrize(
     ("seed", "error"), [("x", TypeError), (1.5, TypeError), (True, TypeError), (2**53, ValueError)]
 )
-def test_a_seed_is_a_number(seed: Any, error: Any) -> None:
+def test_a_seed_is_a_number(seed, error) -> None:
     """Anything else is refused before any job depends on it."""
     with pytest.raises(error, match="seed"):
         Jitter.full(seed)

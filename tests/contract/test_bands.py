@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 @pytest.mark.parametrize(("priority", "first"), [(1, "H"), (9, "H"), (0, "N"), (-1, "L"), (-9, "L")])
 def test_a_band_is_the_sign_of_the_priority(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, priority: Any, first: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, priority, first
 ) -> None:
     """Above zero is high, zero is normal, below is low; each in a cycle that begins with it."""
     other = {"H": -1, "N": 1, "L": 1}[first]
@@ -35,7 +35,7 @@ def test_inside_a_band_the_best_goes_first(make_queue: Callable[..., JobQueue], 
 
 
 @pytest.mark.parametrize("cycle", ["HN", "HL"])
-def test_equal_weights_are_equal_shares_at_any_moment(make_queue: Any, clock: Any, cycle: Any) -> None:
+def test_equal_weights_are_equal_shares_at_any_moment(make_queue, clock, cycle) -> None:
     """In every beginning of the sequence the counts differ by one at most."""
     queue = banded(make_queue, clock, WeightedBands.from_weights(**dict.fromkeys(cycle, 5)))  # type: ignore[arg-type]
     fill(queue, **dict.fromkeys(cycle, 10))
@@ -75,7 +75,7 @@ def test_of_two_bands_without_a_slot_the_higher_goes_first(
         (3, TypeError),
     ],
 )
-def test_a_cycle_is_checked(cycle: Any, error: Any) -> None:
+def test_a_cycle_is_checked(cycle, error) -> None:
     """Letters of H, N and L, at least one."""
     with pytest.raises(error, match="cycle"):
         WeightedBands(cycle)
@@ -92,7 +92,7 @@ def test_a_cycle_is_checked(cycle: Any, error: Any) -> None:
         ({"H": True}, TypeError),
     ],
 )
-def test_weights_are_checked(weights: Any, error: Any) -> None:
+def test_weights_are_checked(weights, error) -> None:
     """Known bands, no negative number, and something must be left to serve."""
     with pytest.raises(error):
         WeightedBands.from_weights(**weights)
@@ -109,7 +109,7 @@ def test_each_queue_has_its_own_place_in_the_cycle(
     assert (bands_served(first, 4), bands_served(second, 6), bands_served(first, 2)) == ("HHHN", "HHHNNL", "NL")
 
 
-def test_a_retry_stays_in_its_band(make_queue: Any, clock: Any) -> None:
+def test_a_retry_stays_in_its_band(make_queue, clock) -> None:
     """Failing makes nobody more or less important."""
     queue = banded(make_queue, clock, WeightedBands("HL"))
     fill(queue, H=1, L=2)
@@ -120,7 +120,7 @@ def test_a_retry_stays_in_its_band(make_queue: Any, clock: Any) -> None:
 
 @pytest.mark.parametrize("before", range(6))
 def test_an_empty_poll_does_not_move_the_cycle(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, before: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, before
 ) -> None:
     """However often an idle queue is polled, the cycle stands where it stood."""
     queue = banded(make_queue, clock)
@@ -146,7 +146,7 @@ def test_a_band_that_comes_back_finds_the_cycle_where_it_is(
 
 @pytest.mark.parametrize("reason", ["delayed", "paused", "at its limit", "of another type", "running"])
 def test_a_band_with_nothing_eligible_lends_its_slots(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, reason: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, reason
 ) -> None:
     """Work that cannot be handed out now is no work, whatever keeps it back."""
     limits = Limits(max_running_per_band={"H": 0}) if reason == "at its limit" else None

@@ -29,7 +29,7 @@ pytestmark = pytest.mark.over_http
 POLICY = RetryPolicy(3, 1000, 60_000)
 
 
-def kinds(rows: Any) -> Any:
+def kinds(rows):
     """Return rows with the kind of each error."""
     return [type(row) if isinstance(row, Exception) else row for row in rows]
 
@@ -143,7 +143,7 @@ WRONG: list[tuple[str, Any]] = [
 
 
 @pytest.mark.parametrize(("call", "items"), WRONG)
-def test_a_wrong_type_refuses_the_whole_call(queue: JobQueue, log: EventLog, call: str, items: Any) -> None:
+def test_a_wrong_type_refuses_the_whole_call(queue: JobQueue, log: EventLog, call: str, items) -> None:
     """Before anything happens, and the message says which item it is."""
     queue.submit("mail")
     queue.poll("w", 1000)
@@ -190,7 +190,7 @@ def test_poll_many_hands_out_what_single_polls_would(
 
 @pytest.mark.parametrize(("limit", "expected"), [(1, 1), (3, 3)])
 def test_a_running_limit_counts_within_the_batch(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, limit: Any, expected: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, limit, expected
 ) -> None:
     """Ten are asked for and the tenant may have so many: the second sees what the first took."""
     queue = make_queue(clock, RetryPolicy(3, 0, 0), limits=Limits(max_running_per_tenant=limit))
@@ -208,7 +208,7 @@ def test_each_tenant_has_its_own_count_within_the_batch(
 
 
 @pytest.mark.not_over_http("the API itself says how much is enough")
-def test_a_batch_ends_once_it_has_enough_characters(make_queue: Any, clock: Any) -> None:
+def test_a_batch_ends_once_it_has_enough_characters(make_queue, clock) -> None:
     """Checkpoints count, too; what is not handed out is as it was."""
     queue = make_queue(clock, RetryPolicy(3, 0, 0))
     for length in (4, 4, 4, 4):
@@ -225,7 +225,7 @@ def test_a_batch_ends_once_it_has_enough_characters(make_queue: Any, clock: Any)
     ("limit", "error"),
     [(0, ValueError), (-1, ValueError), (True, TypeError), (None, TypeError), ("3", TypeError)],
 )
-def test_the_number_of_jobs_is_checked(queue: JobQueue, limit: Any, error: Any) -> None:
+def test_the_number_of_jobs_is_checked(queue: JobQueue, limit, error) -> None:
     """At least one, and a number."""
     queue.submit("mail")
     with pytest.raises(error, match="limit"):
@@ -245,7 +245,7 @@ def test_the_number_of_jobs_is_checked(queue: JobQueue, limit: Any, error: Any) 
         (["a\0"], ValueError),
     ],
 )
-def test_types_must_be_a_collection_of_names(queue: JobQueue, call: Any, types: Any, error: Any) -> None:
+def test_types_must_be_a_collection_of_names(queue: JobQueue, call, types, error) -> None:
     """None of them would never be answered; one str would be read letter by letter."""
     queue.submit("mail")
     limit = [3] if call == "poll_many" else []
@@ -286,6 +286,6 @@ def test_a_tenant_without_a_job_of_these_types_is_passed_over(
     assert polled(queue).tenant == "a"
 
 
-def polled_for(queue: JobQueue, type_: Any) -> Any:
+def polled_for(queue: JobQueue, type_):
     """Return the tenants that are served until no job of a type is left."""
     return [lease.tenant for lease in queue.poll_many("w", 1000, 10, types=[type_])]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -39,7 +39,7 @@ def test_a_manual_clock_moves_only_by_hand() -> None:
 @pytest.mark.parametrize(
     "move", [lambda c: c.advance(-1), lambda c: c.advance_to(9), lambda c: c.advance_to(-10)]
 )
-def test_a_manual_clock_refuses_to_go_back(move: Any) -> None:
+def test_a_manual_clock_refuses_to_go_back(move) -> None:
     """Time never goes back, and a refused move leaves the clock where it was."""
     clock = ManualClock(10)
     with pytest.raises(ValueError, match=r"-?\d"):
@@ -51,7 +51,7 @@ def test_a_manual_clock_refuses_to_go_back(move: Any) -> None:
 @pytest.mark.parametrize(
     "move", [ManualClock, lambda v: ManualClock().advance(v), lambda v: ManualClock().advance_to(v)]
 )
-def test_a_manual_clock_takes_whole_milliseconds(move: Any, value: Any) -> None:
+def test_a_manual_clock_takes_whole_milliseconds(move, value) -> None:
     """Instants and durations are int; a bool is none."""
     with pytest.raises(TypeError):
         move(value)
@@ -79,7 +79,7 @@ def test_two_threads_that_advance_a_clock_at_any_moment_both_count() -> None:
 def test_concurrent_moves_never_set_a_clock_back() -> None:
     """A jump that was checked before another thread jumped further does not undo the further jump."""
 
-    def jump(clock: ManualClock, instant: Any) -> Any:
+    def jump(clock: ManualClock, instant):
         try:
             clock.advance_to(instant)
         except ValueError:
@@ -99,7 +99,7 @@ def test_a_reader_of_a_manual_clock_sees_time_go_forward() -> None:
     """While others move it, what one thread reads never decreases."""
     clock = ManualClock()
 
-    def work(number: Any) -> Any:
+    def work(number):
         if number:
             return [clock.advance(1) for _ in range(1000)]  # type: ignore[func-returns-value]
         return [clock.now() for _ in range(1000)]
@@ -130,19 +130,19 @@ class WanderingClock:
 
 
 @pytest.fixture
-def wandering() -> Any:
+def wandering():
     """Return a clock at 10000 that can be set back."""
     return WanderingClock()
 
 
 @pytest.fixture
-def queue(make_queue: Callable[..., JobQueue], wandering: Any) -> JobQueue:
+def queue(make_queue: Callable[..., JobQueue], wandering) -> JobQueue:
     """Return a queue that lives on the wandering clock."""
     return make_queue(wandering, RetryPolicy(3, 1000, 60_000))
 
 
 def test_a_job_submitted_after_the_clock_was_set_back_is_due_at_the_newest_instant(
-    queue: JobQueue, wandering: Any
+    queue: JobQueue, wandering
 ) -> None:
     """The queue's now is the newest instant that it has seen."""
     queue.sweep()
@@ -152,14 +152,14 @@ def test_a_job_submitted_after_the_clock_was_set_back_is_due_at_the_newest_insta
     assert polled(queue, lease_millis=500).lease_until == 10_500
 
 
-def test_a_job_that_was_ready_stays_ready(queue: JobQueue, wandering: Any) -> None:
+def test_a_job_that_was_ready_stays_ready(queue: JobQueue, wandering) -> None:
     """A job cannot become too early again."""
     queue.submit("mail", run_at_millis=10_000)
     wandering.instant = 0
     assert polled(queue).job_id == "J1"
 
 
-def test_a_lease_does_not_last_longer_by_the_step_back(queue: JobQueue, wandering: Any) -> None:
+def test_a_lease_does_not_last_longer_by_the_step_back(queue: JobQueue, wandering) -> None:
     """While the clock catches up, time stands still; after that the lease ends where it was promised."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
@@ -172,7 +172,7 @@ def test_a_lease_does_not_last_longer_by_the_step_back(queue: JobQueue, wanderin
     assert [row.ended_at for row in queue.history("J1")] == [11_000]
 
 
-def test_a_failure_after_the_step_back_counts_from_the_newest_instant(queue: JobQueue, wandering: Any) -> None:
+def test_a_failure_after_the_step_back_counts_from_the_newest_instant(queue: JobQueue, wandering) -> None:
     """No attempt ends before it started, and no backoff begins in the past."""
     queue.submit("mail")
     token = polled(queue).token

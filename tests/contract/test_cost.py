@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -80,7 +80,7 @@ def test_a_job_that_is_delayed_is_not_ready(make_queue: Callable[..., JobQueue],
 
 @pytest.mark.parametrize("reason", ["paused", "limit"])
 def test_a_tenant_without_an_eligible_job_is_skipped_and_keeps_its_credit(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, reason: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, reason
 ) -> None:
     """While A's work is held back it neither earns nor loses: 95 are left of its first hundred."""
     limits = Limits(max_running_per_tenant=1) if reason == "limit" else None
@@ -125,7 +125,7 @@ def test_a_band_that_a_tenant_has_aged_out_of_keeps_no_credit_for_it(
 
 @pytest.mark.parametrize("looks_often", [True, False])
 def test_credit_does_not_depend_on_when_somebody_looks(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, looks_often: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, looks_often
 ) -> None:
     """A always had something ready: J2 until 5000, J3 from 4000 on until it ages, J4 since before that."""
     queue = by_cost(make_queue, clock, quantum=100, cycle="N", aging_millis=10_000)
@@ -144,7 +144,7 @@ def test_credit_does_not_depend_on_when_somebody_looks(
 
 @pytest.mark.parametrize("dies_first", [True, False])
 def test_changes_at_one_instant_cost_no_credit_in_any_order(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, dies_first: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, dies_first
 ) -> None:
     """At 50 A's one job dies and its other becomes ready: it never had nothing to do, whichever is older."""
     queue = by_cost(make_queue, clock)
@@ -171,7 +171,7 @@ def test_a_tenant_pays_the_cost_of_its_next_job(
 @pytest.mark.parametrize(
     ("quantum", "error"), [(0, ValueError), (-1, ValueError), (True, TypeError), (1.5, TypeError)]
 )
-def test_a_quantum_is_checked(quantum: Any, error: Any) -> None:
+def test_a_quantum_is_checked(quantum, error) -> None:
     """With nothing added nobody could ever pay."""
     with pytest.raises(error, match="quantum"):
         DeficitRoundRobin(quantum=quantum)
@@ -180,7 +180,7 @@ def test_a_quantum_is_checked(quantum: Any, error: Any) -> None:
 @pytest.mark.parametrize("costs", [(1, 2, 3), (10, 1, 7), (100, 3, 45)])
 @pytest.mark.long_over_stores
 def test_in_the_long_run_each_tenant_gets_the_same_cost(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, costs: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, costs
 ) -> None:
     """At any moment while all have work, no two differ by more than a quantum and the largest job."""
     queue = by_cost(make_queue, clock)
@@ -229,7 +229,7 @@ class Walk:
 @pytest.mark.parametrize("costliest", [10, 400])
 @pytest.mark.slow
 def test_skipping_rounds_gives_the_same_order_as_playing_them(
-    monkeypatch: pytest.MonkeyPatch, few: Any, longest_walk: Any, costliest: Any
+    monkeypatch: pytest.MonkeyPatch, few, longest_walk, costliest
 ) -> None:
     """Whatever is submitted and asked for in between: the same tenants in the same order."""
     monkeypatch.setattr("jobqueue.scheduling.deficit.LONGEST_WALK", longest_walk)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -173,10 +173,10 @@ def test_the_first_reason_that_fits_is_reported(
     make_queue: Callable[..., JobQueue],
     clock: ManualClock,
     *,
-    attempts: Any,
-    deadline: Any,
-    permanent: Any,
-    reason: Any,
+    attempts,
+    deadline,
+    permanent,
+    reason,
 ) -> None:
     """Permanent before attempts exhausted, and that before the deadline."""
     queue = make_queue(clock, RetryPolicy(attempts, 1000, 60_000))

@@ -23,12 +23,12 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def facts_of(log: EventLog, since: Any = 0) -> Any:
+def facts_of(log: EventLog, since=0):
     """Return (at, kind, job id) of the events after the first `since`."""
     return [(event.at, event.kind, event.job_id) for event in log.events[since:]]
 
 
-def last(log: EventLog, kind: Any) -> Any:
+def last(log: EventLog, kind):
     """Return the newest event of a kind."""
     return [event for event in log.events if event.kind == kind][-1]
 
@@ -176,7 +176,7 @@ def test_the_events_of_an_attempt_name_worker_attempt_and_generation(
     ]
 
 
-def test_details_are_json_and_read_only(queue: Any, clock: Any, log: Any) -> None:
+def test_details_are_json_and_read_only(queue, clock, log) -> None:
     """An event can be written down and read back, and nobody can change it."""
     queue.submit("mail", "\U0001f600", 2**53 - 1, -(2**53) + 1)
     lease = polled(queue)
@@ -214,7 +214,7 @@ def test_a_stale_call_is_recorded_as_refused(
 
 
 @pytest.mark.parametrize("token", ["junk", "J1:7", "J2:1", "J1:01", ""])
-def test_the_refusal_of_a_made_up_token_names_no_attempt(queue: JobQueue, log: EventLog, token: Any) -> None:
+def test_the_refusal_of_a_made_up_token_names_no_attempt(queue: JobQueue, log: EventLog, token) -> None:
     """A token that names no attempt of the job leaves worker, attempt and generation empty."""
     queue.submit("mail")
     polled(queue, "a")
@@ -275,7 +275,7 @@ def test_without_a_listener_no_event_is_built(
     built = []
     build = Event.__init__
 
-    def counted(event: Any, *args: Any, **fields: Any) -> None:
+    def counted(event, *args, **fields) -> None:
         built.append(event)
         build(event, *args, **fields)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def kinds_since(log: EventLog, since: Any) -> Any:
+def kinds_since(log: EventLog, since):
     """Return (at, kind, worker, attempt, generation) of the events after the first `since`."""
     details = list(log.events)[since:]
     return [(event.at, event.kind, event.worker_id, event.attempt, event.generation) for event in details]
@@ -66,7 +66,7 @@ def test_a_release_past_the_deadline_is_recorded_in_two_events(
 
 @pytest.mark.parametrize(("permanent", "reason"), [(True, "permanent"), (False, "attempts_exhausted")])
 def test_a_dead_letter_is_recorded_with_its_reason(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, permanent: Any, reason: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, permanent, reason
 ) -> None:
     """Apart from the error, which belongs to the attempt."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), log=log)

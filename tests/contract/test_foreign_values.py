@@ -3,7 +3,6 @@
 import copy
 import json
 import pickle
-from typing import Any
 
 import pytest
 
@@ -39,13 +38,13 @@ class Yes(str):
 class Liar(int):
     """An int that is between any two numbers."""
 
-    def __le__(self, other: Any) -> Any:
+    def __le__(self, other):
         return True
 
     __ge__ = __lt__ = __gt__ = __le__
 
 
-def test_a_subclass_is_taken_for_the_plain_value_that_it_is(queue: Any) -> None:
+def test_a_subclass_is_taken_for_the_plain_value_that_it_is(queue) -> None:
     """What is stored of an int or str subclass is an exact int or str, without its code."""
     assert queue.submit(Hashless("mail"), Yes("p"), Negless(3), tenant=Hashless("acme")) == "J1"
     lease = queue.poll(Yes("a"), Negless(1000))
@@ -62,7 +61,7 @@ def test_a_token_that_compares_equal_to_everything_is_refused(queue: JobQueue) -
 
 
 @pytest.mark.parametrize(("name", "value"), [("cost", Liar(-5)), ("priority", Liar(2**60))])
-def test_a_number_that_lies_about_its_size_is_refused(queue: JobQueue, name: str, value: Any) -> None:
+def test_a_number_that_lies_about_its_size_is_refused(queue: JobQueue, name: str, value) -> None:
     """Limits are checked on the plain number; a refused submit leaves nothing behind."""
     with pytest.raises(ValueError, match=name):
         queue.submit("mail", **{name: value})
@@ -91,7 +90,7 @@ class DisguisedError(Exception):
         (DisguisedError, "DisguisedError"),
     ],
 )
-def test_reporting_a_failure_never_fails(queue: Any, error: Any, text: Any) -> None:
+def test_reporting_a_failure_never_fails(queue, error, text) -> None:
     """Whatever an error object does when it is asked, the failure is recorded."""
     queue.submit("mail")
     lease = queue.poll("a", 1000)
@@ -100,11 +99,11 @@ def test_reporting_a_failure_never_fails(queue: Any, error: Any, text: Any) -> N
 
 
 @pytest.mark.parametrize("instant", [1.5, True, None, "5"])
-def test_an_invalid_clock_reading_is_refused(instant: Any) -> None:
+def test_an_invalid_clock_reading_is_refused(instant) -> None:
     """What a clock tells must be an int."""
 
     class Broken:
-        def now(self) -> Any:
+        def now(self):
             return instant
 
     with pytest.raises(TypeError, match="now"):
@@ -119,7 +118,7 @@ def test_a_clock_cannot_be_moved_past_the_last_instant() -> None:
     assert clock.now() == 2**53 - 2
 
 
-def test_computed_instants_stop_at_the_largest_integer(make_queue: Any) -> None:
+def test_computed_instants_stop_at_the_largest_integer(make_queue) -> None:
     """A lease and a retry that would reach past the largest integer end there, and the log can be replayed."""
     clock = ManualClock(2**53 - 1000)
     queue, log = make_queue(clock, RetryPolicy(3, 5000, 5000)), None
@@ -150,9 +149,7 @@ def test_a_long_refused_token_is_truncated(queue: JobQueue, log: EventLog) -> No
     assert len(json.dumps(log.events[-1].detail)) < 1000
 
 
-def test_a_replay_from_before_the_first_event_stands_where_it_was_asked_to(
-    queue: Any, log: Any, clock: Any
-) -> None:
+def test_a_replay_from_before_the_first_event_stands_where_it_was_asked_to(queue, log, clock) -> None:
     """Between the queue's beginning and its first event there was a queue, an empty one."""
     clock.advance_to(200)
     queue.submit("mail")
@@ -163,7 +160,7 @@ def test_a_replay_from_before_the_first_event_stands_where_it_was_asked_to(
         log.replay("5")
 
 
-def test_only_a_function_can_subscribe(queue: Any) -> None:
+def test_only_a_function_can_subscribe(queue) -> None:
     """A subscriber that could not be called would be found out too late."""
     with pytest.raises(TypeError, match="subscriber"):
         queue.subscribe(None)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-from typing import Any
 
 import pytest
 
@@ -12,14 +11,14 @@ from tests.contract.observations import attempt_row, everything, expected_view, 
 
 
 @pytest.fixture
-def submitted(queue: JobQueue, clock: ManualClock) -> Any:
+def submitted(queue: JobQueue, clock: ManualClock):
     """Return the queue with one plain job, submitted at 5."""
     clock.advance_to(5)
     queue.submit("mail")
     return queue
 
 
-def test_a_new_job_is_pending_without_a_history(submitted: Any) -> None:
+def test_a_new_job_is_pending_without_a_history(submitted) -> None:
     """What there is not yet is None; attempts and generations are 0."""
     assert submitted.view("J1") == expected_view()
     assert submitted.history("J1") == []
@@ -33,7 +32,7 @@ def test_a_job_shows_what_it_was_submitted_with(queue: JobQueue) -> None:
     assert queue.payload("J1") == "hello"
 
 
-def test_a_running_job_shows_its_lease(submitted: Any, clock: ManualClock) -> None:
+def test_a_running_job_shows_its_lease(submitted, clock: ManualClock) -> None:
     """Worker and end of the lease are shown; next_run_at is the one that made it ready."""
     clock.advance_to(100)
     polled(submitted, "a", 1000)
@@ -42,7 +41,7 @@ def test_a_running_job_shows_its_lease(submitted: Any, clock: ManualClock) -> No
     assert submitted.history("J1") == [attempt_row(1, "a", 100)]
 
 
-def test_a_job_that_waits_for_its_retry_has_no_lease(submitted: Any, clock: ManualClock) -> None:
+def test_a_job_that_waits_for_its_retry_has_no_lease(submitted, clock: ManualClock) -> None:
     """It shows its next run and its last error."""
     token = polled(submitted, "a").token
     clock.advance_to(300)
@@ -51,14 +50,14 @@ def test_a_job_that_waits_for_its_retry_has_no_lease(submitted: Any, clock: Manu
     assert submitted.history("J1") == [attempt_row(1, "a", 5, 300, "failed", "x")]
 
 
-def test_a_cancelled_job_shows_when(submitted: Any, clock: ManualClock) -> None:
+def test_a_cancelled_job_shows_when(submitted, clock: ManualClock) -> None:
     """Cancelled is finished."""
     clock.advance_to(70)
     submitted.cancel("J1")
     assert submitted.view("J1") == expected_view(status=JobStatus.CANCELLED, finished_at=70)
 
 
-def test_a_dead_job_shows_when_and_why_but_is_not_finished(submitted: Any, clock: ManualClock) -> None:
+def test_a_dead_job_shows_when_and_why_but_is_not_finished(submitted, clock: ManualClock) -> None:
     """failed_at and dead_reason are for the dead; finished means succeeded or cancelled."""
     for instant in (5, 2005, 5005):
         clock.advance_to(instant)
@@ -69,7 +68,7 @@ def test_a_dead_job_shows_when_and_why_but_is_not_finished(submitted: Any, clock
     assert submitted.view("J1") == expected_view(**dead, **why)
 
 
-def test_a_renewal_is_no_hand_out(submitted: Any, clock: ManualClock) -> None:
+def test_a_renewal_is_no_hand_out(submitted, clock: ManualClock) -> None:
     """However often a lease is renewed, it is one attempt, from the poll on."""
     token = polled(submitted, "a", 100).token
     for instant in (50, 100, 150):
@@ -79,7 +78,7 @@ def test_a_renewal_is_no_hand_out(submitted: Any, clock: ManualClock) -> None:
     assert submitted.view("J1").attempts == 1
 
 
-def test_the_end_of_a_renewed_lease_is_the_end_of_its_attempt(submitted: Any, clock: ManualClock) -> None:
+def test_the_end_of_a_renewed_lease_is_the_end_of_its_attempt(submitted, clock: ManualClock) -> None:
     """ended_at of an expired attempt is the lease end as last renewed."""
     token = polled(submitted, "a", 100).token
     clock.advance_to(50)
@@ -88,7 +87,7 @@ def test_the_end_of_a_renewed_lease_is_the_end_of_its_attempt(submitted: Any, cl
     assert submitted.history("J1") == [attempt_row(1, "a", 5, 550, "expired", "lease expired")]
 
 
-def test_views_and_histories_are_snapshots(submitted: Any, clock: ManualClock) -> None:
+def test_views_and_histories_are_snapshots(submitted, clock: ManualClock) -> None:
     """What was handed out does not change afterwards, and changing the list changes nothing inside."""
     view, history = submitted.view("J1"), submitted.history("J1")
     polled(submitted, "a", 100)
@@ -102,7 +101,7 @@ def test_views_and_histories_are_snapshots(submitted: Any, clock: ManualClock) -
     assert isinstance(submitted.view("J1").status, JobStatus)
 
 
-def test_looking_changes_nothing(queue: Any, clock: Any) -> None:
+def test_looking_changes_nothing(queue, clock) -> None:
     """Views, payloads, histories and dead letters can be read any number of times."""
     queue.submit("mail")
     polled(queue)
@@ -122,7 +121,7 @@ def test_a_result_is_kept_with_its_job(queue: JobQueue) -> None:
 
 @pytest.mark.over_http
 @pytest.mark.parametrize("result", [None, ""])
-def test_an_empty_result_differs_from_none(queue: JobQueue, result: Any) -> None:
+def test_an_empty_result_differs_from_none(queue: JobQueue, result) -> None:
     """None means that there is none."""
     queue.submit("mail")
     queue.complete("J1", polled(queue).token, result)
@@ -157,7 +156,7 @@ def test_a_result_is_reported_with_its_hash(queue: JobQueue, log: EventLog) -> N
 @pytest.mark.parametrize(
     ("text", "error"), [("a\0b", ValueError), ("\ud800", ValueError), (7, TypeError), (b"x", TypeError)]
 )
-def test_a_result_and_a_checkpoint_must_be_storable_text(queue: Any, text: Any, error: Any) -> None:
+def test_a_result_and_a_checkpoint_must_be_storable_text(queue, text, error) -> None:
     """Anything else is refused by name, and the lease goes on."""
     queue.submit("mail")
     token = polled(queue).token

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any
 
 import pytest
 
@@ -133,9 +132,7 @@ def test_a_lease_that_was_renewed_twice_expires_once(queue: JobQueue, clock: Man
 
 
 @pytest.mark.parametrize("max_attempts", [1, 3])
-def test_an_expiry_is_like_a_failure_reported_at_that_instant(
-    make_queue: Any, clock: Any, max_attempts: Any
-) -> None:
+def test_an_expiry_is_like_a_failure_reported_at_that_instant(make_queue, clock, max_attempts) -> None:
     """Only the outcome in the history tells a lease that ran out from a failure reported at its end."""
     policy = RetryPolicy(max_attempts, 1000, 60_000)
     silent, honest = make_queue(clock, policy), make_queue(clock, policy)
@@ -153,7 +150,7 @@ def test_an_expiry_is_like_a_failure_reported_at_that_instant(
     assert replace(ran_out, outcome="failed") == reported
 
 
-def test_a_lease_that_ends_at_the_instant_zero_ends_there(make_queue: Any, log: Any) -> None:
+def test_a_lease_that_ends_at_the_instant_zero_ends_there(make_queue, log) -> None:
     """Zero is an instant like any other: a renewal of another job expires it first."""
     clock = ManualClock(-10)
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), log=log)

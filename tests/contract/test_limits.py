@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -32,12 +32,10 @@ if TYPE_CHECKING:
 
 
 @pytest.fixture(params=[StrictPriority, WeightedBands])
-def make_limited(
-    request: pytest.FixtureRequest, make_queue: Callable[..., JobQueue], clock: ManualClock
-) -> Any:
+def make_limited(request: pytest.FixtureRequest, make_queue: Callable[..., JobQueue], clock: ManualClock):
     """Return the constructor of a queue with limits, under each scheduler."""
 
-    def make(log: Any = None, **limits: Any) -> Any:
+    def make(log=None, **limits):
         return banded(make_queue, clock, request.param(), limits=Limits(**limits), log=log)
 
     return make
@@ -47,7 +45,7 @@ def make_limited(
 
 
 @pytest.mark.parametrize("limit", ["max_queued", "max_queued_per_tenant"])
-def test_a_submit_beyond_the_limit_is_refused(make_limited: Any, log: EventLog, limit: Any) -> None:
+def test_a_submit_beyond_the_limit_is_refused(make_limited, log: EventLog, limit) -> None:
     """It says when to try again, uses up no id, and is recorded as a refusal."""
     queue = make_limited(**{limit: 2}, log=log)
     fill_tenants(queue, a=2)
@@ -83,7 +81,7 @@ def test_an_aged_job_is_queued_in_the_band_of_its_own_priority(make_queue, clock
         queue.submit("mail", priority=-1)
 
 
-def test_a_limit_per_tenant_is_for_each_of_them(make_limited: Any) -> None:
+def test_a_limit_per_tenant_is_for_each_of_them(make_limited) -> None:
     """One tenant's flood closes the door to nobody else; the whole queue's limit closes it to all."""
     queue = make_limited(max_queued_per_tenant=2, max_queued=3)
     fill_tenants(queue, a=2, b=1)
@@ -91,7 +89,7 @@ def test_a_limit_per_tenant_is_for_each_of_them(make_limited: Any) -> None:
         assert isinstance(outcome(queue.submit, "mail", tenant=tenant), AdmissionError)
 
 
-def test_delayed_jobs_count_as_queued(make_limited: Any) -> None:
+def test_delayed_jobs_count_as_queued(make_limited) -> None:
     """Queued means PENDING, whatever it waits for; running jobs are not queued."""
     queue = make_limited(max_queued=2)
     queue.submit("mail", run_at_millis=9000)
@@ -101,7 +99,7 @@ def test_delayed_jobs_count_as_queued(make_limited: Any) -> None:
     assert queue.submit("mail") == "J3"
 
 
-def test_only_submits_are_refused(make_limited: Any) -> None:
+def test_only_submits_are_refused(make_limited) -> None:
     """Retries, releases and redrives come back into a full queue."""
     queue = make_limited(max_queued=1, max_queued_per_tenant=1)
     queue.submit("mail")
@@ -114,7 +112,7 @@ def test_only_submits_are_refused(make_limited: Any) -> None:
 
 
 @pytest.mark.parametrize("limit", ["max_queued", "max_queued_per_tenant"])
-def test_the_waiting_limit_is_exact_for_threads(make_limited: Any, limit: Any) -> None:
+def test_the_waiting_limit_is_exact_for_threads(make_limited, limit) -> None:
     """Twenty threads at ten places: ten are accepted."""
     queue = make_limited(**{limit: 10})
     answers = run_together(20, lambda _number: outcome(queue.submit, "mail"))
@@ -124,7 +122,7 @@ def test_the_waiting_limit_is_exact_for_threads(make_limited: Any, limit: Any) -
 # -- what may run ------------------------------------------------------------------------------------------
 
 
-def test_a_tenant_at_its_limit_is_passed_over(make_limited: Any) -> None:
+def test_a_tenant_at_its_limit_is_passed_over(make_limited) -> None:
     """Its backlog waits; others are served, and it again when one of its leases ends."""
     queue = make_limited(max_running_per_tenant=2)
     fill_tenants(queue, a=5, b=1)
@@ -134,7 +132,7 @@ def test_a_tenant_at_its_limit_is_passed_over(make_limited: Any) -> None:
     assert tenants_served(queue, 9) == "a"
 
 
-def test_the_limit_counts_over_all_types_and_bands(make_limited: Any) -> None:
+def test_the_limit_counts_over_all_types_and_bands(make_limited) -> None:
     """Ten types and three bands are still one tenant."""
     queue = make_limited(max_running_per_tenant=5)
     for number in range(30):
@@ -142,7 +140,7 @@ def test_the_limit_counts_over_all_types_and_bands(make_limited: Any) -> None:
     assert len(queue.poll_many("w", 1000, 30)) == 5
 
 
-def test_running_means_a_live_lease(make_limited: Any, clock: ManualClock) -> None:
+def test_running_means_a_live_lease(make_limited, clock: ManualClock) -> None:
     """A crashed worker's place comes back at lease_until, not before and not later."""
     queue = make_limited(max_running_per_tenant=1)
     fill_tenants(queue, a=2)
@@ -155,7 +153,7 @@ def test_running_means_a_live_lease(make_limited: Any, clock: ManualClock) -> No
 
 
 @pytest.mark.parametrize("end", ["complete", "fail", "release"])
-def test_each_end_of_a_lease_frees_its_place(make_limited: Any, end: Any) -> None:
+def test_each_end_of_a_lease_frees_its_place(make_limited, end) -> None:
     """However the attempt ended."""
     queue = make_limited(max_running_per_tenant=1)
     fill_tenants(queue, a=2)
@@ -164,7 +162,7 @@ def test_each_end_of_a_lease_frees_its_place(make_limited: Any, end: Any) -> Non
     assert queue.poll("w", 1000) is None
 
 
-def test_a_delayed_job_of_a_serial_tenant_keeps_nobody_waiting(make_limited: Any, clock: ManualClock) -> None:
+def test_a_delayed_job_of_a_serial_tenant_keeps_nobody_waiting(make_limited, clock: ManualClock) -> None:
     """J1 is due in an hour, so J2 runs; when J1 is due it waits until J2 is done."""
     queue = make_limited(max_running_per_tenant=1)
     queue.submit("mail", run_at_millis=3_600_000)
@@ -224,7 +222,7 @@ def test_a_tenant_that_was_passed_over_gets_its_turn_back(
     assert tenants_served(queue, 3) == "A"
 
 
-def test_the_running_limit_is_exact_for_threads(make_limited: Any) -> None:
+def test_the_running_limit_is_exact_for_threads(make_limited) -> None:
     """Sixteen threads poll, two tenants may run three each: six leases, three and three."""
     queue = make_limited(max_running_per_tenant=3)
     fill_tenants(queue, a=20, b=20)
@@ -271,7 +269,7 @@ def test_a_limit_is_never_exceeded_whatever_happens(
         ({"max_running_per_band": {"H": -1}}, ValueError),
     ],
 )
-def test_limits_are_checked(limits: Any, error: Any) -> None:
+def test_limits_are_checked(limits, error) -> None:
     """Numbers of at least zero, for bands that exist."""
     with pytest.raises(error):
         Limits(**limits)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -14,13 +14,13 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def ids(views: Any) -> Any:
+def ids(views):
     """Return the ids of the jobs of a page."""
     return [view.id for view in views]
 
 
 @pytest.fixture
-def mixed(one_try: JobQueue) -> Any:
+def mixed(one_try: JobQueue):
     """Return a queue with a job in each state, and some more with names of their own."""
     for status in ("SUCCEEDED", "DEAD", "CANCELLED", "RUNNING"):
         submit_as(one_try, status)
@@ -29,7 +29,7 @@ def mixed(one_try: JobQueue) -> Any:
     return one_try
 
 
-def test_a_page_is_newest_first_and_shows_views(mixed: Any) -> None:
+def test_a_page_is_newest_first_and_shows_views(mixed) -> None:
     """The same records that `view` returns."""
     page = mixed.list_jobs()
     assert ids(page) == ["J6", "J5", "J4", "J3", "J2", "J1"]
@@ -77,7 +77,7 @@ def test_a_page_can_start_after_a_deleted_job(make_queue: Callable[..., JobQueue
         ({"q": "acm", "status": "RUNNING"}, []),
     ],
 )
-def test_list_jobs_applies_its_filters(mixed: Any, fits: Any, expected: Any) -> None:
+def test_list_jobs_applies_its_filters(mixed, fits, expected) -> None:
     """By state, type, tenant, and text in id, names and error; payloads are never looked at."""
     assert ids(mixed.list_jobs(**fits)) == expected
 
@@ -140,7 +140,7 @@ def test_a_list_expires_what_is_due(one_try: JobQueue, clock: ManualClock) -> No
         ({"limit": True}, TypeError),
     ],
 )
-def test_list_jobs_checks_its_arguments(queue: JobQueue, argument: Any, error: Any) -> None:
+def test_list_jobs_checks_its_arguments(queue: JobQueue, argument, error) -> None:
     """The message names the argument."""
     with pytest.raises(error, match=next(iter(argument))):
         queue.list_jobs(**argument)
@@ -281,11 +281,11 @@ def test_an_aged_job_counts_in_the_share_of_the_band_that_it_was_served_in(
     assert queue.stats().actual_share == {"H": 0, "N": 1, "L": 0}
 
 
-def test_a_snapshot_is_of_one_instant(make_queue: Any, clock: Any) -> None:
+def test_a_snapshot_is_of_one_instant(make_queue, clock) -> None:
     """While others work, the jobs in it always add up."""
     queue = make_queue(clock, RetryPolicy(3, 0, 0))
 
-    def work(number: Any) -> Any:
+    def work(number):
         if number < 3:
             for _ in range(60):
                 queue.submit("mail")

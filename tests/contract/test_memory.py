@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import gc
 from types import BuiltinFunctionType, FunctionType, ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -18,7 +18,7 @@ NOT_OURS = (type, ModuleType, FunctionType, BuiltinFunctionType)
 FOREVER = 10**12
 
 
-def objects_held_by(queue: JobQueue) -> Any:
+def objects_held_by(queue: JobQueue):
     """Count the objects that can be reached from the queue, whatever its inner structures are called."""
     found, frontier = {id(queue)}, [queue]
     while frontier:
@@ -31,7 +31,7 @@ def objects_held_by(queue: JobQueue) -> Any:
     return len(found)
 
 
-def run_through(queue: JobQueue, jobs: Any, **options: Any) -> None:
+def run_through(queue: JobQueue, jobs, **options) -> None:
     """Submit, poll and complete so many jobs, one after the other."""
     for _ in range(jobs):
         job_id = queue.submit("mail", **options)
@@ -39,7 +39,7 @@ def run_through(queue: JobQueue, jobs: Any, **options: Any) -> None:
 
 
 @pytest.fixture
-def keeping(make_queue: Callable[..., JobQueue], clock: ManualClock) -> Any:
+def keeping(make_queue: Callable[..., JobQueue], clock: ManualClock):
     """Return a function that makes a queue which keeps the newest n finished jobs."""
     return lambda n, attempts=3: make_queue(clock, RetryPolicy(attempts, 1000, 60_000), keep_finished=n)
 
@@ -51,7 +51,7 @@ def test_by_default_every_finished_job_is_kept(queue: JobQueue) -> None:
     assert len(queue.history("J1")) == 1
 
 
-def test_newest_means_finished_last(keeping: Any) -> None:
+def test_newest_means_finished_last(keeping) -> None:
     """A job that was submitted early but finished late is a new one."""
     queue = keeping(1)
     queue.submit("mail")
@@ -62,7 +62,7 @@ def test_newest_means_finished_last(keeping: Any) -> None:
     assert (queue.view("J1").status, seen(queue, "J2")) == ("SUCCEEDED", None)
 
 
-def test_cancelled_jobs_are_finished_too(keeping: Any) -> None:
+def test_cancelled_jobs_are_finished_too(keeping) -> None:
     """A cancel counts like a success."""
     queue = keeping(1)
     queue.cancel(queue.submit("mail"))
@@ -72,7 +72,7 @@ def test_cancelled_jobs_are_finished_too(keeping: Any) -> None:
     assert (seen(queue, "J2"), queue.view("J3").status) == (None, "CANCELLED")
 
 
-def test_keep_finished_zero_deletes_a_finished_job_at_once(keeping: Any) -> None:
+def test_keep_finished_zero_deletes_a_finished_job_at_once(keeping) -> None:
     """keep_finished=0 keeps no finished job; its id is unknown and never given again."""
     queue = keeping(0)
     run_through(queue, 1)
@@ -84,7 +84,7 @@ def test_keep_finished_zero_deletes_a_finished_job_at_once(keeping: Any) -> None
     assert queue.submit("mail") == "J2"
 
 
-def test_an_unknown_id_is_told_how_many_were_submitted(keeping: Any) -> None:
+def test_an_unknown_id_is_told_how_many_were_submitted(keeping) -> None:
     """Those that were dropped count, too, in the same words on every store."""
     queue = keeping(0)
     with pytest.raises(UnknownJobError, match=r"^no job has the id 'J1': 0 submitted so far"):
@@ -96,7 +96,7 @@ def test_an_unknown_id_is_told_how_many_were_submitted(keeping: Any) -> None:
         queue.view("J11")
 
 
-def test_a_redriven_job_that_succeeds_is_finished_at_last(keeping: Any) -> None:
+def test_a_redriven_job_that_succeeds_is_finished_at_last(keeping) -> None:
     """Once back from the dead and done, it counts among the finished by the instant of its success."""
     queue = keeping(1, attempts=1)
     queue.submit("mail")
@@ -107,19 +107,19 @@ def test_a_redriven_job_that_succeeds_is_finished_at_last(keeping: Any) -> None:
     assert (queue.view("J1").status, seen(queue, "J2")) == ("SUCCEEDED", None)
 
 
-def churn_by_completing(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
+def churn_by_completing(queue: JobQueue, clock: ManualClock, rounds) -> None:
     """End long leases early: nothing must wait for their far ends."""
     del clock
     run_through(queue, rounds)
 
 
-def churn_by_cancelling(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
+def churn_by_cancelling(queue: JobQueue, clock: ManualClock, rounds) -> None:
     """Cancel jobs that are due in the far future and jobs that are ready."""
     for n in range(rounds):
         queue.cancel(queue.submit("mail", run_at_millis=clock.now() + FOREVER * (n % 2), priority=n % 3))
 
 
-def churn_by_retrying(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
+def churn_by_retrying(queue: JobQueue, clock: ManualClock, rounds) -> None:
     """Fail each job once under a long lease, then complete it."""
     for _ in range(rounds):
         job_id = queue.submit("mail")
@@ -128,7 +128,7 @@ def churn_by_retrying(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
         queue.complete(job_id, polled(queue, lease_millis=FOREVER).token)
 
 
-def churn_by_expiring(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
+def churn_by_expiring(queue: JobQueue, clock: ManualClock, rounds) -> None:
     """Let each job expire once, then complete it."""
     for _ in range(rounds):
         job_id = queue.submit("mail")
@@ -137,7 +137,7 @@ def churn_by_expiring(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
         queue.complete(job_id, polled(queue, lease_millis=FOREVER).token)
 
 
-def churn_by_redriving(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
+def churn_by_redriving(queue: JobQueue, clock: ManualClock, rounds) -> None:
     """Let each job die, redrive it and complete it."""
     for _ in range(rounds):
         job_id = queue.submit("mail")
@@ -148,7 +148,7 @@ def churn_by_redriving(queue: JobQueue, clock: ManualClock, rounds: Any) -> None
         queue.complete(job_id, polled(queue, lease_millis=FOREVER).token)
 
 
-def churn_by_renewing(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
+def churn_by_renewing(queue: JobQueue, clock: ManualClock, rounds) -> None:
     """Renew one lease over and over, then complete it."""
     job_id = queue.submit("mail")
     token = polled(queue, lease_millis=1000).token
@@ -159,7 +159,7 @@ def churn_by_renewing(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
     queue.complete(job_id, token)
 
 
-def churn_by_many_names(queue: Any, clock: Any, rounds: Any) -> None:
+def churn_by_many_names(queue, clock, rounds) -> None:
     """Use every type, tenant, worker and priority once and never again."""
     for n in range(rounds):
         job_id = queue.submit(f"type-{n}", tenant=f"tenant-{n}", priority=n, run_at_millis=clock.now() + n % 2)
@@ -168,7 +168,7 @@ def churn_by_many_names(queue: Any, clock: Any, rounds: Any) -> None:
         queue.complete(job_id, lease.token)
 
 
-def churn_by_refusals(queue: JobQueue, clock: ManualClock, rounds: Any) -> None:
+def churn_by_refusals(queue: JobQueue, clock: ManualClock, rounds) -> None:
     """Call for jobs and with tokens that do not exist, and poll in vain for types that nobody uses."""
     del clock
     for n in range(rounds):
@@ -192,7 +192,7 @@ CHURNS = [
 @pytest.mark.one_store("what is held in this process")
 @pytest.mark.parametrize("churn", CHURNS, ids=lambda churn: churn.__name__.removeprefix("churn_by_"))
 @pytest.mark.slow
-def test_ended_work_leaks_no_memory(keeping: Any, clock: ManualClock, churn: Any) -> None:
+def test_ended_work_leaks_no_memory(keeping, clock: ManualClock, churn) -> None:
     """An ended lease, a retry or a cancel leaves nothing in any structure that grows without bound."""
     queue = keeping(5)
     churn(queue, clock, 500)
@@ -211,7 +211,7 @@ def test_the_count_of_held_objects_sees_what_a_queue_keeps(queue: JobQueue) -> N
 
 
 @pytest.mark.one_store("what is held in this process")
-def test_a_lease_that_outlives_many_others_does_not_hold_them(keeping: Any) -> None:
+def test_a_lease_that_outlives_many_others_does_not_hold_them(keeping) -> None:
     """One long-running job at the head of the timers does not keep the ends of thousands of others alive."""
     queue = keeping(5)
     queue.submit("mail")
@@ -223,7 +223,7 @@ def test_a_lease_that_outlives_many_others_does_not_hold_them(keeping: Any) -> N
     assert objects_held_by(queue) < after_few + 600
 
 
-def size_after(queue: JobQueue, jobs: Any, begun: Any = 0) -> Any:
+def size_after(queue: JobQueue, jobs, begun=0):
     """Run jobs through, each of its own tenant and type, and count what the queue holds."""
     for n in range(begun, jobs):
         run_through(queue, 1, tenant=f"tenant-{n % 100_000}")
@@ -232,7 +232,7 @@ def size_after(queue: JobQueue, jobs: Any, begun: Any = 0) -> Any:
 
 @pytest.mark.one_store("what is held in this process")
 @pytest.mark.slow
-def test_twenty_thousand_jobs_take_no_more_room_than_five_thousand(keeping: Any) -> None:
+def test_twenty_thousand_jobs_take_no_more_room_than_five_thousand(keeping) -> None:
     """With a retention, size depends on what is kept, not on what has passed through."""
     queue = keeping(1000)
     early = size_after(queue, 5000)
@@ -243,7 +243,7 @@ def test_twenty_thousand_jobs_take_no_more_room_than_five_thousand(keeping: Any)
 
 @pytest.mark.long
 @pytest.mark.one_store("what is held in this process")
-def test_a_million_jobs_take_no_more_room_than_two_hundred_thousand(keeping: Any) -> None:
+def test_a_million_jobs_take_no_more_room_than_two_hundred_thousand(keeping) -> None:
     """The same over the life of a busy queue."""
     queue = keeping(1000)
     early = size_after(queue, 200_000)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 import inspect
-from typing import Any
 
 import pytest
 
@@ -61,7 +60,7 @@ def test_the_five_statuses_equal_their_names() -> None:
         ("StoreError", "Exception"),
     ],
 )
-def test_every_error_is_a_job_queue_error_and_a_builtin_one(name: str, base: Any) -> None:
+def test_every_error_is_a_job_queue_error_and_a_builtin_one(name: str, base) -> None:
     """One except clause catches whatever the queue refuses; the builtin base says what kind it is."""
     error = getattr(jobqueue, name)
     assert issubclass(error, jobqueue.JobQueueError)
@@ -99,7 +98,7 @@ def test_unknown_and_illegal_are_told_apart() -> None:
         ("sweep", [], {}),
     ],
 )
-def test_arguments_have_their_names_and_defaults(method: Any, by_position: Any, by_name: Any) -> None:
+def test_arguments_have_their_names_and_defaults(method, by_position, by_name) -> None:
     """What is given by position comes in this order; every option is given by name and may be left out."""
     parameters = list(inspect.signature(getattr(jobqueue.JobQueue, method)).parameters.values())[1:]
     assert [each.name for each in parameters if each.kind is each.POSITIONAL_OR_KEYWORD] == by_position

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -16,13 +16,13 @@ if TYPE_CHECKING:
 @pytest.fixture(params=["strict", "bands"])
 def line(
     request: pytest.FixtureRequest, make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog
-) -> Any:
+):
     """Return a queue of either scheduler; pauses come before both."""
     options = {} if request.param == "strict" else {"scheduler": WeightedBands()}
     return make_queue(clock, RetryPolicy(3, 1000, 60_000), log=log, **options)
 
 
-def test_a_paused_type_is_not_handed_out_and_others_are(line: Any) -> None:
+def test_a_paused_type_is_not_handed_out_and_others_are(line) -> None:
     """Resumed, its jobs come in their old order."""
     for type_ in ("mail", "fax", "mail", "mail"):
         line.submit(type_)
@@ -33,7 +33,7 @@ def test_a_paused_type_is_not_handed_out_and_others_are(line: Any) -> None:
     assert polled_ids(line) == ["J1", "J3", "J4"]
 
 
-def test_pausing_and_resuming_are_idempotent(line: Any, log: EventLog) -> None:
+def test_pausing_and_resuming_are_idempotent(line, log: EventLog) -> None:
     """Twice is once, also in the log; one resume ends it."""
     line.submit("mail")
     line.pause("mail")
@@ -45,7 +45,7 @@ def test_pausing_and_resuming_are_idempotent(line: Any, log: EventLog) -> None:
     assert [event.kind for event in log.events] == ["submitted", "paused", "resumed", "leased"]
 
 
-def test_any_type_can_be_paused(line: Any) -> None:
+def test_any_type_can_be_paused(line) -> None:
     """Also one that nobody ever submitted; they are listed by name."""
     for type_ in ("sms", "a b", "fax"):
         line.pause(type_)
@@ -58,7 +58,7 @@ def test_any_type_can_be_paused(line: Any) -> None:
     ("type_", "error"), [("", ValueError), ("x" * 201, ValueError), ("a\0", ValueError), (None, TypeError)]
 )
 @pytest.mark.parametrize("call", ["pause", "resume"])
-def test_pause_checks_the_name_of_the_type(line: Any, call: Any, type_: Any, error: Any) -> None:
+def test_pause_checks_the_name_of_the_type(line, call, type_, error) -> None:
     """Anything else is refused."""
     with pytest.raises(error, match="type"):
         getattr(line, call)(type_)
@@ -83,7 +83,7 @@ def test_a_pause_stops_only_hand_outs(make_queue: Callable[..., JobQueue], clock
     assert queue.poll("w", 1000) is None
 
 
-def test_a_lease_that_ends_meanwhile_expires_and_is_not_handed_out(line: Any, clock: ManualClock) -> None:
+def test_a_lease_that_ends_meanwhile_expires_and_is_not_handed_out(line, clock: ManualClock) -> None:
     """The sweep goes on; the retry waits for the resume."""
     line.submit("mail")
     polled(line, lease_millis=1000)
@@ -145,7 +145,7 @@ def test_aging_continues_during_a_pause(make_queue: Callable[..., JobQueue], clo
     assert polled(queue).job_id == "J1"
 
 
-def test_pauses_are_reported_and_replayed(line: Any, log: EventLog) -> None:
+def test_pauses_are_reported_and_replayed(line, log: EventLog) -> None:
     """An event about a type and no job; a replay is paused as the queue was."""
     line.pause("mail")
     line.pause("fax")
@@ -160,7 +160,7 @@ def test_pauses_are_reported_and_replayed(line: Any, log: EventLog) -> None:
     assert log.replay().paused() == ["fax"]
 
 
-def remembered(queue: JobQueue, submitted: Any) -> Any:
+def remembered(queue: JobQueue, submitted):
     """Return the numbers of the jobs that the queue still knows."""
     seen = everything(queue, submitted)
     return [number for number in range(1, submitted + 1) if seen[f"J{number}"] is not None]
@@ -216,7 +216,7 @@ def test_a_removed_number_is_not_used_again(queue: JobQueue) -> None:
 
 @pytest.mark.parametrize("dead", [False, True])
 def test_jobs_with_a_young_key_are_passed_over(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, dead: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, dead
 ) -> None:
     """A repeat of the request would make a second job; at 1000 the key is old enough."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), key_life_millis=1000)
@@ -252,7 +252,7 @@ def test_jobs_kept_for_their_keys_do_not_displace_the_newest(
 @pytest.mark.parametrize(
     ("keep", "error"), [(-1, ValueError), (True, TypeError), (None, TypeError), (1.0, TypeError)]
 )
-def test_the_number_to_keep_is_checked(queue: JobQueue, keep: Any, error: Any) -> None:
+def test_the_number_to_keep_is_checked(queue: JobQueue, keep, error) -> None:
     """None would mean everything, which needs no call."""
     with pytest.raises(error, match="keep"):
         queue.prune(keep=keep)

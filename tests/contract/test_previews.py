@@ -68,7 +68,7 @@ def in_full_swing(queue: JobQueue, clock: ManualClock) -> None:
 
 
 @pytest.fixture(params=OPTIONS.values(), ids=OPTIONS.keys())  # type: ignore[call-overload, untyped-decorator]
-def busy(request: Any, make_queue: Any, clock: Any) -> Any:
+def busy(request, make_queue, clock):
     """Return a queue in full swing, with each kind of option."""
     queue = make_queue(clock, RetryPolicy(9, 0, 0), **request.param)
     in_full_swing(queue, clock)
@@ -151,7 +151,7 @@ def test_the_cycle_goes_on_after_a_look(make_queue: Callable[..., JobQueue], clo
 @pytest.mark.parametrize(
     ("n", "error"), [(-1, ValueError), (True, TypeError), (None, TypeError), ("3", TypeError)]
 )
-def test_the_number_of_jobs_is_checked(queue: JobQueue, n: Any, error: Any) -> None:
+def test_the_number_of_jobs_is_checked(queue: JobQueue, n, error) -> None:
     """None, or as many as one likes."""
     assert queue.next_up(0) == []
     with pytest.raises(error):
@@ -167,9 +167,7 @@ def test_the_number_of_jobs_is_checked(queue: JobQueue, n: Any, error: Any) -> N
         ("CANCELLED", ["it is CANCELLED: "]),
     ],
 )
-def test_why_not_gives_the_state_of_a_job_that_is_not_pending(
-    one_try: JobQueue, status: str, parts: Any
-) -> None:
+def test_why_not_gives_the_state_of_a_job_that_is_not_pending(one_try: JobQueue, status: str, parts) -> None:
     """With what is most worth knowing of it."""
     submit_as(one_try, status)
     answer = one_try.why_not("J1")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -111,7 +111,7 @@ def test_tenant_and_cost_do_not_change_the_order(queue: JobQueue) -> None:
 
 
 @pytest.mark.parametrize("types", [["mail"], ("mail",), {"mail"}, frozenset({"mail", "fax"}), ["mail", "mail"]])
-def test_a_poll_for_some_types_sees_no_others(queue: Any, types: Any) -> None:
+def test_a_poll_for_some_types_sees_no_others(queue, types) -> None:
     """With `types`, jobs of other types are not eligible for this poll, whatever their priority."""
     queue.submit("video", priority=9)
     queue.submit("mail")
@@ -128,7 +128,7 @@ def test_a_poll_for_several_types_takes_the_best_of_all(queue: JobQueue) -> None
     assert [lease and lease.job_id for lease in found] == ["J4", "J2", "J5", "J1", None]
 
 
-def test_jobs_that_were_passed_over_keep_their_order(queue: Any) -> None:
+def test_jobs_that_were_passed_over_keep_their_order(queue) -> None:
     """A filtered poll leaves the others exactly as they were."""
     for type_ in ("a", "b", "a", "b", "a"):
         queue.submit(type_)
@@ -136,14 +136,14 @@ def test_jobs_that_were_passed_over_keep_their_order(queue: Any) -> None:
     assert polled_ids(queue) == ["J1", "J3", "J4", "J5"]
 
 
-def test_a_type_matches_as_a_whole(queue: Any) -> None:
+def test_a_type_matches_as_a_whole(queue) -> None:
     """Neither a prefix nor another case of a type is that type."""
     queue.submit("mail")
     assert queue.poll("w", 1000, types=["mai", "mails", "MAIL", "mail "]) is None
     assert queue.poll("w", 1000, types=["mail"]).job_id == "J1"
 
 
-def test_a_filter_does_not_change_when_a_job_is_ready(queue: Any, clock: Any) -> None:
+def test_a_filter_does_not_change_when_a_job_is_ready(queue, clock) -> None:
     """A delayed or retried job of an asked type waits for its run_at like any other."""
     queue.submit("mail", run_at_millis=500)
     assert queue.poll("w", 1000, types=["mail"]) is None

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from jobqueue import (
@@ -20,7 +18,7 @@ from tests.contract.observations import everything, polled, polled_ids, submit_a
 WHO = {"actor": "ann", "note": "mailbox mended"}
 
 
-def bury(queue: JobQueue, jobs: Any) -> Any:
+def bury(queue: JobQueue, jobs):
     """Submit jobs to a queue with one attempt per job, and fail all that is handed out."""
     ids = [queue.submit("mail", f"payload {number}") for number in range(jobs)]
     while (lease := queue.poll("w", 1000)) is not None:
@@ -28,12 +26,12 @@ def bury(queue: JobQueue, jobs: Any) -> Any:
     return ids
 
 
-def rows(answer: Any) -> Any:
+def rows(answer):
     """Return what became of each id."""
     return [(row.job_id, row.outcome, row.reason) for row in answer]
 
 
-def test_a_redriven_job_is_the_same_job_with_new_attempts(make_queue: Any, clock: Any) -> None:
+def test_a_redriven_job_is_the_same_job_with_new_attempts(make_queue, clock) -> None:
     """Id, place, history and last error stay; attempts start again, the generation goes on."""
     queue = make_queue(clock, RetryPolicy(2, 0, 0))
     queue.submit_once("k", "mail")
@@ -51,7 +49,7 @@ def test_a_redriven_job_is_the_same_job_with_new_attempts(make_queue: Any, clock
     assert [(row.attempt, row.era) for row in queue.history("J1")] == [(1, 0), (2, 0), (1, 1)]
 
 
-def test_a_redrive_is_recorded(one_try: Any, clock: Any) -> None:
+def test_a_redrive_is_recorded(one_try, clock) -> None:
     """Each redrive adds one record with its actor, note, time and era; the oldest comes first."""
     bury(one_try, 1)
     assert one_try.redrives("J1") == []
@@ -76,7 +74,7 @@ def test_retry_dead_is_a_redrive_without_actor_and_note(one_try: JobQueue) -> No
     assert one_try.view("J1").redrive_generation == 1
 
 
-def test_a_corrected_payload_is_what_the_next_worker_gets(one_try: Any) -> None:
+def test_a_corrected_payload_is_what_the_next_worker_gets(one_try) -> None:
     """And what everybody sees from then on; without one the old payload stays."""
     bury(one_try, 2)
     one_try.redrive("J1", **WHO, payload="better")
@@ -90,9 +88,7 @@ def test_a_corrected_payload_is_what_the_next_worker_gets(one_try: Any) -> None:
     ("details", "accepted"),
     [({}, False), ({"payload": "better"}, True), ({"payload": ""}, True), ({"unchanged": True}, True)],
 )
-def test_a_permanent_failure_needs_a_new_payload_or_unchanged(
-    one_try: Any, details: Any, accepted: Any
-) -> None:
+def test_a_permanent_failure_needs_a_new_payload_or_unchanged(one_try, details, accepted) -> None:
     """A new payload, or the statement that it is to go unchanged."""
     one_try.submit("mail", "bad")
     one_try.fail("J1", polled(one_try).token, permanent=True)
@@ -106,7 +102,7 @@ def test_a_permanent_failure_needs_a_new_payload_or_unchanged(
 
 
 @pytest.mark.parametrize("status", ["PENDING", "RUNNING", "SUCCEEDED", "CANCELLED"])
-def test_only_a_dead_job_can_be_redriven(one_try: Any, status: Any) -> None:
+def test_only_a_dead_job_can_be_redriven(one_try, status) -> None:
     """Anything else is refused and recorded nowhere."""
     submit_as(one_try, status)
     before = everything(one_try, submitted=1)
@@ -115,7 +111,7 @@ def test_only_a_dead_job_can_be_redriven(one_try: Any, status: Any) -> None:
     assert (everything(one_try, submitted=1), one_try.redrives("J1")) == (before, [])
 
 
-def test_an_unknown_job_can_not_be_redriven(one_try: Any) -> None:
+def test_an_unknown_job_can_not_be_redriven(one_try) -> None:
     """The id is looked up first, here and in the audit."""
     with pytest.raises(UnknownJobError):
         one_try.redrive("J1", **WHO)
@@ -134,7 +130,7 @@ def test_an_unknown_job_can_not_be_redriven(one_try: Any) -> None:
         ({"deadline_millis": "soon"}, TypeError),
     ],
 )
-def test_the_arguments_of_a_redrive_are_checked(one_try: JobQueue, details: Any, error: Any) -> None:
+def test_the_arguments_of_a_redrive_are_checked(one_try: JobQueue, details, error) -> None:
     """Refused by name, before the sweep; the job stays dead."""
     bury(one_try, 1)
     with pytest.raises(error, match=next(iter(details))):
@@ -142,7 +138,7 @@ def test_the_arguments_of_a_redrive_are_checked(one_try: JobQueue, details: Any,
     assert one_try.view("J1").status == "DEAD"
 
 
-def test_the_token_of_an_earlier_era_is_refused(one_try: Any) -> None:
+def test_the_token_of_an_earlier_era_is_refused(one_try) -> None:
     """The worker of the first life cannot finish the second."""
     bury(one_try, 1)
     one_try.redrive("J1", **WHO)
@@ -152,7 +148,7 @@ def test_the_token_of_an_earlier_era_is_refused(one_try: Any) -> None:
     assert refusal.value.reason == "stale_generation"
 
 
-def test_a_redriven_job_that_succeeds_has_no_dead_reason(make_queue: Any, clock: Any) -> None:
+def test_a_redriven_job_that_succeeds_has_no_dead_reason(make_queue, clock) -> None:
     """A job that was dead and then done is done: it is in no list and no figure of the dead."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0))
     bury(queue, 1)
@@ -170,7 +166,7 @@ def test_a_redriven_job_that_succeeds_has_no_dead_reason(make_queue: Any, clock:
     assert (queue.dead_letters(), stats.by_status["DEAD"], stats.dead_ages_millis) == ([], 0, ())
 
 
-def test_many_are_redriven_in_submission_order_once_each(one_try: Any) -> None:
+def test_many_are_redriven_in_submission_order_once_each(one_try) -> None:
     """The order of the ids does not matter, nor does a repetition: J2 before J10, one row per id."""
     bury(one_try, 11)
     answer = one_try.redrive_many(["J10", "J2", "J10", "J1"], **WHO)
@@ -179,7 +175,7 @@ def test_many_are_redriven_in_submission_order_once_each(one_try: Any) -> None:
     assert [len(one_try.redrives(f"J{number}")) for number in (1, 2, 3, 10)] == [1, 1, 0, 1]
 
 
-def test_each_row_says_what_became_of_its_id(one_try: Any, clock: Any) -> None:
+def test_each_row_says_what_became_of_its_id(one_try, clock) -> None:
     """What cannot be brought back is skipped with a reason, and keeps nothing else from coming back."""
     bury(one_try, 1)
     one_try.submit("mail", "permanent")
@@ -222,9 +218,7 @@ def test_a_spread_that_passes_a_deadline_skips_the_job(one_try: JobQueue) -> Non
 
 
 @pytest.mark.parametrize(("now", "spread_millis"), [(0, 0), (100, 0), (100, 99), (100, 100), (200, 0)])
-def test_redrivable_agrees_with_redrive_many(
-    one_try: JobQueue, clock: ManualClock, now: Any, spread_millis: Any
-) -> None:
+def test_redrivable_agrees_with_redrive_many(one_try: JobQueue, clock: ManualClock, now, spread_millis) -> None:
     """Before anybody confirms: one row for each id, with the reasons that a bulk redrive would give."""
     bury(one_try, 2)
     one_try.submit("mail", "permanent")
@@ -253,18 +247,18 @@ def test_redrivable_agrees_with_redrive_many(
     ("ids", "details", "error"),
     [("J1", {}, TypeError), (["J1", 2], {}, TypeError), (["J1"], {"spread_millis": -1}, ValueError)],
 )
-def test_redrivable_checks_its_arguments(one_try: JobQueue, ids: Any, details: Any, error: Any) -> None:
+def test_redrivable_checks_its_arguments(one_try: JobQueue, ids, details, error) -> None:
     """As those of the bulk redrive itself; no ids, no rows."""
     with pytest.raises(error):
         one_try.redrivable(ids, **details)
     assert one_try.redrivable([]) == []
 
 
-def test_a_job_that_dies_again_meanwhile_is_not_brought_back_twice(one_try: Any) -> None:
+def test_a_job_that_dies_again_meanwhile_is_not_brought_back_twice(one_try) -> None:
     """51 dead letters come back once each, although each one fails at once; the call ends."""
     ids = bury(one_try, 51)
 
-    def fail_at_once(event: Any) -> None:
+    def fail_at_once(event) -> None:
         if event.kind == "redriven":
             lease = one_try.poll("w", 1000)
             if lease is not None:
@@ -279,7 +273,7 @@ def test_a_job_that_dies_again_meanwhile_is_not_brought_back_twice(one_try: Any)
     assert len(one_try.dead_letters()) == 51
 
 
-def test_two_bulk_redrives_are_two_batches_numbered_by_the_queue(make_queue: Any, clock: Any) -> None:
+def test_two_bulk_redrives_are_two_batches_numbered_by_the_queue(make_queue, clock) -> None:
     """The number says which call it was, in this queue and in any other that was used alike."""
     numbers = []
     for _ in range(2):
@@ -292,7 +286,7 @@ def test_two_bulk_redrives_are_two_batches_numbered_by_the_queue(make_queue: Any
     assert numbers[0][0] != numbers[0][1]
 
 
-def test_an_empty_bulk_redrive_does_nothing(one_try: Any) -> None:
+def test_an_empty_bulk_redrive_does_nothing(one_try) -> None:
     """No ids, no rows."""
     assert one_try.redrive_many([], **WHO) == []
 
@@ -306,9 +300,7 @@ def test_an_empty_bulk_redrive_does_nothing(one_try: Any) -> None:
         (["J1"], {"actor": " "}, ValueError),
     ],
 )
-def test_the_arguments_of_a_bulk_redrive_are_checked(
-    one_try: JobQueue, ids: Any, details: Any, error: Any
-) -> None:
+def test_the_arguments_of_a_bulk_redrive_are_checked(one_try: JobQueue, ids, details, error) -> None:
     """One bad argument and nothing has been brought back."""
     bury(one_try, 1)
     with pytest.raises(error):
@@ -316,7 +308,7 @@ def test_the_arguments_of_a_bulk_redrive_are_checked(
     assert one_try.view("J1").status == "DEAD"
 
 
-def test_redrives_are_never_refused_by_limits(make_queue: Any, clock: Any) -> None:
+def test_redrives_are_never_refused_by_limits(make_queue, clock) -> None:
     """Only a submit can be turned away."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), limits=Limits(max_queued=1))
     bury(queue, 1)
@@ -325,7 +317,7 @@ def test_redrives_are_never_refused_by_limits(make_queue: Any, clock: Any) -> No
     assert queue.stats().by_status["PENDING"] == 2
 
 
-def test_a_redrive_is_reported_with_its_record(make_queue: Any, clock: Any, log: Any) -> None:
+def test_a_redrive_is_reported_with_its_record(make_queue, clock, log) -> None:
     """From the event the audit can be written again."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), log=log)
     bury(queue, 1)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 pytestmark = pytest.mark.over_http
 
 
-def test_a_released_job_has_lost_nothing_but_a_token(queue: Any, clock: Any) -> None:
+def test_a_released_job_has_lost_nothing_but_a_token(queue, clock) -> None:
     """PENDING with the attempt and the run_at that it had; the generation stays used, and history tells it."""
     queue.submit("mail", run_at_millis=-700)
     lease = polled(queue, "a")

@@ -53,8 +53,8 @@ def test_a_log_rebuilds_the_whole_state(
     make_queue: Callable[..., JobQueue],
     clock: ManualClock,
     log: EventLog,
-    max_attempts: Any,
-    keep_finished: Any,
+    max_attempts,
+    keep_finished,
 ) -> None:
     """A replay is equal in views, payloads, histories, dead letters, next id and next token."""
     queue = make_queue(clock, RetryPolicy(max_attempts, 1000, 60_000), keep_finished=keep_finished, log=log)
@@ -170,7 +170,7 @@ def live_with_options(queue: JobQueue, clock: ManualClock) -> None:
 @pytest.mark.parametrize("options", OPTIONS.values(), ids=OPTIONS.keys())
 @pytest.mark.parametrize("tail", one_in(2, [0, 1, 800, 100_000]))
 def test_a_replay_has_the_same_state_and_the_same_order(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, options: Any, tail: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, options, tail
 ) -> None:
     """Views, histories, figures and audits are equal, and so is whatever the next polls hand out."""
     queue = make_queue(clock, RetryPolicy(4, 200, 1000), log=log, **options)
@@ -195,7 +195,7 @@ def test_a_replay_has_the_same_state_and_the_same_order(
 @pytest.mark.parametrize("options", OPTIONS.values(), ids=OPTIONS.keys())
 @pytest.mark.long_over_stores
 def test_a_log_shows_the_queue_as_it_was(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, options: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, options
 ) -> None:
     """Replayed at an earlier instant, it is the queue of that instant."""
     queue = make_queue(clock, RetryPolicy(4, 200, 1000), log=log, **options)

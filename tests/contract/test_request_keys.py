@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -38,7 +38,7 @@ def test_the_same_request_again_finds_the_same_job(queue: JobQueue) -> None:
         ("deadline_millis", 901),
     ],
 )
-def test_other_content_under_the_same_key_is_a_conflict(queue: Any, name: Any, other: Any) -> None:
+def test_other_content_under_the_same_key_is_a_conflict(queue, name, other) -> None:
     """The key is bound to each argument; the job that is there is left alone."""
     content = {"type": "mail", **CONTENT}
     queue.submit_once("k", **content)
@@ -84,7 +84,7 @@ def test_each_tenant_has_its_own_keys(queue: JobQueue) -> None:
 
 
 @pytest.mark.parametrize("status", ["RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"])
-def test_a_replay_finds_the_job_whatever_its_state(make_queue: Any, clock: Any, status: Any) -> None:
+def test_a_replay_finds_the_job_whatever_its_state(make_queue, clock, status) -> None:
     """Finished or dead, it is still the job of this request."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0))
     submit = queue.submit
@@ -198,7 +198,7 @@ def test_twenty_threads_with_twenty_contents_make_one_job(
     ("key", "error"),
     [("", ValueError), (" ", ValueError), ("k" * 201, ValueError), ("k\0", ValueError), (7, TypeError)],
 )
-def test_a_request_key_is_checked_like_a_name(queue: JobQueue, key: Any, error: Any) -> None:
+def test_a_request_key_is_checked_like_a_name(queue: JobQueue, key, error) -> None:
     """One to 200 characters, not blank, storable."""
     with pytest.raises(error, match="request_key"):
         queue.submit_once(key, "mail")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from itertools import pairwise, product
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -44,7 +44,7 @@ def test_the_second_backoff_is_the_second_also_when_expiries_are_noticed_late(
 
 @pytest.mark.parametrize("endings", list(product(["failed", "expired"], repeat=3)))
 def test_any_mix_of_three_failures_ends_a_job_with_three_attempts(
-    queue: JobQueue, clock: ManualClock, endings: Any
+    queue: JobQueue, clock: ManualClock, endings
 ) -> None:
     """Every kind of failure counts against the limit, in whatever order they come."""
     queue.submit("mail")
@@ -179,7 +179,7 @@ IN_TURNS = ["J3", "J2", "J6", "J4", "J7", "J5"]
     ids=["strict", "budget", "bands", "credit"],
 )
 def test_a_job_with_no_attempt_left_takes_no_turn(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, options: Any, expected: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, options, expected
 ) -> None:
     """J1 dies in the fourth poll: that poll's slot, turn and credit are for J4, and J7 and J5 come after it."""
     queue = make_queue(clock, RetryPolicy(3, 0, 0), **options)

@@ -32,7 +32,7 @@ def test_events_of_many_threads_arrive_once_and_in_order(queue: JobQueue, log: E
     """Whatever threads cause the events, a subscriber gets them one at a time, by number, without a gap."""
     heard, inside, overlaps = [], threading.Lock(), []
 
-    def listen(event: Any) -> None:
+    def listen(event) -> None:
         if not inside.acquire(blocking=False):
             overlaps.append(event)
             return
@@ -41,7 +41,7 @@ def test_events_of_many_threads_arrive_once_and_in_order(queue: JobQueue, log: E
 
     queue.subscribe(listen)
 
-    def work(number: Any) -> None:
+    def work(number) -> None:
         for _ in range(40):
             queue.submit("mail", tenant=f"t{number}")
             if (lease := queue.poll("w", 1_000_000)) is not None:
@@ -57,7 +57,7 @@ def test_events_of_many_threads_arrive_once_and_in_order(queue: JobQueue, log: E
 
 
 @pytest.mark.one_store("the lock of the queue in memory")
-def test_no_event_is_left_behind_wherever_two_threads_meet(make_queue: Any, clock: Any) -> None:
+def test_no_event_is_left_behind_wherever_two_threads_meet(make_queue, clock) -> None:
     """When all calls have returned, all events have been delivered: none waits for the next call to come by."""
     for step in count(1):
         queue, heard = make_queue(clock, RetryPolicy(3, 1000, 60_000)), []  # type: ignore[var-annotated]
@@ -89,7 +89,7 @@ def test_a_subscriber_that_raises_is_logged_and_disturbs_nobody(
     """Neither the caller nor the other listeners notice; the next event is delivered as before."""
     heard: list[Any] = []
 
-    def broken(event: Any) -> None:
+    def broken(event) -> None:
         raise RuntimeError(f"cannot draw event {event.seq}")
 
     queue.subscribe(broken)
@@ -105,7 +105,7 @@ def test_a_subscriber_may_call_the_queue(queue: JobQueue) -> None:
     """Events come outside the lock: a listener can read and write without deadlock, and order is kept."""
     heard, found = [], []
 
-    def react(event: Any) -> None:
+    def react(event) -> None:
         heard.append((event.seq, event.kind, event.job_id))
         found.append(queue.view(event.job_id).status)
         if event.kind == "submitted" and event.job_id == "J1":
@@ -127,11 +127,11 @@ def test_one_listener_sees_events_in_order_although_another_one_calls_the_queue(
     assert heard == [1, 2]
 
 
-def test_while_a_subscriber_is_told_other_threads_may_use_the_queue(queue: Any) -> None:
+def test_while_a_subscriber_is_told_other_threads_may_use_the_queue(queue) -> None:
     """A slow listener does not hold the lock."""
     answers = []
 
-    def wait_for_another(event: Any) -> None:
+    def wait_for_another(event) -> None:
         other = threading.Thread(target=lambda: answers.append(queue.view(event.job_id).status), daemon=True)
         other.start()
         other.join(20)
@@ -142,12 +142,12 @@ def test_while_a_subscriber_is_told_other_threads_may_use_the_queue(queue: Any) 
     assert answers == ["PENDING", False]
 
 
-def test_an_event_is_reported_after_it_took_effect(queue: Any) -> None:
+def test_an_event_is_reported_after_it_took_effect(queue) -> None:
     """Whoever hears of a change finds it made."""
     found = []
     queue.subscribe(lambda event: found.append((event.kind, queue.view(event.job_id).status)))
 
-    def live(_number: Any) -> None:
+    def live(_number) -> None:
         queue.submit("mail")
         queue.complete("J1", polled(queue).token)
 
@@ -159,7 +159,7 @@ def test_a_subscriber_can_unsubscribe_during_a_delivery(queue: JobQueue) -> None
     """Unsubscribing in the middle of an event takes nothing from the others."""
     heard = []
 
-    def once(event: Any) -> None:
+    def once(event) -> None:
         heard.append(("once", event.seq))
         leave()
 
@@ -174,7 +174,7 @@ def test_a_subscriber_added_during_a_delivery_gets_later_events(queue: JobQueue,
     """A subscriber gets the events of the calls after its own, not the rest of those on their way."""
     late: list[Any] = []
 
-    def listener(event: Any) -> None:
+    def listener(event) -> None:
         if event.kind == "lease_expired":
             queue.subscribe(late.append)
 
@@ -194,7 +194,7 @@ ENOUGH = 20
 """Seconds; whoever is not woken waits for three times as long."""
 
 
-def is_woken(queue: Any, act: Callable[[], object], **options: Any) -> bool:
+def is_woken(queue, act: Callable[[], object], **options) -> bool:
     """Return whether somebody who waits for a minute is woken by what is done meanwhile."""
     listens, is_awake = threading.Event(), threading.Event()
 
@@ -255,7 +255,7 @@ def test_an_expiry_wakes_a_listener(queue: JobQueue) -> None:
 
 
 @pytest.mark.one_store("who waits looks by itself whether it is over")
-def test_is_over_ends_a_wait(make_queue: Any) -> None:
+def test_is_over_ends_a_wait(make_queue) -> None:
     """A worker that has to stop does not wait for work."""
     queue, is_over = make_queue(ManualClock(), RetryPolicy(3, 1000, 60_000)), threading.Event()
     assert is_woken(queue, is_over.set, is_over=is_over.is_set)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def test_names_are_ordered_by_code_point(make_queue: Any, clock: Any) -> None:
+def test_names_are_ordered_by_code_point(make_queue, clock) -> None:
     """Not by language, nor by length, nor by submission."""
     names = ["b", "a", "B", "\u00e4", "a b", "Z", "\U0001f600", "aa", "\uffff"]
     queue = banded(make_queue, clock)
@@ -84,7 +84,7 @@ def test_more_types_give_a_tenant_no_more_turns(
 
 @pytest.mark.parametrize("tenants", [["A", "B"], ["B", "A"]])
 def test_strict_priority_ignores_tenants(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, tenants: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, tenants
 ) -> None:
     """Submission order alone decides."""
     queue = banded(make_queue, clock, StrictPriority())
@@ -93,7 +93,7 @@ def test_strict_priority_ignores_tenants(
     assert tenants_served(queue, 6) == " ".join([tenants[0]] * 3 + [tenants[1]] * 3)
 
 
-def test_a_turn_is_used_up_by_retries_as_by_first_attempts(make_queue: Any, clock: Any) -> None:
+def test_a_turn_is_used_up_by_retries_as_by_first_attempts(make_queue, clock) -> None:
     """A's failing job comes back at once and still waits for B and C."""
     queue = banded(make_queue, clock)
     fill_tenants(queue, A=1, B=2, C=2)
@@ -116,7 +116,7 @@ JOBS = [
 ]
 
 
-def filled(make_queue: Callable[..., JobQueue], clock: ManualClock, name: str, tenants: Any) -> Any:
+def filled(make_queue: Callable[..., JobQueue], clock: ManualClock, name: str, tenants):
     scheduler, limits = SCHEDULERS[name]
     queue = make_queue(clock, RetryPolicy(3, 0, 0), scheduler=scheduler, limits=limits)
     for number, (tenant, priority, type_, cost) in enumerate(JOBS):
@@ -128,7 +128,7 @@ def filled(make_queue: Callable[..., JobQueue], clock: ManualClock, name: str, t
 @pytest.mark.parametrize("name", SCHEDULERS)
 @pytest.mark.parametrize("types", [None, {"mail"}])
 def test_a_poll_for_some_tenants_ignores_the_others(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, name: str, types: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, name: str, types
 ) -> None:
     """The same jobs in the same order as from a queue in which the others never submitted any."""
     alone = filled(make_queue, clock, name, "bd")
@@ -166,7 +166,7 @@ def test_a_poll_for_some_tenants_respects_a_pause(
 @pytest.mark.parametrize(
     ("tenants", "error"), [([], ValueError), ("acme", TypeError), ([""], ValueError), ([7], TypeError)]
 )
-def test_tenants_must_be_a_collection_of_names(queue: JobQueue, tenants: Any, error: Any) -> None:
+def test_tenants_must_be_a_collection_of_names(queue: JobQueue, tenants, error) -> None:
     """None of them would never be answered; one str would be read letter by letter."""
     queue.submit("mail")
     with pytest.raises(error, match="tenants"):

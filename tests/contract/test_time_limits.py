@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def dead(queue: JobQueue, job_id: str = "J1") -> Any:
+def dead(queue: JobQueue, job_id: str = "J1"):
     """Return what a dead letter says of its death."""
     view = queue.view(job_id)
     return view.status, view.dead_reason, view.failed_at
@@ -23,7 +23,7 @@ def dead(queue: JobQueue, job_id: str = "J1") -> Any:
     ("now", "run_at", "deadline"), [(100, None, 100), (100, None, 99), (0, 500, 500), (0, 500, 1)]
 )
 def test_a_deadline_that_leaves_no_time_to_start_is_refused(
-    queue: JobQueue, clock: ManualClock, now: Any, run_at: Any, deadline: Any
+    queue: JobQueue, clock: ManualClock, now, run_at, deadline
 ) -> None:
     """It must be later than now and later than run_at; the refused submit uses up no id."""
     clock.advance_to(now)
@@ -89,7 +89,7 @@ def test_a_deadline_survives_every_retry(queue: JobQueue, clock: ManualClock) ->
 
 @pytest.mark.parametrize(("deadline", "status"), [(1001, "PENDING"), (1000, "DEAD"), (999, "DEAD")])
 def test_a_retry_that_could_only_start_at_the_deadline_is_too_late(
-    queue: JobQueue, deadline: Any, status: str
+    queue: JobQueue, deadline, status: str
 ) -> None:
     """With a rest of 1000, a deadline of 1001 leaves one millisecond."""
     queue.submit("mail", deadline_millis=deadline)
@@ -117,7 +117,7 @@ def test_a_retry_waits_for_its_start_and_then_for_its_deadline(queue: JobQueue, 
 
 @pytest.mark.parametrize(("now", "expected"), [(3999, "PENDING"), (4000, "DEAD"), (4700, "DEAD")])
 def test_a_release_at_or_after_the_deadline_makes_a_dead_letter(
-    queue: JobQueue, clock: ManualClock, now: Any, expected: Any
+    queue: JobQueue, clock: ManualClock, now, expected
 ) -> None:
     """There is nothing left to wait for; failed_at is then now, and the outcome is a release all the same."""
     queue.submit("mail", deadline_millis=4000)
@@ -142,7 +142,7 @@ def test_a_redrive_keeps_a_deadline_that_is_still_ahead(one_try: JobQueue, clock
 
 
 @pytest.mark.parametrize("call", ["retry_dead", "redrive"])
-def test_a_deadline_that_has_passed_must_be_replaced(one_try: JobQueue, clock: ManualClock, call: Any) -> None:
+def test_a_deadline_that_has_passed_must_be_replaced(one_try: JobQueue, clock: ManualClock, call) -> None:
     """Without a new one the job could only die again."""
     one_try.submit("mail", deadline_millis=4000)
     clock.advance_to(4000)
@@ -157,7 +157,7 @@ def test_a_deadline_that_has_passed_must_be_replaced(one_try: JobQueue, clock: M
 
 
 @pytest.mark.parametrize("deadline", [4000, 3999])
-def test_the_new_deadline_must_be_later_than_now(one_try: JobQueue, clock: ManualClock, deadline: Any) -> None:
+def test_the_new_deadline_must_be_later_than_now(one_try: JobQueue, clock: ManualClock, deadline) -> None:
     """As with a submit."""
     one_try.submit("mail", deadline_millis=4000)
     clock.advance_to(4000)
@@ -195,12 +195,12 @@ def test_expiries_and_deadlines_are_swept_by_instant_then_submission_order(
 
 
 @pytest.fixture
-def capped(make_queue: Callable[..., JobQueue], clock: ManualClock) -> Any:
+def capped(make_queue: Callable[..., JobQueue], clock: ManualClock):
     """Return a queue where no attempt runs for longer than 3000."""
     return make_queue(clock, RetryPolicy(3, 1000, 60_000), max_run_millis=3000)
 
 
-def test_no_lease_reaches_past_the_longest_run(capped: Any, clock: ManualClock) -> None:
+def test_no_lease_reaches_past_the_longest_run(capped, clock: ManualClock) -> None:
     """The first lease is cut, and so is each renewal, at the attempt's start + the longest run."""
     capped.submit("mail")
     clock.advance_to(100)
@@ -210,7 +210,7 @@ def test_no_lease_reaches_past_the_longest_run(capped: Any, clock: ManualClock) 
     assert capped.renew("J1", lease.token, 10_000).lease_until == 3100
 
 
-def test_a_shorter_lease_is_not_touched(capped: Any, clock: ManualClock) -> None:
+def test_a_shorter_lease_is_not_touched(capped, clock: ManualClock) -> None:
     """Up to the cap, leases and renewals are as they were asked for."""
     capped.submit("mail")
     lease = polled(capped, lease_millis=1000)
@@ -220,7 +220,7 @@ def test_a_shorter_lease_is_not_touched(capped: Any, clock: ManualClock) -> None
     assert capped.renew("J1", lease.token, 2501).lease_until == 3000
 
 
-def test_a_hung_handler_with_a_live_heartbeat_expires_at_the_cap(capped: Any, clock: ManualClock) -> None:
+def test_a_hung_handler_with_a_live_heartbeat_expires_at_the_cap(capped, clock: ManualClock) -> None:
     """However often it renews, at the cap its attempt has failed, and the job is tried again."""
     capped.submit("mail")
     token = polled(capped, lease_millis=1000).token
@@ -235,7 +235,7 @@ def test_a_hung_handler_with_a_live_heartbeat_expires_at_the_cap(capped: Any, cl
     assert (view.status, view.next_run_at, view.last_error) == ("PENDING", 4000, "lease expired")
 
 
-def test_max_run_millis_starts_over_for_each_attempt(capped: Any, clock: ManualClock) -> None:
+def test_max_run_millis_starts_over_for_each_attempt(capped, clock: ManualClock) -> None:
     """The cap counts from the attempt's own start, not from the job's first."""
     capped.submit("mail")
     polled(capped, lease_millis=3000)
@@ -243,7 +243,7 @@ def test_max_run_millis_starts_over_for_each_attempt(capped: Any, clock: ManualC
     assert polled(capped, lease_millis=9000).lease_until == 8000
 
 
-def test_completion_is_accepted_until_the_cap(capped: Any, clock: ManualClock) -> None:
+def test_completion_is_accepted_until_the_cap(capped, clock: ManualClock) -> None:
     """One millisecond before it, the worker is in time."""
     capped.submit("mail")
     token = polled(capped, lease_millis=9000).token
@@ -256,7 +256,7 @@ def test_completion_is_accepted_until_the_cap(capped: Any, clock: ManualClock) -
     ("value", "error"), [(0, ValueError), (-1, ValueError), (True, TypeError), (1.5, TypeError)]
 )
 def test_the_longest_run_is_checked(
-    make_queue: Callable[..., JobQueue], clock: ManualClock, value: Any, error: Any
+    make_queue: Callable[..., JobQueue], clock: ManualClock, value, error
 ) -> None:
     """A queue with a senseless cap cannot be made."""
     with pytest.raises(error, match="max_run_millis"):

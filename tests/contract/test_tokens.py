@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -39,7 +39,7 @@ def test_no_token_is_ever_repeated(one_try: JobQueue) -> None:
 
 
 @every_call
-def test_the_worker_name_is_no_proof(queue: JobQueue, clock: ManualClock, call: Any) -> None:
+def test_the_worker_name_is_no_proof(queue: JobQueue, clock: ManualClock, call) -> None:
     """A worker that polls its own job again holds a new token; its old one is as stale as anybody's."""
     queue.submit("mail")
     queue.submit("mail", run_at_millis=10**9)
@@ -51,7 +51,7 @@ def test_the_worker_name_is_no_proof(queue: JobQueue, clock: ManualClock, call: 
 
 @pure_rule
 @every_call
-def test_only_the_exact_token_works(queue: Any, call: Any) -> None:
+def test_only_the_exact_token_works(queue, call) -> None:
     """Whatever merely resembles the token is refused while the job runs, and the lease goes on."""
     queue.submit("mail")
     queue.submit("mail")
@@ -64,7 +64,7 @@ def test_only_the_exact_token_works(queue: Any, call: Any) -> None:
 @pure_rule
 @every_call
 @pytest.mark.parametrize("status", ["PENDING", "SUCCEEDED", "DEAD", "CANCELLED"])
-def test_a_made_up_token_is_refused_as_wrong_state(one_try: Any, call: Any, status: Any) -> None:
+def test_a_made_up_token_is_refused_as_wrong_state(one_try, call, status) -> None:
     """On a job that does not run, a token that was never its own is refused because of the state."""
     submit_as(one_try, status)
     for token in ("J1:7", "J2:1", "junk", ""):
@@ -74,9 +74,7 @@ def test_a_made_up_token_is_refused_as_wrong_state(one_try: Any, call: Any, stat
 @every_call
 @pytest.mark.parametrize("status", ["SUCCEEDED", "DEAD"])
 @pytest.mark.not_over_http("over HTTP the exact repeat of a completion is answered once more")
-def test_the_token_of_an_ended_attempt_is_refused_as_wrong_state(
-    one_try: JobQueue, call: Any, status: str
-) -> None:
+def test_the_token_of_an_ended_attempt_is_refused_as_wrong_state(one_try: JobQueue, call, status: str) -> None:
     """A worker that has reported cannot report again."""
     submit_as(one_try, status)
     assert_refused(one_try, call, "J1", "J1:1", "wrong_state", submitted=1)
@@ -84,7 +82,7 @@ def test_the_token_of_an_ended_attempt_is_refused_as_wrong_state(
 
 @every_call
 def test_after_a_failure_the_token_of_a_job_that_waits_for_its_retry_is_over(
-    queue: JobQueue, clock: ManualClock, call: Any
+    queue: JobQueue, clock: ManualClock, call
 ) -> None:
     """The reported attempt is over, before and after the retry is due, as long as nobody polls."""
     queue.submit("mail")
@@ -98,7 +96,7 @@ def test_after_a_failure_the_token_of_a_job_that_waits_for_its_retry_is_over(
 
 @every_call
 def test_after_an_expiry_the_reason_says_so_until_somebody_polls(
-    queue: JobQueue, clock: ManualClock, call: Any
+    queue: JobQueue, clock: ManualClock, call
 ) -> None:
     """The holder of the latest lease learns that it was too slow; then, that it has a successor."""
     queue.submit("mail")
@@ -113,9 +111,7 @@ def test_after_an_expiry_the_reason_says_so_until_somebody_polls(
 
 
 @every_call
-def test_an_expired_last_attempt_is_refused_as_expired(
-    one_try: JobQueue, clock: ManualClock, call: Any
-) -> None:
+def test_an_expired_last_attempt_is_refused_as_expired(one_try: JobQueue, clock: ManualClock, call) -> None:
     """Dead or redriven, the job still knows that its latest lease ran out."""
     one_try.submit("mail")
     polled(one_try, lease_millis=1000)
@@ -130,7 +126,7 @@ def test_an_expired_last_attempt_is_refused_as_expired(
 @every_call
 @pytest.mark.not_over_http("over HTTP the exact repeat of a completion is answered once more")
 def test_an_old_token_stays_stale_when_its_successor_has_finished(
-    queue: JobQueue, clock: ManualClock, call: Any
+    queue: JobQueue, clock: ManualClock, call
 ) -> None:
     """After a success the zombie of an earlier attempt learns that there was a later lease."""
     queue.submit("mail")
@@ -142,7 +138,7 @@ def test_an_old_token_stays_stale_when_its_successor_has_finished(
 
 
 @every_call
-def test_an_unknown_job_is_unknown_whatever_the_token(queue: JobQueue, call: Any) -> None:
+def test_an_unknown_job_is_unknown_whatever_the_token(queue: JobQueue, call) -> None:
     """The id is looked up before the token is."""
     queue.submit("mail")
     token = polled(queue).token

@@ -73,7 +73,7 @@ def run_interrupted(
     other = threading.Thread(target=lambda: results.append(intruder()), daemon=True)
     steps_left = step
 
-    def trace(frame: Any, what: str, _arg: object) -> Any:
+    def trace(frame, what: str, _arg: object):
         nonlocal steps_left
         frame.f_trace_opcodes = by == "opcode"
         if what == by and since():
@@ -101,7 +101,7 @@ def is_struck(step: int, work: Callable[[], Any]) -> bool:
     """Run `work`, and let Ctrl-C strike at its n-th step within the kit; return False if it has fewer steps."""
     steps_left = step
 
-    def trace(frame: Any, what: str, _arg: object) -> Any:
+    def trace(frame, what: str, _arg: object):
         nonlocal steps_left
         if not frame.f_globals.get("__name__", "").startswith("jobqueue"):
             return None

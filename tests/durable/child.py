@@ -29,17 +29,17 @@ def tell(*words: object) -> None:
 class KillingDatabase:
     """Stands before a database, and kills this process before or after its n-th call."""
 
-    def __init__(self, database: Any, at: int, when: str) -> None:
+    def __init__(self, database, at: int, when: str) -> None:
         self._database = database
         self._left = at
         self._when = when
 
-    def __getattr__(self, name: str) -> Any:
+    def __getattr__(self, name: str):
         found = getattr(self._database, name)
         if name not in {"begin", "commit", "read", "read_last", "write", "write_last"}:
             return found
 
-        def call(*args: Any) -> Any:
+        def call(*args):
             self._left -= 1
             if self._left == 0 and self._when == "before":
                 os.kill(os.getpid(), signal.SIGKILL)
@@ -51,7 +51,7 @@ class KillingDatabase:
         return call
 
 
-def story(queue: Any, reported: dict[str, Any]) -> None:
+def story(queue, reported: dict[str, Any]) -> None:
     """Go once through everything that a job can go through, at instant 0."""
     if reported.get("kill_at"):
         killing = KillingDatabase(queue._database, reported["kill_at"], reported["when"])
@@ -78,7 +78,7 @@ def story(queue: Any, reported: dict[str, Any]) -> None:
     tell("end", reported.get("kill_at", 0))
 
 
-def cycles(queue: Any, reported: dict[str, Any]) -> None:
+def cycles(queue, reported: dict[str, Any]) -> None:
     """Submit, claim and complete so often; each claim is of whatever job is next."""
     for number in range(reported["cycles"]):
         tell("submitted", queue.submit("mail", f"{reported['name']}-{number}"))
@@ -90,7 +90,7 @@ def cycles(queue: Any, reported: dict[str, Any]) -> None:
     tell("end", reported["name"])
 
 
-def drain(queue: Any, reported: dict[str, Any]) -> None:
+def drain(queue, reported: dict[str, Any]) -> None:
     """Claim and complete until nothing is left."""
     while (lease := queue.poll(reported["name"], 600_000)) is not None:
         tell("leased", lease.job_id, lease.token)
@@ -99,12 +99,12 @@ def drain(queue: Any, reported: dict[str, Any]) -> None:
     tell("end", reported["name"])
 
 
-def sweep(queue: Any, _details: dict[str, Any]) -> None:
+def sweep(queue, _details: dict[str, Any]) -> None:
     """Sweep, and report how many jobs this process has swept."""
     tell("swept", queue.sweep())
 
 
-def hold(queue: Any, reported: dict[str, Any]) -> None:
+def hold(queue, reported: dict[str, Any]) -> None:
     """Claim one job and wait to be killed."""
     lease = queue.poll("child", reported["lease_millis"])
     tell("leased", lease.job_id, lease.token)

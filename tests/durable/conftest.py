@@ -6,7 +6,7 @@ import json
 import subprocess
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -46,7 +46,7 @@ def clock() -> ManualClock:
     return ManualClock()
 
 
-def fill(queue: Any, jobs: int) -> None:
+def fill(queue, jobs: int) -> None:
     """Let so many more jobs wait as the newest one, made by one statement in either database."""
     database = queue._database
     kept = ", ".join(name for name in COLUMNS if name not in {"number", "rank2", "request_key"})
@@ -62,7 +62,7 @@ def fill(queue: Any, jobs: int) -> None:
     database.commit()
 
 
-def started(place: Place, do: str, **reported: Any) -> Child:
+def started(place: Place, do: str, **reported) -> Child:
     """Start the program child.py on a place."""
     what = json.dumps({"url": place.url, "options": place.options, "do": do, **reported})
     command = [sys.executable, "-m", "tests.durable.child", what]

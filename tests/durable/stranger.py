@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 import time
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import psycopg
 
@@ -67,7 +67,7 @@ def stranger(place: Place) -> Iterator[Stranger]:
 
 
 @contextmanager
-def no_deadlock(queues: Any) -> Iterator[None]:
+def no_deadlock(queues) -> Iterator[None]:
     """Check that the server has not had to break up a deadlock meanwhile; it would take a second each time."""
     ours = [queue._database.read("SELECT pg_backend_pid()", {})[0][0] for queue in queues]
     count = "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"

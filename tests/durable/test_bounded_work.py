@@ -41,18 +41,18 @@ READS_PAYLOAD = re.compile(r"\s*(SELECT|WITH).*\bpayload\b", re.DOTALL)
 WHO = {"actor": "ann", "note": "", "unchanged": True}
 
 
-def every_call(queue: Any, sent: list[str], key: str) -> dict[str, list[str]]:
+def every_call(queue, sent: list[str], key: str) -> dict[str, list[str]]:
     """Make each call with each kind of outcome while nothing is due; return what each has sent."""
     calls: dict[str, list[str]] = {}
 
-    def call(name: str, *args: Any, **options: Any) -> Any:
+    def call(name: str, *args, **options):
         sent.clear()
         answer = outcome(getattr(queue, name.partition(",")[0]), *args, **options)
         assert isinstance(answer, Exception) is ("refused" in name), (name, answer)
         calls[name] = sent[:]
         return answer
 
-    def held(*leases: Any) -> list[tuple[str, str]]:
+    def held(*leases) -> list[tuple[str, str]]:
         return [(lease.job_id, lease.token) for lease in leases]
 
     call("submit", "mail"), call("submit, delayed", "mail", run_at_millis=FAR)
@@ -90,7 +90,7 @@ def every_call(queue: Any, sent: list[str], key: str) -> dict[str, list[str]]:
 
 
 @pytest.mark.parametrize("is_idle", [False, True], ids=["busy", "idle"])
-def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch: Any, is_idle: bool) -> None:
+def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch, is_idle: bool) -> None:
     """Also a batch, a refusal, or the first call after a rest; a busy worker's usual calls take one."""
     monkeypatch.setattr("jobqueue.stores.postgres.connection.FRESH_MILLIS", 0 if is_idle else FAR)
     clock = SystemClock() if is_idle else ManualClock()
@@ -98,7 +98,7 @@ def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch: Any,
     queue._connections.first.users += 1  # as if another thread used it: with the server's clock, there are more
     sent, execute = list[str](), psycopg.Cursor.execute
 
-    def counting(cursor: Any, query: Any, *values: Any, **more: Any) -> Any:
+    def counting(cursor, query, *values, **more):
         sent.append(str(cursor.connection.info.backend_pid))
         return execute(cursor, query, *values, **more)
 
@@ -129,9 +129,7 @@ def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch: Any,
 
 
 @pytest.mark.parametrize("batch", [1, 20])
-def test_a_fair_poll_takes_two_round_trips_and_its_report_one(
-    postgres: Any, monkeypatch: Any, batch: int
-) -> None:
+def test_a_fair_poll_takes_two_round_trips_and_its_report_one(postgres, monkeypatch, batch: int) -> None:
     """Also while another type is paused."""
     monkeypatch.setattr("jobqueue.stores.postgres.connection.FRESH_MILLIS", FAR)
     queue = postgres.open(ManualClock(), POLICY, scheduler=WeightedBands(aging_millis=60_000))
@@ -147,7 +145,7 @@ def test_a_fair_poll_takes_two_round_trips_and_its_report_one(
     assert (len(leases), to_poll, len(sent)) == (batch, 2, 3)
 
 
-def test_a_call_takes_at_most_three_statements(sqlite: Any, clock: ManualClock) -> None:
+def test_a_call_takes_at_most_three_statements(sqlite, clock: ManualClock) -> None:
     """Beside BEGIN and COMMIT. Unusual batches go job by job; a redrive looks, then writes three tables."""
     queue, sent = sqlite.open(clock, RetryPolicy(3, FAR, FAR)), list[str]()
     every_call(queue, sent, "a")
@@ -166,7 +164,7 @@ def test_a_call_takes_at_most_three_statements(sqlite: Any, clock: ManualClock) 
     }
 
 
-def test_a_submit_that_gets_in_during_a_sweep_leaves_no_gap(postgres: Any, clock: ManualClock) -> None:
+def test_a_submit_that_gets_in_during_a_sweep_leaves_no_gap(postgres, clock: ManualClock) -> None:
     """The batch that sweeps draws its ids afterwards, so they're also in the order of the commits."""
     queue, between = postgres.open(clock, POLICY), []
     queue.submit_many([{"type": "mail", "run_at_millis": 5}] * 1100)
@@ -180,7 +178,7 @@ def test_a_submit_that_gets_in_during_a_sweep_leaves_no_gap(postgres: Any, clock
     assert (queue.submit_many(["a", "b"]), between) == (["J1102", "J1103"], ["J1101"])
 
 
-def test_a_submit_that_waited_for_its_key_is_judged_after_the_wait(postgres: Any, clock: ManualClock) -> None:
+def test_a_submit_that_waited_for_its_key_is_judged_after_the_wait(postgres, clock: ManualClock) -> None:
     """Also by a clock that isn't the server's."""
     queue, answers = postgres.open(clock, POLICY), []
     submit = partial(outcome, queue.submit_once, "k", "mail", deadline_millis=500)
@@ -205,7 +203,7 @@ def test_a_refused_or_replayed_submit_uses_up_no_id(postgres: Place) -> None:
     assert queue.submit("mail") == "J4"
 
 
-def steps_of(queue: Any, call: Callable[[], object]) -> int:
+def steps_of(queue, call: Callable[[], object]) -> int:
     """Return how many steps SQLite takes for a call, in tens; a plan calls a walk SEARCH, too."""
     connection, tens = queue._database._connected(), []
     connection.set_progress_handler(lambda: tens.append(1), 10)
@@ -244,7 +242,7 @@ ASKED = {"all": {}, "types": {"types": ["mail"]}, "tenants": {"tenants": ["defau
 
 @pytest.mark.parametrize("asked", ASKED)
 @pytest.mark.parametrize("name", POLLS)
-def test_a_poll_costs_the_same_beside_many_jobs(tmp_path: Path, clock: Any, name: Any, asked: Any) -> None:
+def test_a_poll_costs_the_same_beside_many_jobs(tmp_path: Path, clock, name, asked) -> None:
     """One tenant, one type: 20 times as many ready jobs take no more steps."""
     few, many = costs(tmp_path, clock, POLLS[name], lambda queue: queue.poll("w", 1000, **ASKED[asked]))  # type: ignore[arg-type]
     assert many <= few + 20
@@ -270,7 +268,7 @@ LIMITS = {"limits": Limits(max_queued=10**6, max_queued_per_tenant=10**6)}
 @pytest.mark.parametrize("look", LOOKS)
 @pytest.mark.slow
 def test_a_page_and_a_submit_cost_the_same_beside_many_jobs(
-    tmp_path: Path, clock: ManualClock, look: Any, scheduler: Any, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, clock: ManualClock, look, scheduler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """20 times as many jobs wait, before J1 and behind it, and nobody counts or reads them all."""
     monkeypatch.setattr(store, "SEARCHED_JOBS", 400)
@@ -295,7 +293,7 @@ def test_finished_jobs_that_their_keys_keep_cost_nothing(tmp_path: Path, clock: 
     assert found[1] <= found[0] + 20
 
 
-def test_what_only_reads_waits_for_nobody_who_writes(sqlite: Any, clock: Any) -> None:
+def test_what_only_reads_waits_for_nobody_who_writes(sqlite, clock) -> None:
     """Somebody is in the middle of a transaction: every page is answered, as things were before it."""
     queue, other = (sqlite.open(clock, POLICY, busy_timeout_millis=0) for _ in range(2))
     queue.submit("mail")
@@ -312,7 +310,7 @@ def test_what_only_reads_waits_for_nobody_who_writes(sqlite: Any, clock: Any) ->
     assert queue.view("J1").status == "CANCELLED"
 
 
-def test_who_reads_holds_up_nobody_who_writes(sqlite: Any, clock: Any) -> None:
+def test_who_reads_holds_up_nobody_who_writes(sqlite, clock) -> None:
     """While one is in the middle of reading another one submits."""
     queue, other = (sqlite.open(clock, POLICY, busy_timeout_millis=0) for _ in range(2))
     queue.submit("mail")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -22,13 +22,13 @@ if TYPE_CHECKING:
 LIFECYCLE = Lifecycle(RetryRule(POLICY))
 
 
-def row_of(queue: Any, number: Any) -> Any:
+def row_of(queue, number):
     """Return the stored row of a job, all of it."""
     with queue._session(CHANGING):
         return queue._session.read(statements.JOB, number=number)[0]
 
 
-def put_late(queue: Any, read: Any, change: Any, at: Any) -> Any:
+def put_late(queue, read, change, at):
     """Write what `change` makes of a row that was read earlier; return whether it was refused."""
     with suppress(StoreError), queue._session(CHANGING):
         stored = stored_job_from(read)
@@ -69,7 +69,7 @@ def test_a_late_report_leaves_the_new_owners_row_as_it_is(place: Place, clock: M
 
 
 @pytest.mark.parametrize("by", ["generation", "status"])
-def test_a_statement_names_what_it_was_decided_for(place: Any, clock: Any, by: Any) -> None:
+def test_a_statement_names_what_it_was_decided_for(place, clock, by) -> None:
     """Without either of the two conditions a row would be changed."""
     queue = place.open(clock, POLICY)
     queue.submit("mail")
@@ -84,13 +84,13 @@ def test_a_statement_names_what_it_was_decided_for(place: Any, clock: Any, by: A
     assert row_of(queue, 1)[COLUMNS.index("cost")] == 5
 
 
-def test_of_many_writes_at_once_all_or_none_are_made(postgres: Any, clock: Any) -> None:
+def test_of_many_writes_at_once_all_or_none_are_made(postgres, clock) -> None:
     """PostgreSQL is sent one statement for them; one row that has changed meanwhile undoes it whole."""
     queue = postgres.open(clock, POLICY)
     queue.submit_many(["mail"] * 3)
     write = queue._database.dialect.update(("cost",), finishes=False, keeps_past=False)
 
-    def write_all(*rows: Any) -> None:
+    def write_all(*rows) -> None:
         with queue._session(CHANGING):
             for row in rows:
                 queue._database.write_last(write, row)
@@ -105,7 +105,7 @@ def test_of_many_writes_at_once_all_or_none_are_made(postgres: Any, clock: Any) 
 
 
 @pytest.mark.parametrize("text", ['"\\', "a\nb\x01", "'; --", "\U0001d11e é", ":rows %s", ""])
-def test_a_batch_keeps_every_text_as_it_is(place: Any, clock: Any, text: Any) -> None:
+def test_a_batch_keeps_every_text_as_it_is(place, clock, text) -> None:
     """Also where many jobs are written by one statement."""
     queue = place.open(clock, POLICY)
     jobs = queue.submit_many([{"type": "mail", "payload": text}, {"type": "mail", "payload": text + "x"}])
@@ -163,7 +163,7 @@ def test_a_renewal_counts_from_now_in_every_store(place: Place, clock: ManualClo
 
 
 @pytest.mark.parametrize("attempts", [63, 64, 65, 1000])
-def test_the_numbers_are_those_that_python_computed(place: Any, clock: Any, attempts: Any) -> None:
+def test_the_numbers_are_those_that_python_computed(place, clock, attempts) -> None:
     """No shift of 64 bits is made by any database: after many attempts the rest is the cap."""
     queue = place.open(clock, RetryPolicy(10**6, 1000, 2**40))
     queue.submit("mail")
@@ -203,7 +203,7 @@ NASTY = [
 ]
 
 
-def test_text_comes_back_as_it_was_in_every_store(place: Any, clock: Any) -> None:
+def test_text_comes_back_as_it_was_in_every_store(place, clock) -> None:
     """Payload, error, result and names: stored is what was given; what cannot be is refused or mended."""
     queue = place.open(clock, RetryPolicy(1, 0, 0))
     for text in NASTY:

@@ -32,7 +32,7 @@ RESETS = {
 }
 
 
-def pooled(queue: Any, reset: Any) -> Any:
+def pooled(queue, reset):
     """Let somebody else have the queue's session of the server before each of its transactions."""
     database = queue._database
     real_begin = database.begin
@@ -49,7 +49,7 @@ def pooled(queue: Any, reset: Any) -> Any:
     return queue
 
 
-def whole_life(queue: Any) -> Any:
+def whole_life(queue):
     """Return the answers of every operation, in a story that meets all of them."""
     who = {"actor": "ann", "note": ""}
     return [
@@ -81,7 +81,7 @@ def whole_life(queue: Any) -> Any:
 @pytest.mark.parametrize("options", [{}, EVERYTHING], ids=["default", "everything"])
 @pytest.mark.slow
 def test_a_session_that_is_shared_does_as_one_alone(
-    postgres: Place, clock: ManualClock, reset: Any, options: Any
+    postgres: Place, clock: ManualClock, reset, options
 ) -> None:
     """As a pooler in transaction mode has it: no answer depends on what the session was like before."""
     queue = pooled(postgres.open(clock, POLICY, **options), RESETS[reset])
@@ -92,7 +92,7 @@ def test_a_session_that_is_shared_does_as_one_alone(
     assert queue.stats() == alone.stats()
 
 
-def test_a_session_that_is_shared_is_left_as_it_was(postgres: Any, clock: ManualClock) -> None:
+def test_a_session_that_is_shared_is_left_as_it_was(postgres, clock: ManualClock) -> None:
     """Only a session of its own keeps the queue's settings between transactions."""
     own, shared = postgres.open(clock, POLICY), pooled(postgres.open(clock, POLICY), "SELECT 1")
     for queue, expected in ((own, "off"), (shared, "on")):
@@ -100,11 +100,11 @@ def test_a_session_that_is_shared_is_left_as_it_was(postgres: Any, clock: Manual
         assert queue._database.read("SHOW enable_seqscan", {}) == [(expected,)]
 
 
-def test_statements_are_prepared_only_where_they_last(postgres: Any, clock: Any) -> None:
+def test_statements_are_prepared_only_where_they_last(postgres, clock) -> None:
     """In a session of its own each is planned once; in one that was emptied they would not be found."""
     queue, count = postgres.open(clock, POLICY), "SELECT count(*) FROM pg_prepared_statements"
 
-    def prepared() -> Any:
+    def prepared():
         return queue._database._connected().execute(count, prepare=False).fetchone()[0]
 
     queue.submit("mail")
@@ -131,16 +131,16 @@ def test_a_refusal_leaves_what_is_prepared(postgres: Place, clock: ManualClock) 
     assert set(before) <= set(after)
 
 
-def losing_commits(queue: Any, *, after: Any) -> None:
+def losing_commits(queue, *, after) -> None:
     """Let the queue's connection break in its next commit: after it was made, or before."""
     database = queue._database
     connected = database._connected
 
     class Breaking:
-        def __getattr__(self, name: Any) -> Any:
+        def __getattr__(self, name):
             return getattr(connected(), name)
 
-        def execute(self, text: Any, *args: Any, **options: Any) -> Any:
+        def execute(self, text, *args, **options):
             if not text.endswith("COMMIT"):
                 return connected().execute(text, *args, **options)
             del database._connected
@@ -156,7 +156,7 @@ def losing_commits(queue: Any, *, after: Any) -> None:
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
-def test_a_commit_whose_answer_is_lost_may_have_been_made(place: Place, clock: ManualClock, after: Any) -> None:
+def test_a_commit_whose_answer_is_lost_may_have_been_made(place: Place, clock: ManualClock, after) -> None:
     """Nobody knows, and so it is said; asked again with the same request key, there is one job."""
     queue = place.open(clock, POLICY)
     losing_commits(queue, after=after)
@@ -166,7 +166,7 @@ def test_a_commit_whose_answer_is_lost_may_have_been_made(place: Place, clock: M
     assert sum(queue.stats().by_status.values()) == 1
 
 
-def test_what_fails_before_the_commit_has_changed_nothing(place: Any, clock: Any) -> None:
+def test_what_fails_before_the_commit_has_changed_nothing(place, clock) -> None:
     """That is known, and so it is said."""
     queue = place.open(clock, POLICY)
     with pytest.raises(StoreError, match="nothing was changed, so you can try again"), queue._session(READING):
@@ -174,7 +174,7 @@ def test_what_fails_before_the_commit_has_changed_nothing(place: Any, clock: Any
     assert queue.submit("mail") == "J1"
 
 
-def test_a_commit_that_the_server_refuses_has_changed_nothing(postgres: Any, clock: Any) -> None:
+def test_a_commit_that_the_server_refuses_has_changed_nothing(postgres, clock) -> None:
     """It said so: a constraint that is checked at the end, say."""
     queue = postgres.open(clock, POLICY)
     queue._database.begin()
@@ -198,7 +198,7 @@ def test_a_lock_that_is_never_let_go_is_waited_for_in_bounded_time(postgres: Pla
     queue.complete("J1", token)
 
 
-def test_a_transaction_that_somebody_forgot_is_found(postgres: Any, clock: ManualClock) -> None:
+def test_a_transaction_that_somebody_forgot_is_found(postgres, clock: ManualClock) -> None:
     """It makes every poll slower until it ends, so the board's health page warns of it."""
     queue = postgres.open(clock, POLICY)
     with psycopg.connect(postgres_url()) as connection:

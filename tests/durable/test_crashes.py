@@ -5,7 +5,7 @@ from __future__ import annotations
 import signal
 import sys
 from itertools import count
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -24,12 +24,12 @@ if TYPE_CHECKING:
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="there is no SIGKILL")
 
 
-def calls_of_the_story(place: Any) -> Any:
+def calls_of_the_story(place):
     """Return how many calls to the database the story makes, and which of them end a transaction."""
     queue, kinds = place.open(ManualClock(), POLICY), []  # type: ignore[var-annotated]
 
     class Counting:
-        def __getattr__(self, name: Any) -> Any:
+        def __getattr__(self, name):
             found = getattr(queue_database, name)
             if name not in {"begin", "commit", "read", "read_last", "write", "write_last"}:
                 return found
@@ -43,7 +43,7 @@ def calls_of_the_story(place: Any) -> Any:
     return kinds
 
 
-def killed_at(place: Place, at: Any, when: Any) -> Any:
+def killed_at(place: Place, at, when):
     """Run the story on an empty place, killed at one call, then let everything come to its end."""
     reported = lines_of(process := started(place, "story", kill_at=at, when=when))
     assert process.returncode == -signal.SIGKILL, "it was to be killed"
@@ -55,7 +55,7 @@ def killed_at(place: Place, at: Any, when: Any) -> Any:
     return balance(queue, reported), after, reported
 
 
-def sweep(kind: Any, folder: Any, points: Any) -> Any:
+def sweep(kind, folder, points):
     """Kill the story at each of these calls, and return what was wrong, and how often jobs were recovered."""
     faults, recovered, unexpected = [], 0, 0
     for at, when in points:
@@ -70,7 +70,7 @@ def sweep(kind: Any, folder: Any, points: Any) -> Any:
     return faults, recovered, unexpected
 
 
-def commit_points(place: Place) -> Any:
+def commit_points(place: Place):
     """Return the moments just before and just after each commit, but for those in which nothing was written."""
     kinds = calls_of_the_story(place)
     return [(at, when) for at, kind in enumerate(kinds, 1) if kind == "commit" for when in ("before", "after")]
@@ -95,7 +95,7 @@ def test_a_process_that_is_killed_at_a_commit_loses_nothing(
 @pytest.mark.long
 @pytest.mark.parametrize("when", ["before", "after"])
 def test_a_process_that_is_killed_at_any_statement_loses_nothing(
-    place: Place, request: pytest.FixtureRequest, tmp_path: Path, when: Any
+    place: Place, request: pytest.FixtureRequest, tmp_path: Path, when
 ) -> None:
     """The same at every call to the database."""
     points = [(at, when) for at in range(1, len(calls_of_the_story(place)) + 1)]
@@ -104,7 +104,7 @@ def test_a_process_that_is_killed_at_any_statement_loses_nothing(
     assert (faults, recovered > 0) == ([], True)
 
 
-def test_an_attempt_is_counted_although_its_worker_is_killed(place: Any, clock: Any) -> None:
+def test_an_attempt_is_counted_although_its_worker_is_killed(place, clock) -> None:
     """Killed while it works: the attempt has been counted, and the lease goes on to its end and not longer."""
     queue = place.open(clock, POLICY)
     queue.submit("mail")
@@ -121,7 +121,7 @@ def test_an_attempt_is_counted_although_its_worker_is_killed(place: Any, clock: 
     assert queue.poll("w", 60_000).attempt == 2
 
 
-def work_together(place: Place, processes: Any, cycles: Any) -> Any:
+def work_together(place: Place, processes, cycles):
     """Let so many processes work at once, then one more drain what they left; return the balance."""
     place.open(ManualClock(), POLICY).close()
     running = [started(place, "cycles", cycles=cycles, name=f"w{n}") for n in range(processes)]
@@ -152,7 +152,7 @@ def test_eight_processes_make_four_thousand_cycles(place: Place) -> None:
 
 
 @pytest.mark.slow
-def test_processes_that_are_killed_at_random_lose_nothing(place: Any) -> None:
+def test_processes_that_are_killed_at_random_lose_nothing(place) -> None:
     """3 workers are killed in the middle of their work; what they held comes to its end all the same."""
     place.open(ManualClock(), POLICY).close()
     running = [started(place, "cycles", cycles=10_000, name=f"w{n}") for n in range(3)]

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 
-def tables(queue: Any) -> list[Any]:
+def tables(queue) -> list[Any]:
     """Return every column of every job and attempt, and the order in which jobs finished."""
     texts = (
         f"SELECT {', '.join(COLUMNS)} FROM jobs ORDER BY number",
@@ -77,9 +77,7 @@ def drawn_call(random: Random, now: int, held: list[Any]) -> Callable[[Any], Any
 @pytest.mark.parametrize("kind", PLACES)
 @pytest.mark.parametrize("scheduler", [None, WeightedBands(aging_millis=2000)], ids=["strict", "fair"])
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 40))])
-def test_both_paths_give_the_same_answers_and_rows(
-    kind: str, scheduler: Any, seed: int, tmp_path: Path
-) -> None:
+def test_both_paths_give_the_same_answers_and_rows(kind: str, scheduler, seed: int, tmp_path: Path) -> None:
     """The same 300 calls go to two stores; one queue has a log, so it always takes the general path."""
     random, clock, held = Random(seed), ManualClock(-500), [("J1", "J1:1")]  # noqa: S311 - a story, no secret
     places = PLACES[kind](tmp_path), PLACES[kind](tmp_path)
@@ -88,7 +86,7 @@ def test_both_paths_give_the_same_answers_and_rows(
     general = places[1].open(clock, **rules, scheduler=scheduler, log=EventLog())
     apply, tried = fast._fast._apply, Counter[Any]()
 
-    def counting(*args: Any) -> Any:
+    def counting(*args):
         written = apply(*args)
         tried[getattr(args[2], "func", args[2]), written is not None] += 1
         return written
@@ -110,7 +108,7 @@ def test_both_paths_give_the_same_answers_and_rows(
         place.close()
 
 
-def test_the_general_path_reads_only_fields_that_it_uses(sqlite: Any, clock: Any, monkeypatch: Any) -> None:
+def test_the_general_path_reads_only_fields_that_it_uses(sqlite, clock, monkeypatch) -> None:
     """Without any one of an operation's fields, some call of a job's story fails."""
     queue = sqlite.open(clock, RetryPolicy(2, 0, 0))
     queue._fast._apply = lambda *_: None
@@ -150,7 +148,7 @@ def test_the_general_path_reads_only_fields_that_it_uses(sqlite: Any, clock: Any
     assert unused == []
 
 
-def warm(place: Any, monkeypatch: pytest.MonkeyPatch) -> Any:
+def warm(place, monkeypatch: pytest.MonkeyPatch):
     """Return a queue whose next submit is one message; it has J1."""
     monkeypatch.setattr("jobqueue.stores.postgres.connection.FRESH_MILLIS", 10**9)
     queue = place.open(ManualClock(), POLICY)
@@ -159,7 +157,7 @@ def warm(place: Any, monkeypatch: pytest.MonkeyPatch) -> Any:
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
-def test_a_lost_message_is_never_sent_again(postgres: Any, monkeypatch: Any, after: Any) -> None:
+def test_a_lost_message_is_never_sent_again(postgres, monkeypatch, after) -> None:
     """It has the COMMIT in it, so a second one could make a second job."""
     queue = warm(postgres, monkeypatch)
     losing_commits(queue, after=after)
@@ -168,7 +166,7 @@ def test_a_lost_message_is_never_sent_again(postgres: Any, monkeypatch: Any, aft
     assert len(queue.list_jobs()) == 1 + after
 
 
-def test_a_connection_that_the_server_ended_is_made_again(postgres: Any, monkeypatch: Any) -> None:
+def test_a_connection_that_the_server_ended_is_made_again(postgres, monkeypatch) -> None:
     """The queue notices before it sends anything, so the call succeeds."""
     queue, other = warm(postgres, monkeypatch), postgres.open(ManualClock(), POLICY)
     pid = queue._database._connected().info.backend_pid
@@ -176,7 +174,7 @@ def test_a_connection_that_the_server_ended_is_made_again(postgres: Any, monkeyp
     assert queue.submit("mail") == "J2"
 
 
-def test_a_session_that_lost_its_prepared_statements_adds_the_job_once(postgres: Any, monkeypatch: Any) -> None:
+def test_a_session_that_lost_its_prepared_statements_adds_the_job_once(postgres, monkeypatch) -> None:
     """As behind a pooler that gives the queue another session for the first time."""
     queue = warm(postgres, monkeypatch)
     queue._database._connected().execute("DISCARD ALL")
@@ -185,7 +183,7 @@ def test_a_session_that_lost_its_prepared_statements_adds_the_job_once(postgres:
 
 @pytest.mark.parametrize("planned_at", [1, 150, 2000])
 @pytest.mark.slow
-def test_plans_for_a_tiny_table_read_no_more_once_it_has_grown(postgres: Any, planned_at: int) -> None:
+def test_plans_for_a_tiny_table_read_no_more_once_it_has_grown(postgres, planned_at: int) -> None:
     """The planner knows of one job, and there are 2,000, of which 500 run: a cycle fetches only a few rows."""
     queue = postgres.open(ManualClock(), POLICY)
 
@@ -210,7 +208,7 @@ def test_plans_for_a_tiny_table_read_no_more_once_it_has_grown(postgres: Any, pl
     assert 0 < rows_of_a_cycle() < 300
 
 
-def test_a_poll_that_loses_a_race_does_not_walk_past_other_types(postgres: Any, clock: ManualClock) -> None:
+def test_a_poll_that_loses_a_race_does_not_walk_past_other_types(postgres, clock: ManualClock) -> None:
     """Somebody has locked the first mail, and the second one waits behind 2,000 other jobs."""
     queue = postgres.open(clock, POLICY)
     queue.poll("w", 1000, types=["mail"])
@@ -222,7 +220,7 @@ def test_a_poll_that_loses_a_race_does_not_walk_past_other_types(postgres: Any, 
         assert rows_read(queue) - before < 100
 
 
-def rows_read(queue: Any) -> int:
+def rows_read(queue) -> int:
     """Return how many index entries and rows of the jobs have been read so far, by the server's statistics."""
     queue._database.read("SELECT pg_stat_force_next_flush()", {})
     text = """

@@ -21,7 +21,7 @@ RAISE = "SELECT raise_floor(true)"
 REMOVE = "UPDATE floors SET at = now() - interval '1 hour' RETURNING 1", "SELECT raise_floor(false)"
 
 
-def floor_after(queue: Any, *texts: str) -> int:
+def floor_after(queue, *texts: str) -> int:
     """Run statements, and return the number of the job at the floor; 0 at the bottom."""
     with queue._session(CHANGING):
         for text in (*texts, "SELECT greatest(number, 0) FROM floors ORDER BY id DESC LIMIT 1"):
@@ -30,7 +30,7 @@ def floor_after(queue: Any, *texts: str) -> int:
 
 
 @pytest.fixture
-def queue(postgres: Any, clock: ManualClock) -> Iterator[Any]:
+def queue(postgres, clock: ManualClock) -> Iterator[Any]:
     """Return a queue with J1 running until 5.0 s, J2 dead, and the floor at J3, the first of 150 ready jobs."""
     queue = postgres.open(clock, RetryPolicy(3, 0, 0))
     queue.submit_many(["mail"] * 152)
@@ -51,21 +51,21 @@ ARRIVALS = {
 
 
 @pytest.mark.parametrize("name", ARRIVALS)
-def test_a_job_that_lands_below_the_floor_is_next(queue: Any, name: str) -> None:
+def test_a_job_that_lands_below_the_floor_is_next(queue, name: str) -> None:
     """However it gets there."""
     arrive, job_id = ARRIVALS[name]
     arrive(queue)  # type: ignore[no-untyped-call]
     assert polled(queue).job_id == job_id
 
 
-def test_a_lease_that_ends_below_the_floor_expires(queue: Any, clock: ManualClock) -> None:
+def test_a_lease_that_ends_below_the_floor_expires(queue, clock: ManualClock) -> None:
     """Nothing was due before 5.0 s when the floor was raised."""
     queue.poll("w", 1000)
     clock.advance_to(1000)
     assert queue.sweep() == 1
 
 
-def test_the_floor_does_not_rise_above_an_uncommitted_job(queue: Any, postgres: Any) -> None:
+def test_the_floor_does_not_rise_above_an_uncommitted_job(queue, postgres) -> None:
     """The job is above the old floor, and the upkeep can't see it yet."""
     queue.poll("w", 5000)
     with stranger(postgres) as other:
@@ -73,7 +73,7 @@ def test_the_floor_does_not_rise_above_an_uncommitted_job(queue: Any, postgres: 
         assert floor_after(queue, RAISE) == 3
 
 
-def test_a_writer_that_waited_for_the_upkeep_sees_the_new_floor(queue: Any, postgres: Any) -> None:
+def test_a_writer_that_waited_for_the_upkeep_sees_the_new_floor(queue, postgres) -> None:
     """J3 is released while the floor rises to J4."""
     queue.poll("w", 5000)
     with ThreadPoolExecutor() as pool, stranger(postgres) as other:
@@ -86,7 +86,7 @@ def test_a_writer_that_waited_for_the_upkeep_sees_the_new_floor(queue: Any, post
 
 
 @pytest.mark.slow
-def test_a_poll_beside_an_old_snapshot_does_not_read_what_is_done(queue: Any, postgres: Any) -> None:
+def test_a_poll_beside_an_old_snapshot_does_not_read_what_is_done(queue, postgres) -> None:
     """The queue notices the snapshot by itself: after 1,000 jobs or more, a poll reads fewer than 500."""
     floor_after(queue, *REMOVE)
     with stranger(postgres) as backup:
@@ -101,7 +101,7 @@ def test_a_poll_beside_an_old_snapshot_does_not_read_what_is_done(queue: Any, po
         assert 0 < rows_read(queue) - before < 500
 
 
-def test_the_guard_follows_a_schema_that_is_renamed(queue: Any, postgres: Any, clock: ManualClock) -> None:
+def test_the_guard_follows_a_schema_that_is_renamed(queue, postgres, clock: ManualClock) -> None:
     """So does the trigger that counts jobs."""
     old = postgres.options["schema"]
     queue.stats()
@@ -113,7 +113,7 @@ def test_the_guard_follows_a_schema_that_is_renamed(queue: Any, postgres: Any, c
         queue._database.write(f"ALTER SCHEMA {old}_new RENAME TO {old}", {})
 
 
-def test_a_role_that_cannot_do_the_upkeep_still_commits(queue: Any, postgres: Any) -> None:
+def test_a_role_that_cannot_do_the_upkeep_still_commits(queue, postgres) -> None:
     """It leaves the floor as it is."""
     with stranger(postgres) as other:
         other._connection.execute("REVOKE ALL ON FUNCTION raise_floor FROM PUBLIC; SET ROLE pg_read_all_data")

@@ -7,7 +7,7 @@ import os
 import signal
 import threading
 import time
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -38,12 +38,12 @@ pytestmark = pytest.mark.slow
 QUICK = RetryPolicy(5, 0, 0)
 
 
-def on_the_server(queue: Any, sql: Any, **values: Any) -> Any:
+def on_the_server(queue, sql, **values):
     """Return the rows of a statement that is run beside the queue's turns, over its connection."""
     return queue._database.read(sql, values)
 
 
-def server_time(queue: JobQueue) -> Any:
+def server_time(queue: JobQueue):
     """Return the server's time in milliseconds."""
     return on_the_server(queue, "SELECT extract(epoch FROM clock_timestamp()) * 1000")[0][0]
 
@@ -60,7 +60,7 @@ def test_the_system_clock_is_that_of_the_server(postgres: Place, monkeypatch: py
 
 
 @pytest.mark.parametrize("options", [{}, {"scheduler": WeightedBands()}], ids=["line", "lanes"])
-def test_a_lease_begins_when_its_lock_was_obtained(postgres: Any, options: Any) -> None:
+def test_a_lease_begins_when_its_lock_was_obtained(postgres, options) -> None:
     """A poll that had to wait 1.5 s gives a whole lease from then on, not one that is over."""
     queue, other = (postgres.open(SystemClock(), POLICY, **options) for _ in range(2))
     queue.submit("mail")
@@ -79,7 +79,7 @@ def test_a_lease_begins_when_its_lock_was_obtained(postgres: Any, options: Any) 
     assert 500 < left <= 1000
 
 
-def test_a_report_that_waited_past_the_end_of_its_lease_is_refused(postgres: Any) -> None:
+def test_a_report_that_waited_past_the_end_of_its_lease_is_refused(postgres) -> None:
     """The clock is read once the row is locked: what was sent in time may be late when it counts."""
     queue, other = postgres.open(SystemClock(), POLICY), postgres.open(SystemClock(), POLICY)
     queue.submit("mail")
@@ -101,7 +101,7 @@ def test_a_report_that_waited_past_the_end_of_its_lease_is_refused(postgres: Any
     assert queue.view("J1").last_error == "lease expired"
 
 
-def test_claims_do_not_wait_for_each_other(postgres: Any, clock: Any) -> None:
+def test_claims_do_not_wait_for_each_other(postgres, clock) -> None:
     """While one claim has not committed yet, another takes the next job at once."""
     one, two = postgres.open(clock, POLICY), postgres.open(clock, POLICY)
     one.submit("mail")
@@ -128,7 +128,7 @@ def test_no_transaction_is_open_while_a_job_runs(postgres: Place, clock: ManualC
 
 @pytest.mark.parametrize("content", ["same", "other"])
 def test_a_key_does_not_wait_for_the_job_that_runs_under_it(
-    postgres: Place, clock: ManualClock, content: Any
+    postgres: Place, clock: ManualClock, content
 ) -> None:
     """Replay and conflict are answered at once, however long the handler takes."""
     queue, other = postgres.open(clock, POLICY), postgres.open(clock, POLICY)
@@ -143,7 +143,7 @@ def test_a_key_does_not_wait_for_the_job_that_runs_under_it(
         assert isinstance(answer, RequestKeyConflictError)
 
 
-def test_reports_in_opposite_orders_do_not_block_each_other(postgres: Any, clock: Any) -> None:
+def test_reports_in_opposite_orders_do_not_block_each_other(postgres, clock) -> None:
     """Two objects complete, bring back and sweep the same jobs in opposite orders, round after round."""
     queues = [postgres.open(clock, RetryPolicy(1, 0, 0)) for _ in range(2)]
     for _ in range(20):
@@ -158,17 +158,17 @@ def test_reports_in_opposite_orders_do_not_block_each_other(postgres: Any, clock
         assert sum(row.outcome == "done" for found in rows for row in found) == 20
 
 
-def cut(queue: Any, at: Any) -> None:
+def cut(queue, at) -> None:
     """Let the server end the queue's session just before its n-th call to it."""
     database, left = queue._database, itertools.count(1)
 
     class Cutting:
-        def __getattr__(self, name: Any) -> Any:
+        def __getattr__(self, name):
             found = getattr(database, name)
             if name not in {"begin", "commit", "read", "write_last"}:
                 return found
 
-            def call(*args: Any) -> Any:
+            def call(*args):
                 if next(left) == at:
                     outcome(database.read, "SELECT pg_terminate_backend(pg_backend_pid())", {})
                 return found(*args)
@@ -215,15 +215,15 @@ def test_a_connection_that_is_cut_leaves_nothing_half_done(postgres: Place, cloc
 class Renaming:
     """Calls a queue with the ids that a story has in the place of those that its text has."""
 
-    def __init__(self, queue: JobQueue, names: Any) -> None:
+    def __init__(self, queue: JobQueue, names) -> None:
         self._queue, self._names = queue, names
 
-    def __getattr__(self, name: Any) -> Any:
+    def __getattr__(self, name):
         call = getattr(self._queue, name)
         return lambda *args: call(*(self._names.get(arg, arg) for arg in args))
 
 
-def seen(queue: JobQueue, job_id: str) -> Any:
+def seen(queue: JobQueue, job_id: str):
     """Return state and lease of a job; None if there is none."""
     view = outcome(queue.view, job_id)
     return None if isinstance(view, Exception) else (view.status, view.lease_until)
@@ -304,7 +304,7 @@ def test_a_child_is_heard_though_the_parent_was_just_delivering(place: Place, cl
     """A subscriber forks: in the child the delivery that goes on in the parent keeps nothing back."""
     queue, heard, codes = place.open(clock, POLICY), [], []
 
-    def fork_once(event: Any) -> None:
+    def fork_once(event) -> None:
         heard.append(event.job_id)
         if event.job_id == "J1":
             child = os.fork()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 from dataclasses import replace
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -200,7 +200,7 @@ def test_time_begins_at_the_newest_instant_that_is_stored(place: Place) -> None:
     assert again.view("J1").lease_until == 51_000
 
 
-def test_a_clock_that_wanders_loses_no_job_and_makes_no_second_lease(place: Any) -> None:
+def test_a_clock_that_wanders_loses_no_job_and_makes_no_second_lease(place) -> None:
     """10 restarts with clocks that go back and forth: a job never has two leases, and all come to their end."""
     draw, live = random.Random(7), {}  # type: ignore[var-annotated]  # noqa: S311 - the same disorder each time
     queue = place.open(ManualClock(0), RetryPolicy(50, 100, 1000))
@@ -260,7 +260,7 @@ def test_a_closed_queue_connects_again(place: Place, clock: ManualClock) -> None
     assert queue.view("J1").status == "PENDING"
 
 
-def submitted(queue: JobQueue) -> Any:
+def submitted(queue: JobQueue):
     """Submit one job, and return the queue."""
     queue.submit("mail")
     return queue

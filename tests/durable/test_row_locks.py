@@ -55,7 +55,7 @@ LATE: dict[str, Callable] = {  # type: ignore[type-arg]
 @pytest.mark.parametrize("options", [{}, {"scheduler": WeightedBands()}], ids=["line", "lanes"])
 @pytest.mark.parametrize("name", LATE)
 def test_no_call_waits_for_another_job_that_is_due(
-    postgres: Place, clock: ManualClock, name: str, options: Any
+    postgres: Place, clock: ManualClock, name: str, options
 ) -> None:
     options = {**options, "busy_timeout_millis": 1}
     queue, other = (postgres.open(clock, AT_ONCE, **options) for _ in range(2))
@@ -154,7 +154,7 @@ HERDS: dict[str, Callable] = {  # type: ignore[type-arg]
 
 
 @pytest.mark.parametrize("name", HERDS)
-def test_a_herd_of_late_reports_is_refused_without_a_deadlock(postgres: Any, name: Any) -> None:
+def test_a_herd_of_late_reports_is_refused_without_a_deadlock(postgres, name) -> None:
     """Eight workers report at once, all too late: each is refused, as it would be alone."""
     clock = ManualClock()
     queues = [postgres.open(clock, AT_ONCE) for _ in range(8)]
@@ -174,7 +174,7 @@ def test_a_herd_of_late_reports_is_refused_without_a_deadlock(postgres: Any, nam
                 queues[0].cancel(job_id)
 
 
-def test_a_herd_of_cancels_of_what_just_came_due_meets_no_deadlock(postgres: Any, clock: Any) -> None:
+def test_a_herd_of_cancels_of_what_just_came_due_meets_no_deadlock(postgres, clock) -> None:
     """Eight delayed jobs come due, and at that instant each is cancelled by somebody."""
     queues = [postgres.open(clock, AT_ONCE) for _ in range(8)]
     with no_deadlock(queues):
@@ -185,13 +185,13 @@ def test_a_herd_of_cancels_of_what_just_came_due_meets_no_deadlock(postgres: Any
             assert {queues[0].view(job_id).status for job_id in ids} == {"CANCELLED"}
 
 
-def test_workers_operators_and_sweeps_meet_no_deadlock(postgres: Any) -> None:
+def test_workers_operators_and_sweeps_meet_no_deadlock(postgres) -> None:
     """Polls, late and timely reports, bulk redrives, prunes and sweeps side by side: none is undone."""
     clock = ManualClock()
     queues = [postgres.open(clock, RetryPolicy(2, 0, 0), keep_finished=20) for _ in range(6)]
     ids = [queues[0].submit("mail") for _ in range(40)]
 
-    def work(queue: Any, n: Any) -> None:
+    def work(queue, n) -> None:
         for lease in queue.poll_many(f"w{n}", 5 + n, 4):
             clock.advance(1)
             outcome(queue.fail if n % 2 else queue.complete, lease.job_id, lease.token)
@@ -206,7 +206,7 @@ def test_workers_operators_and_sweeps_meet_no_deadlock(postgres: Any) -> None:
         lambda queue, _: (queue.sweep(), clock.advance(3)),  # type: ignore[func-returns-value]
     )
 
-    def repeat(n: Any) -> None:
+    def repeat(n) -> None:
         for _ in range(15):
             roles[n](queues[n], n)
 
@@ -214,7 +214,7 @@ def test_workers_operators_and_sweeps_meet_no_deadlock(postgres: Any) -> None:
         run_together(6, repeat)
 
 
-def test_one_adds_up_the_counts_while_others_go_on(postgres: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_adds_up_the_counts_while_others_go_on(postgres, monkeypatch: pytest.MonkeyPatch) -> None:
     """Somebody is in the middle of it: no commit waits, every figure is exact, and nothing piles up."""
     monkeypatch.setattr("jobqueue.stores.postgres.envelope.UPKEEP_AFTER", 1)
     queue, other = (postgres.open(ManualClock(), ONE_TRY, busy_timeout_millis=500) for _ in range(2))
@@ -261,7 +261,7 @@ def test_a_prune_passes_over_what_others_hold(postgres: Place, clock: ManualCloc
     assert [view.id for view in queue.list_jobs()] == ["J2"]
 
 
-def test_a_prune_forgets_no_job_that_somebody_just_redrove(postgres: Any, clock: Any) -> None:
+def test_a_prune_forgets_no_job_that_somebody_just_redrove(postgres, clock) -> None:
     """What it found dead is looked at again under its lock: a job that was brought back is not forgotten."""
     queue, other = postgres.open(clock, ONE_TRY), postgres.open(clock, ONE_TRY)
     for number in (1, 2):
@@ -269,7 +269,7 @@ def test_a_prune_forgets_no_job_that_somebody_just_redrove(postgres: Any, clock:
         queue.fail(polled(queue).job_id, f"J{number}:1")
     find_dead = queue._store.dead
 
-    def find_and_be_late() -> Any:
+    def find_and_be_late():
         found = find_dead()
         other.redrive("J1", **WHO)
         return found
@@ -305,7 +305,7 @@ def test_an_opening_with_another_aging_locks_in_order(postgres: Place, clock: Ma
 
 
 @pytest.mark.parametrize("name", ["complete_many", "fail_many", "redrive_many"])
-def test_a_deadlock_with_a_stranger_is_tried_again(postgres: Any, clock: Any, name: Any) -> None:
+def test_a_deadlock_with_a_stranger_is_tried_again(postgres, clock, name) -> None:
     """Somebody else may lock in any order. If the server undoes our step for that, we take it once more."""
     queue = postgres.open(clock, ONE_TRY)
     queue.submit_many(["mail"] * 2)
@@ -358,7 +358,7 @@ def test_a_bulk_redrive_does_what_is_free_first(postgres: Place, clock: ManualCl
     assert [run_ats[job_id] for job_id in ("J1", "J20", "J3", "J4", "J19")] == [0, 160, 170, 180, 190]
 
 
-def test_a_bulk_redrive_says_what_it_did_when_others_never_let_go(postgres: Any, clock: Any) -> None:
+def test_a_bulk_redrive_says_what_it_did_when_others_never_let_go(postgres, clock) -> None:
     """The free ones are redriven; the error names the others, and asked again for them it redrives them."""
     queue = postgres.open(clock, ONE_TRY, busy_timeout_millis=50)
     for lease in [(queue.submit("mail"), polled(queue))[1] for _ in range(3)]:
@@ -370,7 +370,7 @@ def test_a_bulk_redrive_says_what_it_did_when_others_never_let_go(postgres: Any,
     assert [row.outcome for row in queue.redrive_many(["J2"], **WHO)] == ["done"]
 
 
-def test_two_bulk_redrives_at_once_are_two_batches(postgres: Any, clock: Any) -> None:
+def test_two_bulk_redrives_at_once_are_two_batches(postgres, clock) -> None:
     """The second one begins while the first has not ended, and waits for its number."""
     one, two = postgres.open(clock, ONE_TRY), postgres.open(clock, ONE_TRY)
     for lease in [(one.submit("mail"), polled(one))[1] for _ in range(2)]:
@@ -378,7 +378,7 @@ def test_two_bulk_redrives_at_once_are_two_batches(postgres: Any, clock: Any) ->
     thread = threading.Thread(target=lambda: two.redrive_many(["J2"], **WHO), daemon=True)
     record = one._store.record
 
-    def record_slowly(redrive: Any) -> None:
+    def record_slowly(redrive) -> None:
         record(redrive)
         thread.start()
         with stranger(postgres) as somebody:
@@ -390,7 +390,7 @@ def test_two_bulk_redrives_at_once_are_two_batches(postgres: Any, clock: Any) ->
     assert [one.redrives(job_id)[0].batch for job_id in ("J1", "J2")] == [1, 2]
 
 
-def test_a_batch_of_completions_waits_for_its_rows_and_then_sees_them(postgres: Any, clock: Any) -> None:
+def test_a_batch_of_completions_waits_for_its_rows_and_then_sees_them(postgres, clock) -> None:
     """While it waits for J2, that job is handed out again: its report is refused, and the others count."""
     queue = postgres.open(clock, POLICY)
     queue.submit_many(["mail"] * 4)

@@ -6,7 +6,7 @@ import re
 import sqlite3
 import sys
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -40,7 +40,7 @@ ONE_TRY = RetryPolicy(1, 1000, 60_000)
         "x.db",
     ],
 )
-def test_a_url_of_no_known_form_is_refused(url: Any, clock: ManualClock) -> None:
+def test_a_url_of_no_known_form_is_refused(url, clock: ManualClock) -> None:
     """The message names the forms."""
     with pytest.raises(ValueError, match=r"sqlite:///relative\.db"):
         open_queue(url, clock, POLICY)
@@ -49,7 +49,7 @@ def test_a_url_of_no_known_form_is_refused(url: Any, clock: ManualClock) -> None
 @pytest.mark.parametrize(
     "url", ["sqlite:///:memory:", "sqlite:///a\0b.db", "sqlite:///\udc80.db", "postgresql://h/\0"]
 )
-def test_a_url_that_could_never_be_a_store_is_refused(url: Any, clock: ManualClock) -> None:
+def test_a_url_that_could_never_be_a_store_is_refused(url, clock: ManualClock) -> None:
     """A ValueError that names the argument, whatever the database would say of it."""
     with pytest.raises(ValueError, match=r"^url: "):
         open_queue(url, clock, POLICY)
@@ -76,9 +76,7 @@ def test_a_relative_path_is_relative(
 @pytest.mark.parametrize(
     "option", [{"synchronous": "maybe"}, {"busy_timeout_millis": -1}, {"keep_finished": -1}]
 )
-def test_a_wrong_option_is_refused_before_a_file_is_made(
-    tmp_path: Path, option: Any, clock: ManualClock
-) -> None:
+def test_a_wrong_option_is_refused_before_a_file_is_made(tmp_path: Path, option, clock: ManualClock) -> None:
     """Nothing is left behind."""
     with pytest.raises(ValueError, match=next(iter(option))):
         open_queue(f"sqlite:///{tmp_path}/x.db", clock, POLICY, **option)
@@ -133,14 +131,14 @@ def test_a_new_store_opens_when_the_first_commit_is_due_for_upkeep(postgres, clo
         queue._database.write("DROP SCHEMA upkeep_at_once CASCADE", {})
 
 
-def databases(place: Place) -> Any:
+def databases(place: Place):
     """Return a function that makes connections to a place that run no queue."""
     if place.url.startswith("sqlite"):
         return lambda: SqliteDatabase(place.url.removeprefix("sqlite:///"))
     return lambda: PostgresDatabase(place.url, schema=place.options["schema"])
 
 
-def run_in(database: Any, *statements: Any) -> None:
+def run_in(database, *statements) -> None:
     """Run statements in one transaction."""
     database.begin()
     for statement in statements:
@@ -173,7 +171,7 @@ NEXT = (*schema.MIGRATIONS, ("CREATE TABLE extra (word TEXT)", "INSERT INTO extr
 BROKEN = (*schema.MIGRATIONS, ("CREATE TABLE broken (word TEXT)", "SELECT nothing FROM nowhere"))
 
 
-def version_of(place: Place) -> Any:
+def version_of(place: Place):
     """Return the version that a store has, and whether the two tables of the next version are there."""
     database = databases(place)()
     database.begin()
@@ -227,9 +225,7 @@ def test_a_store_that_stays_busy_is_an_error_within_bounds(sqlite: Place, clock:
 
 
 @pytest.mark.parametrize(("level", "number"), [("full", 2), ("normal", 1), ("off", 0)])
-def test_what_a_power_cut_may_take_is_chosen_when_opening(
-    tmp_path: Path, clock: Any, level: Any, number: Any
-) -> None:
+def test_what_a_power_cut_may_take_is_chosen_when_opening(tmp_path: Path, clock, level, number) -> None:
     """FULL by default: what is acknowledged is on disk."""
     options = {} if level == "full" else {"synchronous": level}
     with open_queue(f"sqlite:///{tmp_path}/x.db", clock, POLICY, **options) as queue:
@@ -308,7 +304,7 @@ def test_each_field_has_a_column_of_its_type(place, clock):
         assert types == {name: COLUMN_TYPES[name] for name in columns}
 
 
-def test_a_full_disk_is_a_store_error_and_nothing_is_lost(sqlite: Any) -> None:
+def test_a_full_disk_is_a_store_error_and_nothing_is_lost(sqlite) -> None:
     """The file may grow no more: submits are refused whole, and once there is room all goes on."""
     queue = sqlite.open(ManualClock(), RetryPolicy(3, 1000, 60_000))
     queue.submit("mail", "first")
@@ -335,9 +331,7 @@ def test_a_schema_name_that_sql_would_misread_is_refused(
         open_queue(postgres.url, clock, ONE_TRY, schema=name)
 
 
-def test_a_role_that_can_create_nothing_uses_a_store(
-    postgres: Any, clock: ManualClock, monkeypatch: Any
-) -> None:
+def test_a_role_that_can_create_nothing_uses_a_store(postgres, clock: ManualClock, monkeypatch) -> None:
     """It needs only the schema, its tables and its sequences; also for a migration that only changes rows."""
     owner, name = postgres.open(clock, POLICY)._database, postgres.options["schema"]
     role = f"{name}_worker"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 import threading
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -85,7 +85,7 @@ def test_admission_holds_for_all_objects_together(place: Place, clock: ManualClo
     assert sorted(answer for answer in answers if isinstance(answer, str)) == ["J1", "J2", "J3", "J4", "J5"]
 
 
-def test_a_double_release_frees_one_place(place: Any, clock: Any) -> None:
+def test_a_double_release_frees_one_place(place, clock) -> None:
     """With a limit of one: complete twice, fail, sweep; then one of five more jobs is handed out."""
     queue = place.open(clock, POLICY, limits=Limits(max_running_per_tenant=1))
     queue.submit("mail")
@@ -178,7 +178,7 @@ def test_readers_see_no_lease_that_is_over_while_others_sweep(place: Place, cloc
     assert [len(queues[0].history(f"J{number}")) for number in range(1, 41)] == [1] * 40
 
 
-def due_yet(queue: Any) -> Any:
+def due_yet(queue):
     """Return how many jobs have missed their deadline of 1000, and haven't been swept yet."""
     database = queue._database
     database.begin_reading()
@@ -187,7 +187,7 @@ def due_yet(queue: Any) -> Any:
     return found
 
 
-def with_deadlines(place: Place, clock: ManualClock, jobs: Any) -> Any:
+def with_deadlines(place: Place, clock: ManualClock, jobs):
     """Return a queue in which J1 runs, and so many jobs have just missed their deadlines."""
     queue = place.open(clock, POLICY)
     queue.submit("mail")
@@ -208,7 +208,7 @@ CALLS = {
 
 
 @pytest.mark.parametrize("call", CALLS)
-def test_a_call_about_one_job_sweeps_one_batch(place: Place, clock: ManualClock, call: Any) -> None:
+def test_a_call_about_one_job_sweeps_one_batch(place: Place, clock: ManualClock, call) -> None:
     """1,200 deadlines are due: it sweeps 500 of them, and answers what it would if it had swept all."""
     queue = with_deadlines(place, clock, 1200)
     CALLS[call](queue)
@@ -236,7 +236,7 @@ def test_threads_get_in_between_batches(
     queue = with_deadlines(place, clock, 1200)
     pause, renewed = type(queue._database).let_others_in, []
 
-    def let_others_in(database: Any) -> None:
+    def let_others_in(database) -> None:
         pause(database)
         if not any(thread.name == "renewing" for thread in threading.enumerate()):
             thread = threading.Thread(target=lambda: renewed.append(CALLS["renew"](queue)), name="renewing")
@@ -249,7 +249,7 @@ def test_threads_get_in_between_batches(
     assert len(renewed) == 1, "after the one full batch; the renewal swept the second"
 
 
-def test_processes_get_in_between_batches(sqlite: Any, clock: Any) -> None:
+def test_processes_get_in_between_batches(sqlite, clock) -> None:
     """While another process sweeps 10,000 deadlines, renewals are answered, again and again."""
     queue = with_deadlines(sqlite, clock, 10_000)
     child = started(sqlite, "sweep", now=1000)
@@ -264,9 +264,7 @@ def test_processes_get_in_between_batches(sqlite: Any, clock: Any) -> None:
 
 
 @pytest.mark.parametrize("end", ["CANCELLED", "DEAD"])
-def test_a_prune_lets_others_in(
-    place: Place, clock: ManualClock, monkeypatch: pytest.MonkeyPatch, end: Any
-) -> None:
+def test_a_prune_lets_others_in(place: Place, clock: ManualClock, monkeypatch: pytest.MonkeyPatch, end) -> None:
     """1,200 jobs are forgotten in three transactions, and all of them are counted."""
     queue = place.open(clock, RetryPolicy(1, 0, 0))
     submit_as(queue, end)
@@ -285,7 +283,7 @@ def test_a_prune_lets_others_in(
 
 
 @pytest.mark.parametrize("options", [{}, {"scheduler": WeightedBands()}], ids=["line", "lanes"])
-def test_a_pick_may_be_of_some_tenants_only(place: Any, clock: Any, options: Any) -> None:
+def test_a_pick_may_be_of_some_tenants_only(place, clock, options) -> None:
     """The best of theirs in the scheduler's order, of types that are open; others keep their place."""
     queue = place.open(clock, POLICY, **options)
     for tenant, type_ in (("a", "mail"), ("b", "mail"), ("c", "fax"), ("b", "fax"), ("b", "pdf")):
@@ -303,7 +301,7 @@ def test_a_pick_may_be_of_some_tenants_only(place: Any, clock: Any, options: Any
     assert [queue.view(job_id).status for job_id in ("J1", "J5")] == ["PENDING", "PENDING"]
 
 
-def test_a_lease_starts_after_the_wait_behind_a_sweep(place: Any, clock: Any) -> None:
+def test_a_lease_starts_after_the_wait_behind_a_sweep(place, clock) -> None:
     """Each wait for the lock takes 1.0 s here, and a poll that has swept must wait once more."""
     queue = place.open(clock, POLICY)
     queue.submit("mail", run_at_millis=1)
@@ -312,7 +310,7 @@ def test_a_lease_starts_after_the_wait_behind_a_sweep(place: Any, clock: Any) ->
     assert queue.poll("w", 500).lease_until == clock.now() + 500
 
 
-def test_a_steady_stream_of_due_jobs_does_not_keep_a_poll_waiting(place: Any) -> None:
+def test_a_steady_stream_of_due_jobs_does_not_keep_a_poll_waiting(place) -> None:
     """Whenever the poll looks, another job has just become due; it takes its job after a few rounds."""
     queue, other = place.open(SystemClock(), POLICY), place.open(ManualClock(), POLICY)
     begin, begun = queue._database.begin, list[str]()

@@ -55,7 +55,7 @@ def test_a_thread_that_waits_for_a_lock_holds_up_no_other(postgres: Place) -> No
 @pytest.mark.store
 @pytest.mark.parametrize("options", [{}, {"scheduler": WeightedBands()}], ids=["strict", "bands"])
 @pytest.mark.slow
-def test_eight_threads_do_each_job_once(postgres: Place, options: Any) -> None:
+def test_eight_threads_do_each_job_once(postgres: Place, options) -> None:
     """Over several connections; a subscriber who comes in the middle hears all that happens from then on."""
     queue: Any = postgres.open(SystemClock(), POLICY, **options)
     ids, events, is_first = queue.submit_many(["mail"] * 120), list[Any](), threading.Lock()
@@ -124,7 +124,7 @@ def break_at(queue: JobQueue, at: int) -> None:
     database, count = queue._database, itertools.count(1)  # type: ignore[attr-defined]
 
     class Breaking:
-        def __getattr__(self, name: str) -> Any:
+        def __getattr__(self, name: str):
             if name in {"read", "write", "write_last", "commit"} and next(count) == at:
                 raise StoreError("the disk is full")
             return getattr(database, name)
@@ -132,7 +132,7 @@ def break_at(queue: JobQueue, at: int) -> None:
     queue._session.database = Breaking()  # type: ignore[attr-defined]
 
 
-def shown(queue: JobQueue) -> Any:
+def shown(queue: JobQueue):
     """Return all jobs and figures: ids may have gaps here."""
     return queue.list_jobs(), queue.stats()
 
@@ -227,7 +227,7 @@ def test_a_worker_outlives_a_restart_of_the_server(postgres: Place) -> None:
 
 
 @pytest.mark.store
-def test_without_any_notice_a_worker_finds_its_jobs(postgres: Place, monkeypatch: Any) -> None:
+def test_without_any_notice_a_worker_finds_its_jobs(postgres: Place, monkeypatch) -> None:
     """A pooler in transaction mode passes none on: the worker polls now and then in any case."""
 
     def deaf(_database: PostgresDatabase, millis: int) -> bool:

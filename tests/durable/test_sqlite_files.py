@@ -8,7 +8,7 @@ import shutil
 import sqlite3
 from contextlib import ExitStack
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -21,19 +21,19 @@ if TYPE_CHECKING:
     from tests.databases import Place
 
 
-def taken_away(file: Any) -> None:
+def taken_away(file) -> None:
     """Delete a file."""
     file.unlink()
 
 
-def replaced(file: Any) -> None:
+def replaced(file) -> None:
     """Put another file of the same content in the place of a file."""
     copy = file.with_suffix(".copy")
     shutil.copy(file, copy)
     copy.replace(file)
 
 
-def moved_behind_a_link(file: Any) -> None:
+def moved_behind_a_link(file) -> None:
     """Move a file, and put a link to it in its place."""
     file.rename(file.with_suffix(".moved"))
     file.symlink_to(file.with_suffix(".moved"))
@@ -44,7 +44,7 @@ def moved_behind_a_link(file: Any) -> None:
 @pytest.mark.parametrize("harm", [taken_away, replaced, moved_behind_a_link])
 @pytest.mark.parametrize("is_quiet", [False, True], ids=["new folder", "quiet folder"])
 def test_a_file_that_is_no_longer_there_acknowledges_nothing(
-    sqlite: Place, clock: ManualClock, harm: Any, part: Any, *, is_quiet: bool
+    sqlite: Place, clock: ManualClock, harm, part, *, is_quiet: bool
 ) -> None:
     """A deleted file can still be written to, and all of it is lost: submit and view are refused instead.
 
@@ -69,7 +69,7 @@ def test_a_file_that_is_no_longer_there_acknowledges_nothing(
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows lets nobody delete a file that is in use")
 @pytest.mark.parametrize("harm", [taken_away, replaced])
-def test_a_file_that_goes_before_its_commit_is_missed_at_that_commit(sqlite: Place, harm: Any) -> None:
+def test_a_file_that_goes_before_its_commit_is_missed_at_that_commit(sqlite: Place, harm) -> None:
     """It would go into a file that nobody will find: nothing is acknowledged."""
     path = Path(sqlite.url.removeprefix("sqlite:///"))
     database = SqliteDatabase(str(path))

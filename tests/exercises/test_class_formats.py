@@ -9,7 +9,6 @@ import re
 from dataclasses import replace
 from html.parser import HTMLParser
 from pathlib import Path
-from typing import Any
 from xml.etree.ElementTree import fromstring
 
 import nbformat
@@ -187,7 +186,7 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
 
 
 @pytest.mark.parametrize("written", [json.dumps, str])
-def test_of_a_hidden_check_a_learner_sees_the_family_only(written: Any) -> None:
+def test_of_a_hidden_check_a_learner_sees_the_family_only(written) -> None:
     """Its input is in no trace, no value, no line, no diagnosis; and nothing says that all passed."""
     first, second = EXERCISE.checks[0], replace(EXERCISE.checks[1], hidden="any kin")
     kept = "payload-7281"
@@ -217,7 +216,7 @@ def jobkit_notebook(*words: object) -> Said:
     return CliRunner().invoke(command, [str(word) for word in words], catch_exceptions=False)
 
 
-def reads(text: str) -> Any:
+def reads(text: str):
     """Return a notebook as nbformat reads it."""
     return nbformat.reads(text, as_version=4)  # type: ignore[no-untyped-call]
 

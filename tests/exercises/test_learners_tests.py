@@ -268,7 +268,7 @@ def right_queue() -> RemoteObjects:
     return RemoteObjects(SUBJECTS.rights["right_queue"], SUBJECTS.methods)
 
 
-def asks(remote: RemoteObjects, number: int | None, name: str, *args: Any, **options: Any) -> dict[str, Any]:
+def asks(remote: RemoteObjects, number: int | None, name: str, *args, **options) -> dict[str, Any]:
     """One request as it comes over the pipe."""
     return remote.serve({"kind": "asks", "name": name, "value": pack([number, args, options])})
 

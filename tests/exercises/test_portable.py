@@ -36,14 +36,14 @@ def reached(last: str | None = None, **exercises: ExerciseProgress) -> None:
     progress.write()
 
 
-def saved(**exercises: Any) -> dict[str, Any]:
+def saved(**exercises) -> dict[str, Any]:
     exercises = {
         name: asdict(one) if isinstance(one, ExerciseProgress) else one for name, one in exercises.items()
     }
     return {"version": VERSION, "last": None, "exercises": exercises}
 
 
-def elsewhere(content: Any) -> None:
+def elsewhere(content) -> None:
     FILE.write_text(content if isinstance(content, str) else json.dumps(content), encoding="utf-8")
 
 
@@ -103,7 +103,7 @@ def test_taking_in_twice_changes_nothing_more() -> None:
     ],
     ids=lambda one: str(one)[:40],
 )
-def test_a_broken_or_made_up_file_is_refused_whole(content: Any, says: str) -> None:
+def test_a_broken_or_made_up_file_is_refused_whole(content, says: str) -> None:
     """One line, code 2, and what is here stays byte for byte."""
     reached("ex03_tokens", ex03_tokens=THEIRS)
     before = Path("answers/progress.json").read_bytes()

@@ -6,7 +6,6 @@ import sys
 import time
 from contextlib import closing
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -51,7 +50,7 @@ def test_a_marked_process_is_ended_wherever_it_went(ended: list[int]) -> None:
 
 
 @pytest.mark.parametrize("root", [0, 1, -1, os.getpid()], ids=["0", "1", "-1", "own"])
-def test_a_root_that_is_no_answer_is_refused(ended: list[int], root: Any) -> None:
+def test_a_root_that_is_no_answer_is_refused(ended: list[int], root) -> None:
     """Everything descends from the first process: such a root must never be hunted."""
     with pytest.raises(ValueError, match="is not that of an answer"):
         process_tree.end_process_tree("a mark that nobody has", root)

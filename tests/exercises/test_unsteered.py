@@ -4,7 +4,6 @@ import re
 import sys
 import time
 from pathlib import PurePosixPath
-from typing import Any
 
 import pytest
 
@@ -52,7 +51,7 @@ def starts(monkeypatch: pytest.MonkeyPatch) -> list[float]:
     spent: list[float] = []
 
     class Timed(AnswerProcess):
-        def __init__(self, *args: Any) -> None:
+        def __init__(self, *args) -> None:
             before = time.monotonic()
             super().__init__(*args)
             spent.append(time.monotonic() - before)
@@ -255,7 +254,7 @@ def test_no_answer_passes_on_a_python_where_the_race_finder_is_blind(monkeypatch
     """A right answer gets no verdict there, and the report says why."""
     meet = Case.meet
 
-    def blind(case: Case, ask: str, *args: Any) -> Any:
+    def blind(case: Case, ask: str, *args):
         reply = meet(case, ask, *args)
         return reply | {"blind": [*reply["blind"], "reading an item"]} if ask == "begin" else reply
 

@@ -42,12 +42,12 @@ class Given(Access):
 class Api:
     """The API of one queue."""
 
-    def __init__(self, store: Any, clock: Any, **options: Any) -> None:
+    def __init__(self, store, clock, **options) -> None:
         self.serve(store, clock, **options)
         self.app = create_app({"TESTING": True}, self.service)
         self.client = self.app.test_client()
 
-    def serve(self, store: Any, clock: Any, **options: Any) -> None:
+    def serve(self, store, clock, **options) -> None:
         """Serve another queue from now on."""
         self.store = store
         # Nothing sweeps here, so on a real clock /healthz would report an outage after 30 s.
@@ -57,7 +57,7 @@ class Api:
             self.app.extensions["service"] = self.service
             self.client = self.app.test_client()
 
-    def ask(self, method: str, path: str, token: str | None, **more: Any) -> TestResponse:
+    def ask(self, method: str, path: str, token: str | None, **more) -> TestResponse:
         """Return the answer; every answer of the API is strict JSON, and none is a fault."""
         headers = dict(more.pop("headers", {}))
         if token is not None:
@@ -69,7 +69,7 @@ class Api:
         assert "Traceback" not in answer.text
         return answer
 
-    def post(self, path: str, token: str, body: Any = None, **more: Any) -> TestResponse:
+    def post(self, path: str, token: str, body=None, **more) -> TestResponse:
         """Post a body: bytes as they are, anything else as JSON."""
         sent = body if isinstance(body, bytes) else json.dumps({} if body is None else body).encode()
         return self.ask("POST", path, token, data=sent, content_type="application/json", **more)
@@ -77,17 +77,17 @@ class Api:
     def get(self, path: str, token: str = "operator") -> TestResponse:  # noqa: S107 - the name of a role
         return self.ask("GET", path, token)
 
-    def submit(self, tenant: str = "default", **asked: Any) -> str:
+    def submit(self, tenant: str = "default", **asked) -> str:
         answer = self.post("/jobs", f"producer:{tenant}", {"type": "mail", **asked})
         assert answer.status_code == 201, answer.text
         return str(answer.json["jobId"])  # type: ignore[index]
 
-    def claim(self, token: str = "worker", **asked: Any) -> list[dict[str, Any]]:  # noqa: S107
+    def claim(self, token: str = "worker", **asked) -> list[dict[str, Any]]:  # noqa: S107
         answer = self.post("/leases/claim", token, {"workerId": "w", "leaseMillis": 1000, **asked})
         assert answer.status_code == 200, answer.text
         return list(answer.json["leases"])  # type: ignore[index]
 
-    def dump(self) -> Any:
+    def dump(self):
         """Return all that can be seen of the queue."""
         jobs = [job.id for job in self.store.list_jobs(limit=1000)]
         last = max((int(job_id[1:]) for job_id in jobs), default=0)
@@ -138,7 +138,7 @@ class Facade:
         self.shared.app.extensions["service"] = self.service
         return self.shared
 
-    def __getattr__(self, name: str) -> Any:
+    def __getattr__(self, name: str):
         role = next((role for role, names in self.ROLES.items() if name in names), None)
         if role is not None:
             return getattr(self.api.client_of(role), name)
@@ -146,14 +146,14 @@ class Facade:
             return getattr(self.api.client_of("operator"), name)
         return getattr(self.api.store, name)  # what the API does not have: sweep, next_up, why_not, stats
 
-    def submit(self, *args: Any, tenant: str = "default", **named: Any) -> str:
+    def submit(self, *args, tenant: str = "default", **named) -> str:
         return self.api.client_of(f"producer:{tenant}").submit(*args, **named)
 
-    def submit_once(self, *args: Any, tenant: str = "default", **named: Any) -> Any:
+    def submit_once(self, *args, tenant: str = "default", **named):
         return self.api.client_of(f"producer:{tenant}").submit_once(*args, **named)
 
 
-def served(time: Any, policy: RetryPolicy, **options: Any) -> Facade:
+def served(time, policy: RetryPolicy, **options) -> Facade:
     """Return a queue in memory that is reached over HTTP."""
     shared().serve(JobQueue(time, policy, **options), time)
     return Facade(shared(), shared().service)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -43,7 +43,7 @@ def make_store(
         return
     places = []
 
-    def make(time: Any, policy: RetryPolicy, **options: Any) -> JobQueue:
+    def make(time, policy: RetryPolicy, **options) -> JobQueue:
         places.append(sqlite_place(tmp_path_factory.mktemp("sqlite")))
         return places[-1].open(time, policy, **options)
 

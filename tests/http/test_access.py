@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import stat
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 from click.testing import CliRunner
@@ -74,7 +74,7 @@ def test_tokens_that_nobody_configured_are_made_once(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("text", ["", "nonsense"])
-def test_a_broken_file_of_own_tokens_is_no_reason_to_let_others_in(tmp_path: Path, text: Any) -> None:
+def test_a_broken_file_of_own_tokens_is_no_reason_to_let_others_in(tmp_path: Path, text) -> None:
     """The board does not start, and names the file."""
     (tmp_path / "tokens.toml").write_text(text)
     with pytest.raises(TokenFileError, match=r"tokens\.toml"):
@@ -103,7 +103,7 @@ GOOD = token_table("w", Role.WORKER, None, "token")
         GOOD.replace('name = "w"\n', ""),
     ],
 )
-def test_a_bad_file_says_what_is_wrong(tmp_path: Path, text: Any) -> None:
+def test_a_bad_file_says_what_is_wrong(tmp_path: Path, text) -> None:
     """In one line with its name, and nobody is let in."""
     path = tmp_path / "tokens.toml"
     path.write_text(text)
@@ -124,7 +124,7 @@ def test_a_bad_file_says_what_is_wrong(tmp_path: Path, text: Any) -> None:
         ("boss", "*", "Invalid value"),
     ],
 )
-def test_a_token_that_makes_no_sense_is_not_made(role: Any, tenants: Any, words: Any) -> None:
+def test_a_token_that_makes_no_sense_is_not_made(role, tenants, words) -> None:
     """A producer has one tenant; names are not blank."""
     result = CliRunner().invoke(main, ["token", "--name", "x", "--role", role, "--tenants", tenants])
     assert result.exit_code == 2

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from jobqueue import AdmissionError, JobQueue, Limits, ManualClock, RetryPolicy, StoreError
@@ -15,7 +13,7 @@ from webui.api.problems import problem_of
 
 
 @pytest.mark.stores_behind
-def test_the_same_request_twice_makes_one_job(api: Any) -> None:
+def test_the_same_request_twice_makes_one_job(api) -> None:
     """201, then 200 with replayed true; other content is a 409 that tells no payload; J1 is as it was."""
     asked = {"type": "mail", "payload": "secret one", "requestKey": "k"}
     answers = [api.post("/jobs", "producer:default", asked) for _ in range(2)]
@@ -44,7 +42,7 @@ def test_the_same_request_twice_makes_one_job(api: Any) -> None:
         ([None], ["null"], False),
     ],
 )
-def test_a_request_key_is_bound_to_nested_values(api: Api, one: Any, other: Any, same: Any) -> None:
+def test_a_request_key_is_bound_to_nested_values(api: Api, one, other, same) -> None:
     """The order of names does not matter; every value does, and so does how a number was written."""
     api.submit(payload=one, requestKey="k")
     answer = api.post("/jobs", "producer:default", {"type": "mail", "payload": other, "requestKey": "k"})
@@ -52,7 +50,7 @@ def test_a_request_key_is_bound_to_nested_values(api: Api, one: Any, other: Any,
 
 
 @pytest.mark.stores_behind
-def test_digits_stay_as_they_were_sent(api: Any) -> None:
+def test_digits_stay_as_they_were_sent(api) -> None:
     """Through the queue and back: no number becomes another one."""
     text = '{"id":1970670598291982290,"x":9007199254740993,"d":0.1,"e":1e2,"f":1.50,"g":-0.0,"t":[1E+5]}'
     sent = b'{"type": "mail", "payload": ' + text.encode() + b"}"
@@ -79,7 +77,7 @@ def test_digits_stay_as_they_were_sent(api: Any) -> None:
     ids=lambda text: ascii(text[:40]),  # pytest puts the id into the environment, which is small on Windows
 )
 @pytest.mark.stores_behind
-def test_text_goes_through_unchanged(api: Any, text: Any) -> None:
+def test_text_goes_through_unchanged(api, text) -> None:
     """As payload, checkpoint, result and error."""
     api.submit(payload=text)
     (lease,) = api.claim()
@@ -91,7 +89,7 @@ def test_text_goes_through_unchanged(api: Any, text: Any) -> None:
     assert (reported["payload"], reported["job"]["result"]) == (text, text)
 
 
-def test_a_payload_can_be_elsewhere(api: Any) -> None:
+def test_a_payload_can_be_elsewhere(api) -> None:
     """The worker gets the reference beside an empty payload; one cannot have both."""
     api.submit(payloadRef="s3://bucket/key")
     assert [(lease["payload"], lease["payloadRef"]) for lease in api.claim()] == [("", "s3://bucket/key")]
@@ -117,7 +115,7 @@ def test_a_payload_can_be_elsewhere(api: Any) -> None:
         (5.0, 5),
     ],
 )
-def test_an_instant_is_the_same_however_it_is_written(api: Api, reported: Any, instant: Any) -> None:
+def test_an_instant_is_the_same_however_it_is_written(api: Api, reported, instant) -> None:
     """Milliseconds or ISO 8601 with an offset: the queue gets one integer."""
     api.submit(runAt=reported)
     assert api.store.view("J1").next_run_at == instant
@@ -131,7 +129,7 @@ def test_an_instant_is_the_same_however_it_is_written(api: Api, reported: Any, i
         "20260329T013000Z", "now", "1774740600000", "2026-03-29T01:30:00 Z", "\u0662026-03-29T01:30:00Z",
     ],
 )  # fmt: skip
-def test_an_instant_without_an_offset_is_no_instant(api: Any, reported: Any) -> None:
+def test_an_instant_without_an_offset_is_no_instant(api, reported) -> None:
     """Nobody guesses a zone; a leap second is nothing that the clock has."""
     answer = api.post("/jobs", "producer:default", {"type": "mail", "runAt": reported})
     assert (answer.status_code, answer.json["field"]) == (400, "runAt")
@@ -152,7 +150,7 @@ def test_a_deadline_survives_retry_and_redrive(api: Api, clock: ManualClock) -> 
         api.post(f"/jobs/{job_id}/cancel", "operator")
 
 
-def test_a_full_queue_says_when_to_come_again(clock: Any) -> None:
+def test_a_full_queue_says_when_to_come_again(clock) -> None:
     """429, with Retry-After in seconds; a replay is answered all the same."""
     api = Api(JobQueue(clock, RetryPolicy(3, 0, 0), limits=Limits(max_queued=1)), clock)
     api.submit(requestKey="k")
@@ -166,11 +164,11 @@ def test_a_full_queue_says_when_to_come_again(clock: Any) -> None:
     "error", [StoreError("the disk is full"), AdmissionError("full", retry_after_millis=2500)]
 )
 def test_a_store_that_fails_is_a_503_and_a_fault_is_no_page(
-    api: Any, monkeypatch: pytest.MonkeyPatch, error: Any
+    api, monkeypatch: pytest.MonkeyPatch, error
 ) -> None:
     """With words for the caller, and a time after which to try again."""
 
-    def broken(**_: Any) -> None:
+    def broken(**_) -> None:
         raise error
 
     monkeypatch.setattr(api.store, "submit", broken)
@@ -184,7 +182,7 @@ def test_a_store_that_fails_is_a_503_and_a_fault_is_no_page(
 
 
 @pytest.mark.stores_behind
-def test_a_completion_that_is_sent_again_is_answered_again(api: Any, clock: Any) -> None:
+def test_a_completion_that_is_sent_again_is_answered_again(api, clock) -> None:
     """The acknowledgement was lost: the exact repeat is 200, at any time; anything else is what it was."""
     api.submit(), api.submit()
     api.claim(limit=2)
@@ -200,7 +198,7 @@ def test_a_completion_that_is_sent_again_is_answered_again(api: Any, clock: Any)
 
 
 @pytest.mark.stores_behind
-def test_an_empty_result_and_none_are_two(api: Any) -> None:
+def test_an_empty_result_and_none_are_two(api) -> None:
     """So the repeat has to be exact."""
     api.submit()
     api.claim()
@@ -210,7 +208,7 @@ def test_an_empty_result_and_none_are_two(api: Any) -> None:
 
 
 @pytest.mark.stores_behind
-def test_a_zombie_is_told_why(api: Any, clock: Any) -> None:
+def test_a_zombie_is_told_why(api, clock) -> None:
     """409 with the reason; the present holder's job is untouched."""
     api.submit()
     api.claim()
@@ -225,7 +223,7 @@ def test_a_zombie_is_told_why(api: Any, clock: Any) -> None:
     assert api.store.view("J1").worker_id == "other"
 
 
-def test_a_fail_can_be_for_good_and_never_fails(api: Any) -> None:
+def test_a_fail_can_be_for_good_and_never_fails(api) -> None:
     """Whatever the error text holds, it is recorded."""
     api.submit()
     api.claim()

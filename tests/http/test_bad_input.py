@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -51,7 +51,7 @@ NOT_JSON = {
 
 @pytest.mark.parametrize("body", NOT_JSON.values(), ids=NOT_JSON)
 @pytest.mark.parametrize("path", ["/jobs", "/jobs/J1/complete"])
-def test_what_is_not_the_json_that_is_meant_is_a_400(api: Any, body: Any, path: Any) -> None:
+def test_what_is_not_the_json_that_is_meant_is_a_400(api, body, path) -> None:
     """Before the queue has seen anything of it; a completion is not lost by it, for it can be sent again."""
     api.submit()
     (lease,) = api.claim()
@@ -65,7 +65,7 @@ def test_what_is_not_the_json_that_is_meant_is_a_400(api: Any, body: Any, path: 
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
-def test_a_body_that_powershell_saved_is_read(api: Any, encoding: str) -> None:
+def test_a_body_that_powershell_saved_is_read(api, encoding: str) -> None:
     answer = api.post("/jobs", "producer:default", '{"type": "fax", "payload": "Zoë"}'.encode(encoding))
     assert answer.status_code == 201
     assert [lease["payload"] for lease in api.claim()] == ["Zoë"]
@@ -123,7 +123,7 @@ FIELDS = [
         ("1e300", 422),
     ],
 )
-def test_a_number_is_judged_by_its_digits(api: Any, digits: Any, status: Any) -> None:
+def test_a_number_is_judged_by_its_digits(api, digits, status) -> None:
     """Not by the double that comes nearest, and however far away its exponent is."""
     body = b'{"type": "mail", "priority": %s}' % digits.encode()
     answer = api.post("/jobs", "producer:default", body)
@@ -131,7 +131,7 @@ def test_a_number_is_judged_by_its_digits(api: Any, digits: Any, status: Any) ->
 
 
 @pytest.mark.parametrize(("field", "value", "status"), FIELDS, ids=lambda value: f"{value!a:.30}")
-def test_a_bad_field_is_named(api: Any, field: Any, value: Any, status: Any) -> None:
+def test_a_bad_field_is_named(api, field, value, status) -> None:
     """400 for a wrong type, 422 for a value that the queue refuses; the next id is not used up."""
     answer = api.post("/jobs", "producer:default", {"type": "mail", field: value})
     assert answer.status_code == status, answer.text
@@ -143,7 +143,7 @@ def test_a_bad_field_is_named(api: Any, field: Any, value: Any, status: Any) -> 
 @pytest.mark.parametrize(
     "name", ["runat", "run_at", "Type", "", "\0", "\ud800", "x" * 100_000], ids=lambda n: f"{n!a:.12}"
 )
-def test_a_field_that_nobody_knows_is_a_400(api: Any, name: Any) -> None:
+def test_a_field_that_nobody_knows_is_a_400(api, name) -> None:
     """A slip of the pen is not passed over in silence."""
     answer = api.post("/jobs", "producer:default", {"type": "mail", name: 1})
     assert answer.status_code == 400
@@ -174,7 +174,7 @@ BAD_QUERIES = [
 
 @pytest.mark.parametrize("query", BAD_QUERIES, ids=lambda query: query[:20])
 @pytest.mark.parametrize("path", ["/jobs", "/dlq"])
-def test_a_bad_query_is_a_400(api: Api, query: Any, path: Any) -> None:
+def test_a_bad_query_is_a_400(api: Api, query, path) -> None:
     """Numbers out of bounds, words, repetitions, unknown names: refused, with the field's name."""
     answer = api.get(f"{path}?{query}")
     assert answer.status_code == 400, answer.text
@@ -194,7 +194,7 @@ def test_an_empty_id_is_a_404_in_the_words_of_the_api(api: Api, path: str) -> No
 
 @pytest.mark.parametrize("job_id", ["J0", "J01", "j1", "J1 ", "J" + "9" * 300, "%00", "..", "%F0%9F%A7%9F"])
 @pytest.mark.parametrize("verb", ["", "/cancel", "/complete"])
-def test_an_id_that_is_none_is_a_404(api: Api, job_id: str, verb: Any) -> None:
+def test_an_id_that_is_none_is_a_404(api: Api, job_id: str, verb) -> None:
     """Like any other id that is not there."""
     api.submit()
     token = "worker" if verb == "/complete" else "operator"
@@ -222,7 +222,7 @@ def test_an_id_that_is_none_is_a_404(api: Api, job_id: str, verb: Any) -> None:
         (2, 409),
     ],
 )
-def test_only_the_generation_of_the_lease_counts(api: Any, path: Any, value: Any, status: Any) -> None:
+def test_only_the_generation_of_the_lease_counts(api, path, value, status) -> None:
     """While J1 runs at generation 1, nothing else is let through, and J1 runs on as it was."""
     api.submit()
     api.claim(leaseMillis=60_000)

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
 
-def error_of(call: Any) -> Any:
+def error_of(call):
     with pytest.raises(Exception) as caught:  # noqa: PT011 - which one is compared
         call()
     return caught.value
@@ -118,14 +118,14 @@ def test_a_report_always_fits(api: Api) -> None:
 
 
 @pytest.mark.parametrize(("token", "verb"), [("nobody", "poll"), ("producer:a", "poll")])
-def test_a_token_that_may_not_is_a_permission_error(api: Api, token: Any, verb: Any) -> None:
+def test_a_token_that_may_not_is_a_permission_error(api: Api, token, verb) -> None:
     """Trying again would not help, so it is none of the queue's own errors."""
     with pytest.raises(PermissionError):
         getattr(api.client_of(token), verb)("w", 1000)
 
 
 @contextmanager
-def answering(*parts: Any) -> Iterator[Any]:
+def answering(*parts) -> Iterator[Any]:
     """Answer every connection with some bytes, or with silence, in a thread."""
     with closing(socket.create_server(("127.0.0.1", 0))) as server:
         over = threading.Event()
@@ -165,7 +165,7 @@ def answering(*parts: Any) -> Iterator[Any]:
     ],
     ids=["silence", "no HTTP", "empty", "no JSON", "no object", "cut off", "a gateway", "a fault"],
 )
-def test_whatever_the_other_end_does_is_a_store_error_in_time(parts: Any) -> None:
+def test_whatever_the_other_end_does_is_a_store_error_in_time(parts) -> None:
     """Nobody knows then whether the request arrived; the caller hears it within the bound."""
     with answering(*parts) as url, pytest.raises(StoreError):
         QueueClient(url, "token", timeout=0.3).complete("J1", "J1:1")
@@ -192,7 +192,7 @@ def test_an_answer_that_never_came_says_that_it_may_have_been_done() -> None:
 
 
 @pytest.mark.parametrize("url", ["", "127.0.0.1:8000", "ftp://x/", "http://", "file:///etc/passwd"])
-def test_an_address_that_is_none_is_refused_at_once(url: Any) -> None:
+def test_an_address_that_is_none_is_refused_at_once(url) -> None:
     """Before anything is asked."""
     with pytest.raises(ValueError, match="url"):
         QueueClient(url, "token")
@@ -204,7 +204,7 @@ def test_a_worker_works_over_a_real_connection(api: Api) -> None:
         api.submit(payload=f"job {number}", requestKey=str(number))
     seen = []
 
-    def handler(context: Any) -> Any:
+    def handler(context):
         assert context.checkpoint("half")
         seen.append(context.lease.payload)
         return "done"

@@ -1,7 +1,6 @@
 """Generated requests get a described answer, never a server error."""
 
 import json
-from typing import Any
 
 import pytest
 import schemathesis
@@ -48,7 +47,7 @@ PATHS = {
     good=st.booleans(),
 )
 @pytest.mark.slow
-def test_no_object_is_a_fault(path: Any, reported: Any, good: Any) -> None:
+def test_no_object_is_a_fault(path, reported, good) -> None:
     """Any object to any operation: done, or a problem; a refused one has changed nothing."""
     api = fresh()
     api.submit()
@@ -66,7 +65,7 @@ def test_no_object_is_a_fault(path: Any, reported: Any, good: Any) -> None:
 @settings(max_examples=300)
 @given(st.binary(max_size=60) | st.text(max_size=60).map(lambda text: text.encode("utf-8", "surrogatepass")))
 @pytest.mark.slow
-def test_no_bytes_are_a_fault(body: Any) -> None:
+def test_no_bytes_are_a_fault(body) -> None:
     """Whatever they are."""
     assert fresh().post("/jobs", "producer:default", body).status_code in {400, 422}
 
@@ -77,9 +76,7 @@ described = schemathesis.openapi.from_dict(DOCUMENT)
 @pytest.mark.parametrize(("method", "path", "operation"), OPERATIONS, ids=lambda value: str(value)[:40])
 @pytest.mark.parametrize("examples", [6, pytest.param(60, marks=pytest.mark.long)])
 @pytest.mark.slow
-def test_whatever_fits_the_description_is_answered_as_described(
-    method: Any, path: Any, operation: Any, examples: int
-) -> None:
+def test_whatever_fits_the_description_is_answered_as_described(method, path, operation, examples: int) -> None:
     """Drawn requests, right ones and wrong ones: never a fault, always a described answer."""
 
     @settings(max_examples=examples, suppress_health_check=list(HealthCheck))
@@ -88,7 +85,7 @@ def test_whatever_fits_the_description_is_answered_as_described(
         | described[path][method.upper()].as_strategy(generation_mode=schemathesis.GenerationMode.NEGATIVE),
         job_id=st.sampled_from(["J1", "J2", "J3", "J4", "J5", None]),
     )
-    def drawn(case: Any, job_id: Any) -> None:
+    def drawn(case, job_id) -> None:
         api = busy()
         if job_id is not None and "job_id" in path:
             case.path_parameters = {**(case.path_parameters or {}), "job_id": job_id}

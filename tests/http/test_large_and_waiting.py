@@ -68,7 +68,7 @@ def test_a_job_that_no_answer_has_room_for_fails_with_the_reason(api: Api, lette
 
 
 @pytest.mark.slow
-def test_a_list_of_jobs_with_large_results_has_shorter_pages(api: Any) -> None:
+def test_a_list_of_jobs_with_large_results_has_shorter_pages(api) -> None:
     """Every job is on one of them, and each page fits."""
     for _ in range(5):
         api.store.submit("mail")
@@ -94,7 +94,7 @@ def test_a_job_that_is_larger_than_any_answer_is_refused_to_be_shown(api: Api) -
 
 
 @pytest.mark.parametrize("verb", ["complete", "renew", "submit"])
-def test_a_body_that_is_too_large_is_not_even_sent(api: Any, verb: Any) -> None:
+def test_a_body_that_is_too_large_is_not_even_sent(api, verb) -> None:
     """The server would stop reading it, and the client would take that for a line that broke, and try again."""
     api.store.submit("mail")
     lease = api.store.poll("w", 1000)
@@ -112,7 +112,7 @@ def test_a_body_that_is_too_large_is_not_even_sent(api: Any, verb: Any) -> None:
     assert sent == []
 
 
-def problems(answer: Any) -> Any:
+def problems(answer):
     """Return the status of an answer, and job or problem's status of each row."""
     rows = answer.json["rows"]
     return answer.status_code, [row["jobId"] or row["problem"]["status"] for row in rows]
@@ -178,7 +178,7 @@ def test_a_job_of_another_tenant_is_unknown(api: Api) -> None:
     ],
 )
 def test_a_wrong_type_or_too_much_refuses_the_whole_request(
-    api: Api, path: str, token: str, body: Any, status: int
+    api: Api, path: str, token: str, body, status: int
 ) -> None:
     """Before anything happens."""
     api.submit()
@@ -193,7 +193,7 @@ A_LONG_TIME = 30_000
 
 
 @contextmanager
-def served(**options: Any) -> Iterator[tuple[JobQueue, Api, int]]:
+def served(**options) -> Iterator[tuple[JobQueue, Api, int]]:
     """Serve a queue over a real connection; yield it, its API and the port."""
     queue = JobQueue(SystemClock(), RetryPolicy(3, 1000, 60_000))
     api, sock = Api(queue, SystemClock(), **options), listen("127.0.0.1", None, defaults=())
@@ -279,7 +279,7 @@ def test_a_client_never_waits_past_its_own_timeout() -> None:
     """An answer that came after it would lose the jobs in it; so it asks for half of that time at most."""
     asked = list[Any]()
 
-    def send(_method: str, _path: str, body: bytes | None, _headers: Any) -> tuple[int, bytes]:
+    def send(_method: str, _path: str, body: bytes | None, _headers) -> tuple[int, bytes]:
         asked.append(json.loads(body or b""))
         return 200, b'{"leases": []}'
 

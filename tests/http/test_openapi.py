@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from typing import Any
 
 import pytest
 from jsonschema import Draft202012Validator  # type: ignore[import-untyped]
@@ -23,7 +22,7 @@ OPERATIONS = [
 TOKENS = {"producer": "producer:default", "worker": "worker", "operator": "operator"}
 
 
-def checked(answer: Any, path: Any, method: Any) -> None:
+def checked(answer, path, method) -> None:
     """Refuse an answer that the description does not know, or describes otherwise."""
     reported = DOCUMENT["paths"][path][method]["responses"]
     assert str(answer.status_code) in reported, (
@@ -37,7 +36,7 @@ def checked(answer: Any, path: Any, method: Any) -> None:
         Draft202012Validator(schema).validate(answer.json)
 
 
-def token_for(operation: Any) -> Any:
+def token_for(operation):
     roles = (
         operation.get("description", "For a token of the role operator.")
         .split("role ")[1]
@@ -47,7 +46,7 @@ def token_for(operation: Any) -> Any:
     return TOKENS[roles[-1]]
 
 
-def test_it_names_every_route_and_no_other(api: Any) -> None:
+def test_it_names_every_route_and_no_other(api) -> None:
     """What Flask serves below the prefix is what is described, with the same variables."""
     served = {
         (method.lower(), rule.rule.replace("<name:", "{").replace("<", "{").replace(">", "}"))
@@ -60,7 +59,7 @@ def test_it_names_every_route_and_no_other(api: Any) -> None:
     assert api.get("/openapi.json", None).json == DOCUMENT | {"servers": [{"url": "/"}]}
 
 
-def test_it_names_the_prefix_as_its_server(api: Any) -> None:
+def test_it_names_the_prefix_as_its_server(api) -> None:
     """A generated client puts the server before each path, and must arrive behind the proxy."""
     client = create_app({"PREFIX": "/user/ada"}, api.app.extensions["service"]).test_client()
     assert client.get(f"/user/ada{PREFIX}/openapi.json").json["servers"] == [{"url": "/user/ada"}]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 from urllib.parse import quote, urlencode
 
 import pytest
@@ -29,7 +29,7 @@ ASKED = {
 }
 
 
-def ask(api: Api, route: Any, token: Any, job_id: str = "J1") -> Any:
+def ask(api: Api, route, token, job_id: str = "J1"):
     path = route.path.replace("<job_id>", job_id).replace("<name:type>", "mail")
     if route.method == "GET":
         return api.get(path, token)
@@ -39,7 +39,7 @@ def ask(api: Api, route: Any, token: Any, job_id: str = "J1") -> Any:
 
 
 @pytest.mark.parametrize("route", [route for route in ROUTES if route.roles], ids=lambda route: route.name)
-def test_each_operation_is_for_its_roles(api: Api, route: Any) -> None:
+def test_each_operation_is_for_its_roles(api: Api, route) -> None:
     """Nobody, a token of nobody's, another role: 401, 401, 403, and nothing has changed."""
     api.submit()
     before = api.dump()
@@ -57,7 +57,7 @@ def test_each_operation_is_for_its_roles(api: Api, route: Any) -> None:
 @pytest.mark.parametrize("route", [r for r in ROUTES if "job_id" in r.path], ids=lambda route: route.name)
 @pytest.mark.parametrize("status", ["PENDING", "RUNNING", "DEAD"])
 @pytest.mark.stores_behind
-def test_a_job_of_another_tenant_is_a_404(api: Api, route: Any, status: str) -> None:
+def test_a_job_of_another_tenant_is_a_404(api: Api, route, status: str) -> None:
     """As if it were not there: the same words as for an id that never was, and nothing has changed."""
     api.submit("acme")
     if status != "PENDING":
@@ -74,7 +74,7 @@ def test_a_job_of_another_tenant_is_a_404(api: Api, route: Any, status: str) -> 
 
 
 @pytest.mark.stores_behind
-def test_a_token_for_some_tenants_sees_only_theirs(api: Any) -> None:
+def test_a_token_for_some_tenants_sees_only_theirs(api) -> None:
     """Lists, pages and claims leave out the others', in the order of all."""
     for tenant in "abcabc":
         api.submit(tenant)
@@ -88,7 +88,7 @@ def test_a_token_for_some_tenants_sees_only_theirs(api: Any) -> None:
 
 
 @pytest.mark.stores_behind
-def test_a_bulk_redrive_leaves_other_tenants_alone(api: Any) -> None:
+def test_a_bulk_redrive_leaves_other_tenants_alone(api) -> None:
     """Their ids are unknown, as those that never were."""
     for tenant in "ab":
         api.submit(tenant)
@@ -110,7 +110,7 @@ def test_a_bulk_redrive_leaves_other_tenants_alone(api: Any) -> None:
 
 
 @pytest.mark.parametrize("path", ["/types/mail/pause", "/types/mail/resume"])
-def test_a_pause_needs_all_tenants(api: Api, path: Any) -> None:
+def test_a_pause_needs_all_tenants(api: Api, path) -> None:
     """It concerns everybody's jobs of a type."""
     assert api.post(path, "operator:default").status_code == 403
     assert api.post(path, "operator").status_code == 200
@@ -144,7 +144,7 @@ def test_a_type_of_any_name_can_be_paused_and_resumed(api: Api, name: str) -> No
 @pytest.mark.parametrize("name", NASTY_NAMES, ids=ascii)
 @pytest.mark.stores_behind
 @pytest.mark.slow
-def test_a_name_of_any_characters_is_found_again(api: Any, name: Any) -> None:
+def test_a_name_of_any_characters_is_found_again(api, name) -> None:
     """Type, tenant, worker and request key: each is stored, claimed, filtered by and replayed as it is."""
     api.store.submit_once(name, name, tenant=name)
     query = urlencode({"type": name, "tenant": name})
@@ -171,7 +171,7 @@ def test_an_id_that_is_none_is_unknown_to_the_client_as_it_is_at_home(api: Api, 
     assert api.store.view("J1").status == "PENDING"
 
 
-def test_without_configured_tokens_only_this_machine_is_served(store: Any, clock: Any, tmp_path: Path) -> None:
+def test_without_configured_tokens_only_this_machine_is_served(store, clock, tmp_path: Path) -> None:
     """From elsewhere even a good token is refused."""
     access, tokens = own_tokens(tmp_path / "none.toml")
     api = Api(store, clock)
@@ -190,7 +190,7 @@ def test_without_configured_tokens_only_this_machine_is_served(store: Any, clock
     [{"Origin": "http://evil.example"}, {"Sec-Fetch-Site": "cross-site"}, {"Origin": "null"}],
     ids=str,
 )
-def test_another_sites_page_is_refused(api: Api, headers: Any) -> None:
+def test_another_sites_page_is_refused(api: Api, headers) -> None:
     """Even with a good token: a problem, and nothing has changed."""
     answer = api.post("/jobs", "producer:default", {"type": "mail"}, headers=headers)
     assert (answer.status_code, answer.mimetype) == (403, "application/problem+json")
@@ -201,7 +201,7 @@ def test_another_sites_page_is_refused(api: Api, headers: Any) -> None:
 
 
 @pytest.mark.stores_behind
-def test_no_reading_request_changes_anything(api: Any) -> None:
+def test_no_reading_request_changes_anything(api) -> None:
     """100 jobs in all states: every route by GET and HEAD leaves them as they were."""
     for number in range(100):
         api.submit("abc"[number % 3], priority=number % 5 - 2, runAt=0 if number % 4 else 10**6)
@@ -233,7 +233,7 @@ def test_no_reading_request_changes_anything(api: Any) -> None:
 
 
 @pytest.mark.parametrize("route", [r for r in ROUTES if r.method == "POST"], ids=lambda route: route.name)
-def test_what_changes_something_answers_to_post_alone(api: Api, route: Any) -> None:
+def test_what_changes_something_answers_to_post_alone(api: Api, route) -> None:
     """405 with what is allowed, as JSON."""
     path = route.path.replace("<job_id>", "J1").replace("<name:type>", "mail")
     reads = {r.path for r in ROUTES if r.method == "GET"}

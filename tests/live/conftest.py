@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from functools import cache
-from typing import Any
 
 import pytest
 
@@ -17,7 +16,7 @@ BEGIN = 1_627_824_019_000
 
 
 @cache
-def shared_app() -> Any:
+def shared_app():
     """Return an application for all tests: to make one, and compile its templates, takes longer than a test."""
     clock = ManualClock()
     return create_app({"TESTING": True}, Service(JobQueue(clock, RetryPolicy(1, 0, 0)), Given(), wall=clock))
@@ -26,7 +25,7 @@ def shared_app() -> Any:
 class Live:
     """The pages, asked as a browser without scripts does."""
 
-    def __init__(self, store: Any, clock: Any, *, with_tokens: bool = False, **options: Any) -> None:
+    def __init__(self, store, clock, *, with_tokens: bool = False, **options) -> None:
         self.store, self.clock = store, clock
         access = Given() if with_tokens else Access([], is_configured=False)
         defaults = {"tick_millis": 0, "monotonic": ManualClock()}
@@ -35,23 +34,23 @@ class Live:
         self._client = self.app.test_client()
 
     @property
-    def client(self) -> Any:
+    def client(self):
         """Whoever asks finds this queue behind the pages: several of these share one application."""
         self.app.extensions["service"] = self.service
         return self._client
 
-    def page(self, path: str = "/", status: int = 200, **more: Any) -> str:
+    def page(self, path: str = "/", status: int = 200, **more) -> str:
         answer = self.client.get(f"/live{path}", **more)
         assert answer.status_code == status, answer.text[:500]
         return answer.text  # type: ignore[no-any-return]
 
-    def act(self, path: str, **form: Any) -> str:
+    def act(self, path: str, **form) -> str:
         """Send a form, follow to the page that it leads to, and return that."""
         answer = self.client.post(f"/live{path}", data=form)
         assert answer.status_code == 303, answer.text[:500]
         return self.client.get(answer.headers["Location"]).text  # type: ignore[no-any-return]
 
-    def dead(self, count: int, **order: Any) -> list[str]:
+    def dead(self, count: int, **order) -> list[str]:
         """Let so many jobs die; return their ids."""
         ids = [self.store.submit("mail", **order) for _ in range(count)]
         for lease in self.store.poll_many("w", 1000, count):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
@@ -14,7 +13,7 @@ from tests.live.conftest import BEGIN, Live
 from tests.webui.pages import Parsed, fields, is_refusal, notice_of, words
 
 
-def test_a_job_is_submitted_by_hand(live: Any) -> None:
+def test_a_job_is_submitted_by_hand(live) -> None:
     """Every field counts; the page then is that of the job."""
     html = live.act(
         "/jobs", type="mail", payload="a\r\nb", priority="-3", tenant="bo", cost="7", delay="1.5",
@@ -26,7 +25,7 @@ def test_a_job_is_submitted_by_hand(live: Any) -> None:
     assert notice_of(html) == "J1 is submitted."
 
 
-def test_the_same_request_by_hand_makes_one_job(live: Any) -> None:
+def test_the_same_request_by_hand_makes_one_job(live) -> None:
     """The second finds the first, and says so."""
     first, second = (live.act("/jobs", type="mail", requestKey="k") for _ in range(2))
     assert (notice_of(first), notice_of(second)) == (
@@ -55,7 +54,7 @@ def test_the_same_request_by_hand_makes_one_job(live: Any) -> None:
         ({"type": "mail", "payload": "a\0b"}, "Payload: contains a NUL"),
     ],
 )
-def test_what_is_refused_stays_in_the_form(live: Any, form: Any, said: Any) -> None:
+def test_what_is_refused_stays_in_the_form(live, form, said) -> None:
     """The field is named, nothing is lost, nothing has happened."""
     typed = {"payload": "long text", "requestKey": "k"} | form
     answer = live.client.post("/live/jobs", data=typed)
@@ -68,7 +67,7 @@ def test_what_is_refused_stays_in_the_form(live: Any, form: Any, said: Any) -> N
 
 
 @pytest.mark.parametrize("status", ["PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"])
-def test_each_state_offers_what_it_allows(live: Any, status: str) -> None:
+def test_each_state_offers_what_it_allows(live, status: str) -> None:
     """On the list and on the job's page; pressed anyway, an action that does not fit is refused in words."""
     job_id = live.store.submit("mail")
     if status == "CANCELLED":
@@ -92,7 +91,7 @@ def test_each_state_offers_what_it_allows(live: Any, status: str) -> None:
     assert live.store.view(job_id) == before
 
 
-def test_a_cancel_from_a_list_leads_back_to_that_list(live: Any) -> None:
+def test_a_cancel_from_a_list_leads_back_to_that_list(live) -> None:
     """With its filters, and the word that it is done."""
     for tenant in ("acme", "bo"):
         live.store.submit("mail", tenant=tenant)
@@ -103,7 +102,7 @@ def test_a_cancel_from_a_list_leads_back_to_that_list(live: Any) -> None:
 
 
 @pytest.mark.parametrize("name", ["mail", *NASTY_NAMES], ids=ascii)
-def test_a_type_of_any_name_is_paused_and_resumed(live: Any, name: str) -> None:
+def test_a_type_of_any_name_is_paused_and_resumed(live, name: str) -> None:
     """By the button beside it; its name is in the query, which no proxy and no form changes."""
     live.store.submit(name)
     for verb, left in (("pause", [name]), ("resume", [])):
@@ -116,7 +115,7 @@ def test_a_type_of_any_name_is_paused_and_resumed(live: Any, name: str) -> None:
 
 
 @pytest.mark.parametrize("name", NASTY_NAMES, ids=ascii)
-def test_a_filter_by_any_name_is_kept_through_every_action(live: Any, name: str) -> None:
+def test_a_filter_by_any_name_is_kept_through_every_action(live, name: str) -> None:
     """Its link leads to its jobs alone; cancelling and redriving from there act on these and lead back."""
     for tenant in (name, f"{name}x"):
         live.dead(1, tenant=tenant)
@@ -142,7 +141,7 @@ def test_a_filter_by_any_name_is_kept_through_every_action(live: Any, name: str)
 @pytest.mark.parametrize(
     "headers", [{"Origin": "http://evil.example"}, {"Sec-Fetch-Site": "cross-site"}], ids=str
 )
-def test_another_sites_page_cannot_act(live: Any, headers: Any) -> None:
+def test_another_sites_page_cannot_act(live, headers) -> None:
     """403, and nothing has happened."""
     live.dead(1)
     before = live.store.list_jobs(), live.store.paused()
@@ -167,7 +166,7 @@ def guarded(store: JobQueue, clock: ManualClock) -> Live:
     return Live(store, clock, with_tokens=True)
 
 
-def test_where_tokens_are_configured_one_signs_in(guarded: Any) -> None:
+def test_where_tokens_are_configured_one_signs_in(guarded) -> None:
     """Pages lead to the sign-in; an operator's token is kept in a cookie that scripts cannot read."""
     guarded.store.submit("mail")
     assert guarded.client.get("/live/jobs").headers["Location"].endswith("/live/sign-in")
@@ -185,7 +184,7 @@ def test_where_tokens_are_configured_one_signs_in(guarded: Any) -> None:
     assert guarded.client.get("/live/jobs").status_code == 303
 
 
-def test_the_audit_names_who_signed_in(guarded: Any) -> None:
+def test_the_audit_names_who_signed_in(guarded) -> None:
     """The token's name is the actor."""
     guarded.client.post("/live/sign-in", data={"token": "operator"})
     guarded.dead(1)
@@ -193,7 +192,7 @@ def test_the_audit_names_who_signed_in(guarded: Any) -> None:
     assert guarded.store.redrives("J1")[0].actor == "operator"
 
 
-def test_without_tokens_only_this_machine_sees_the_pages(live: Any) -> None:
+def test_without_tokens_only_this_machine_sees_the_pages(live) -> None:
     """From elsewhere: 403 in words."""
     answer = live.client.get("/live/", environ_overrides={"REMOTE_ADDR": "192.0.2.7"})
     assert answer.status_code == 403

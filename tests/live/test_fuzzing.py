@@ -1,7 +1,6 @@
 """Generated text in a job's fields stays text on the live pages."""
 
 from functools import cache
-from typing import Any
 
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
@@ -11,7 +10,7 @@ from tests.webui.pages import Parsed
 
 
 @cache
-def plain_shapes() -> Any:
+def plain_shapes():
     plain = filled("plain")
     return {path: Parsed(plain.page(path)).shape for path in SHOWN}
 
@@ -21,7 +20,7 @@ def plain_shapes() -> Any:
     st.sampled_from([HOSTILE, HOSTILE[::-1]])
     | st.text("<>&\"'/=`{}%;()\\\n\t \u202e\u2028x", min_size=1, max_size=40)
 )
-def test_hostile_text_adds_no_element(text: Any) -> None:
+def test_hostile_text_adds_no_element(text) -> None:
     """Each page has the same elements and attributes as with a plain word in every field."""
     hostile = filled(text)
     for path, shape in plain_shapes().items():

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
@@ -100,13 +99,13 @@ def test_the_root_has_them_too(api: Api) -> None:
 
 
 @pytest.fixture
-def watched(store: JobQueue, clock: ManualClock) -> Any:
+def watched(store: JobQueue, clock: ManualClock):
     """Return an API whose monotonic clock is a manual one, too."""
     monotonic = ManualClock()
     return Api(store, clock, monotonic=monotonic), monotonic
 
 
-def test_a_sweep_that_does_not_come_is_reported(watched: Any) -> None:
+def test_a_sweep_that_does_not_come_is_reported(watched) -> None:
     """After 30 s without one, not a moment earlier; the next one mends it."""
     api, monotonic = watched
     monotonic.advance(LONGEST_WITHOUT_SWEEP - 1)
@@ -118,7 +117,7 @@ def test_a_sweep_that_does_not_come_is_reported(watched: Any) -> None:
     assert api.client.get("/healthz").json["ok"]
 
 
-def test_a_good_sweep_clears_the_error_of_a_failed_one(watched: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_good_sweep_clears_the_error_of_a_failed_one(watched, monkeypatch: pytest.MonkeyPatch) -> None:
     """A later outage isn't blamed on it."""
     api, monotonic = watched
     health = api.service.health
@@ -134,7 +133,7 @@ def test_a_good_sweep_clears_the_error_of_a_failed_one(watched: Any, monkeypatch
     assert health.complaints() == ["no sweep for 30 s"]
 
 
-def test_a_store_that_fails_is_reported(watched: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_store_that_fails_is_reported(watched, monkeypatch: pytest.MonkeyPatch) -> None:
     """The sweeper lives on, and says why: to an operator, since an error can name the database's host."""
     api, monotonic = watched
 
@@ -160,7 +159,7 @@ def test_a_clock_that_went_back_is_reported() -> None:
     class Wall:
         at = 100_000
 
-        def now(self) -> Any:
+        def now(self):
             return self.at
 
     wall = Wall()
@@ -192,7 +191,7 @@ def test_no_error_of_the_store_reaches_a_stranger(api, call):
     assert (answer.status_code, answer.json) == (503, {"ok": False, "problems": ["the store does not answer"]})
 
 
-def test_the_sweeper_sweeps_and_ends(store: Any, clock: Any) -> None:
+def test_the_sweeper_sweeps_and_ends(store, clock) -> None:
     """A lease that is over expires although nobody calls; after the end there is no thread."""
     api = Api(store, clock)
     store.submit("mail")
@@ -207,7 +206,7 @@ def test_the_sweeper_sweeps_and_ends(store: Any, clock: Any) -> None:
     assert not health._thread.is_alive()  # type: ignore[union-attr]
 
 
-def broken(*_: Any, **__: Any) -> None:
+def broken(*_, **__) -> None:
     raise RuntimeError("a fault")
 
 
@@ -232,9 +231,7 @@ def broken(*_: Any, **__: Any) -> None:
     ],
 )
 @pytest.mark.parametrize("headers", [{}, {"HX-Request": "true"}], ids=["page", "htmx"])
-def test_every_error_is_the_kits_own_page(
-    live: Any, monkeypatch: pytest.MonkeyPatch, asked: Any, headers: Any
-) -> None:
+def test_every_error_is_the_kits_own_page(live, monkeypatch: pytest.MonkeyPatch, asked, headers) -> None:
     """In its words, with a way back: never the framework's."""
     status, method, path = asked
     live.dead(1)
@@ -259,7 +256,7 @@ def test_every_error_is_the_kits_own_page(
     assert ("/live/sign-in" if status == 401 else "/live/" if path.startswith("/live") else "/") in links
 
 
-def test_every_download_says_what_it_is_once(live: Any) -> None:
+def test_every_download_says_what_it_is_once(live) -> None:
     """One type, one charset, a name, no guessing by the browser."""
     live.store.submit("mail", "x")
     board = f"/b/{encode([Recipe('zombie')])}"
@@ -272,7 +269,7 @@ def test_every_download_says_what_it_is_once(live: Any) -> None:
         assert answer.headers["X-Content-Type-Options"] == "nosniff"
 
 
-def test_a_job_that_is_not_there_is_a_friendly_404(live: Any) -> None:
+def test_a_job_that_is_not_there_is_a_friendly_404(live) -> None:
     """For each address that has an id."""
     for path in ("/jobs/J9", "/jobs/x", "/jobs/J9/payload", "/jobs/%00"):
         assert "There is no such job" in words(live.page(path, 404))
@@ -280,10 +277,10 @@ def test_a_job_that_is_not_there_is_a_friendly_404(live: Any) -> None:
         assert live.client.post(f"/live{path}").status_code == 404
 
 
-def test_a_store_that_does_not_answer_is_a_friendly_503(live: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_store_that_does_not_answer_is_a_friendly_503(live, monkeypatch: pytest.MonkeyPatch) -> None:
     """On every page and for every action, with words and a way on."""
 
-    def broken(*_: Any, **__: Any) -> None:
+    def broken(*_, **__) -> None:
         raise StoreError("the disk is full")
 
     live.dead(1)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import time
-from typing import Any
 
 import pytest
 
@@ -19,7 +18,7 @@ PATHS = ["/", "/jobs", "/jobs?status=DEAD", "/dead", "/jobs/J1", "/submit"]
 
 
 @pytest.mark.parametrize("path", PATHS)
-def test_every_page_is_whole(live: Any, path: Any) -> None:
+def test_every_page_is_whole(live, path) -> None:
     """Well-formed, each id once, whole page and fragment alike, with jobs and without."""
     for _ in range(2):
         html = live.page(path, 404 if path == "/jobs/J1" and not live.store.list_jobs() else 200)
@@ -32,7 +31,7 @@ def test_every_page_is_whole(live: Any, path: Any) -> None:
         live.store.submit("invoice", run_at_millis=BEGIN + 5000)
 
 
-def test_the_overview_says_how_it_stands(live: Any) -> None:
+def test_the_overview_says_how_it_stands(live) -> None:
     """Counts, bands, tenants, workers with their leases, and attempts beside jobs."""
     for _ in range(2):
         live.store.complete(live.store.submit("mail"), live.store.poll("w", 1000).token)
@@ -51,7 +50,7 @@ def test_the_overview_says_how_it_stands(live: Any) -> None:
     assert "jobs done 2 of 2 finished jobs" in text
 
 
-def test_a_job_that_waits_says_once_for_what(live: Any) -> None:
+def test_a_job_that_waits_says_once_for_what(live) -> None:
     """One that is due later says when; a ready one says what comes first."""
     later = live.store.submit("mail", run_at_millis=BEGIN + 61_000)
     assert spaced(live.page(f"/jobs/{later}")).count("due in") == 1
@@ -72,7 +71,7 @@ def test_an_error_that_is_over_raises_no_alarm(clock: ManualClock) -> None:
     assert not [a for a in Parsed(live.page("/jobs/J1")).all("pre") if "error" in a["class"].split()]
 
 
-def test_the_page_of_dead_letters_keeps_itself_up_to_date(live: Any) -> None:
+def test_the_page_of_dead_letters_keeps_itself_up_to_date(live) -> None:
     """It asks for itself like the others."""
     live.dead(1)
     (part,) = (a for _, a in Parsed(live.page("/dead?tenant=default")).elements if a.get("id") == "live")
@@ -96,7 +95,7 @@ def test_attempts_and_jobs_are_not_mixed_up(clock: ManualClock) -> None:
     assert "0 dead" in text
 
 
-def test_the_next_hand_outs_are_what_polls_hand_out(live: Any) -> None:
+def test_the_next_hand_outs_are_what_polls_hand_out(live) -> None:
     """The list on the page, then as many polls with the clock standing still."""
     for number in range(30):
         live.store.submit("mail", priority=number % 3 - 1, tenant="abc"[number % 3 or number % 2])
@@ -115,9 +114,7 @@ def test_a_death_is_as_old_as_it_is(clock: ManualClock) -> None:
     assert "lease expired" in words(live.page("/jobs/J1"))
 
 
-def test_a_list_loads_no_payload_and_a_page_only_its_beginning(
-    live: Any, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_list_loads_no_payload_and_a_page_only_its_beginning(live, monkeypatch: pytest.MonkeyPatch) -> None:
     """50 jobs of 3 MB: the list is small and asks for no payload; the job's page is cut, the file whole."""
     for number in range(50):
         live.store.submit("mail", f"{number:06}" + "x" * 3_000_000)
@@ -138,7 +135,7 @@ def test_a_list_loads_no_payload_and_a_page_only_its_beginning(
     assert answer.headers["Content-Type"] == "text/plain; charset=utf-8", "said once"
 
 
-def test_digits_stay_as_they_are(live: Any) -> None:
+def test_digits_stay_as_they_are(live) -> None:
     """What is shown and what is downloaded are the payload's own digits."""
     payload = '{"id": 1970670598291982290, "x": 9007199254740993, "d": 0.1, "e": 1e2}'
     live.store.submit("mail", payload)
@@ -169,7 +166,7 @@ def test_a_job_of_ten_thousand_attempts(clock: ManualClock) -> None:
 
 
 @pytest.mark.parametrize("total", [0, 1, 49, 50, 51, 100, 101, 149])
-def test_pages_of_attempts_leave_none_out(total: Any) -> None:
+def test_pages_of_attempts_leave_none_out(total) -> None:
     """Every attempt is on one page, and the last page is a full one."""
     history = list(range(total))
     pages = attempts_page(history, None).pages  # type: ignore[arg-type]
@@ -178,7 +175,7 @@ def test_pages_of_attempts_leave_none_out(total: Any) -> None:
     assert len(attempts_page(history, None).rows) == min(total, ATTEMPTS_ON_PAGE)  # type: ignore[arg-type]
 
 
-def test_lists_are_pages_by_key(live: Any) -> None:
+def test_lists_are_pages_by_key(live) -> None:
     """Older jobs come after a key, whatever is submitted meanwhile; filters are part of every address."""
     for number in range(120):
         live.store.submit("mail", tenant="ab"[number % 2])
@@ -210,7 +207,7 @@ def test_lists_are_pages_by_key(live: Any) -> None:
         ("unknown=1", ["J5", "J4", "J3", "J2", "J1"]),
     ],
 )
-def test_filters_are_addresses(live: Any, query: Any, expected: Any) -> None:
+def test_filters_are_addresses(live, query, expected) -> None:
     """What fits is shown, newest first; what makes no sense filters or finds nothing, and is no fault."""
     live.dead(2)
     live.store.submit("mail")
@@ -220,7 +217,7 @@ def test_filters_are_addresses(live: Any, query: Any, expected: Any) -> None:
 
 
 @pytest.mark.parametrize("query", ["q=%00", "type=a%00", "tenant=%00&status=DEAD"])
-def test_a_filter_that_no_text_could_fit_is_a_friendly_400(live: Any, query: Any) -> None:
+def test_a_filter_that_no_text_could_fit_is_a_friendly_400(live, query) -> None:
     """Were it passed over, more would be shown than was asked for, and perhaps acted on."""
     live.dead(1)
     assert "NUL character" in words(live.page(f"/jobs?{query}", 400))
@@ -241,7 +238,7 @@ def test_a_filter_that_no_text_could_fit_is_a_friendly_400(live: Any, query: Any
         "after=" + "9" * 10_000,
     ],
 )
-def test_a_page_that_is_none_is_a_friendly_400(live: Any, query: Any) -> None:
+def test_a_page_that_is_none_is_a_friendly_400(live, query) -> None:
     """With a way on."""
     assert "no such page" in live.page(f"/jobs?{query}", 400)
 
@@ -278,7 +275,7 @@ def test_hostile_text_is_seen_as_text() -> None:
     assert "49" not in words(live.page("/submit"))
 
 
-def test_instants_are_utc_in_words_and_title(live: Any) -> None:
+def test_instants_are_utc_in_words_and_title(live) -> None:
     """The text is UTC and says so, the machine's form has milliseconds."""
     live.store.submit("mail")
     times = [t for t in Parsed(live.page("/jobs")).all("time") if t["datetime"]]
@@ -295,7 +292,7 @@ def test_instants_are_utc_in_words_and_title(live: Any) -> None:
         (-(2**53) + 1, "-9007199254740991 ms"),
     ],
 )
-def test_every_instant_can_be_shown(live: Any, millis: Any, text: Any) -> None:
+def test_every_instant_can_be_shown(live, millis, text) -> None:
     """Also where the calendar ends."""
     assert utc(millis) == text
     assert iso(millis) == "" or iso(millis).endswith("Z")
@@ -316,7 +313,7 @@ def test_every_instant_can_be_shown(live: Any, millis: Any, text: Any) -> None:
         (90_000_000, "1 d 1 h"),
     ],
 )
-def test_durations_have_two_units(millis: Any, words_: Any) -> None:
+def test_durations_have_two_units(millis, words_) -> None:
     """The two largest, and no zero."""
     assert span(millis) == words_
 
@@ -326,7 +323,7 @@ def test_large_counts_are_capped() -> None:
     assert [format_count(n) for n in (0, 1234, 100_000, 100_001)] == ["0", "1,234", "100,000", "100,000+"]
 
 
-def test_a_type_that_no_worker_takes_is_named(live: Any) -> None:
+def test_a_type_that_no_worker_takes_is_named(live) -> None:
     """But not a new job, nor a type that runs, has just succeeded, or that a worker asks for."""
     live.store.submit_many(["runs", "short", "runs", "short", "asked", "<b>maiil"])
     live.store.poll("w", 60_000)
@@ -338,12 +335,12 @@ def test_a_type_that_no_worker_takes_is_named(live: Any) -> None:
     assert "but no worker has taken type <b>maiil" in spaced(live.page("/jobs/J6"))
 
 
-def test_a_job_is_next_only_for_a_worker_of_its_type(live: Any) -> None:
+def test_a_job_is_next_only_for_a_worker_of_its_type(live) -> None:
     job_id = live.store.submit("maiil")
     assert "it is next for a worker that takes type maiil" in spaced(live.page(f"/jobs/{job_id}"))
 
 
-def test_a_jobs_page_shows_its_traceback_as_text(live: Any) -> None:
+def test_a_jobs_page_shows_its_traceback_as_text(live) -> None:
     """Beside the error, which stays as it was reported."""
     job_id = live.store.submit("mail")
     live.store.fail(job_id, live.store.poll("w", 1000).token, "KeyError", traceback="line 2, in <module>")

@@ -33,13 +33,13 @@ def test_figures_that_take_long_are_asked_for_rarely(
     class Slow:
         at = 0
 
-        def now(self) -> Any:
+        def now(self):
             return self.at
 
     live, asked, slow = Live(store, clock, monotonic=Slow(), tick_millis=1000), [], Slow
     stats = store.stats
 
-    def counted_stats() -> Any:
+    def counted_stats():
         asked.append(slow.at)
         slow.at += 3000
         return stats()
@@ -59,7 +59,7 @@ class Stopwatch:
 
     at = 0
 
-    def now(self) -> Any:
+    def now(self):
         return self.at
 
 
@@ -150,7 +150,7 @@ def test_a_worker_that_polls_here_is_idle_and_then_silent(store: JobQueue, clock
     assert "Workers 1 silent bob silent Last seen 30 s ago." in spaced(live.page())
 
 
-def test_shares_are_shown_where_they_are_known(live: Any) -> None:
+def test_shares_are_shown_where_they_are_known(live) -> None:
     """Other processes count their own hand-outs: no column of dashes until this server hands one out."""
     assert "actual" not in spaced(live.page()).partition("Actual shares appear")[0]
     live.store.submit("mail")
@@ -158,7 +158,7 @@ def test_shares_are_shown_where_they_are_known(live: Any) -> None:
     assert "target actual" in spaced(live.page())
 
 
-def test_fifty_viewers_are_one_query_each_tick(clock: Any, store: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_fifty_viewers_are_one_query_each_tick(clock, store, monkeypatch: pytest.MonkeyPatch) -> None:
     """All pages within a tick are drawn from one snapshot; after a tick, from the next."""
     watch = Stopwatch()
     live, asked = Live(store, clock, monotonic=watch, tick_millis=1000), []
@@ -283,7 +283,7 @@ def test_the_page_names_a_gap(live, clock):
 SOON = 25  # seconds; the server drops an idle connection after 30
 
 
-def opened(port: Any) -> Any:
+def opened(port):
     """Return a connection that has asked for the stream and got its first bytes."""
     connection = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE)
     connection.sendall(b"GET /live/stream HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n")
@@ -294,7 +294,7 @@ def opened(port: Any) -> Any:
 
 
 @contextmanager
-def served(store: JobQueue, clock: ManualClock, most_streams: Any) -> Iterator[Any]:
+def served(store: JobQueue, clock: ManualClock, most_streams) -> Iterator[Any]:
     """Serve pages that tick fast and have room for so many streams, at a port."""
     live = Live(store, clock, monotonic=MonotonicClock(), tick_millis=20, most_streams=most_streams)
     live.app.extensions["service"] = live.service
@@ -310,7 +310,7 @@ def quick(store: JobQueue, clock: ManualClock) -> Iterator[Any]:
         yield found
 
 
-def test_a_change_is_reported_at_the_next_tick(quick: Any) -> None:
+def test_a_change_is_reported_at_the_next_tick(quick) -> None:
     """So is the first tick, since the page is older than its stream; without a change, only a comment."""
     live, port = quick
     connection, head = opened(port)
@@ -346,7 +346,7 @@ def test_streams_that_are_dropped_leave_nothing(store: JobQueue, clock: ManualCl
         until(lambda: threading.active_count() <= threads)
 
 
-def test_there_is_room_for_so_many(quick: Any) -> None:
+def test_there_is_room_for_so_many(quick) -> None:
     """The eleventh is a 503 with a time to come again; when one leaves, there is room."""
     live, port = quick
     kept = [opened(port)[0] for _ in range(10)]
@@ -362,7 +362,7 @@ def test_there_is_room_for_so_many(quick: Any) -> None:
     connection.close()
 
 
-def test_streams_end_with_the_program(quick: Any) -> None:
+def test_streams_end_with_the_program(quick) -> None:
     """Whoever listens hears the end at once."""
     live, port = quick
     connection, _ = opened(port)
@@ -374,14 +374,14 @@ def test_streams_end_with_the_program(quick: Any) -> None:
     until(lambda: live.service.streams.open == 0, SOON)
 
 
-def test_a_head_takes_no_place(live: Any) -> None:
+def test_a_head_takes_no_place(live) -> None:
     """Nor does an answer that nobody reads."""
     live.client.head("/live/stream").close()
     live.client.get("/live/stream", buffered=False).close()
     assert live.service.streams.open == 0
 
 
-def test_many_listeners_are_one_query_each_tick(quick: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_many_listeners_are_one_query_each_tick(quick, monkeypatch: pytest.MonkeyPatch) -> None:
     """Ten streams over many ticks ask for the figures about once a tick, and not ten times."""
     live, port = quick
     asked, stats = [], live.store.stats

@@ -3,7 +3,6 @@
 import sys
 from importlib import import_module
 from pathlib import Path
-from typing import Any
 
 import nbformat
 import pytest
@@ -19,22 +18,22 @@ sys.path.insert(0, str(NOTEBOOKS))  # tests import what lessons import: a kernel
 Session = import_module("lesson.runner").Session
 
 
-def read(name: str) -> Any:
+def read(name: str):
     """Return a notebook."""
     return nbformat.read(NOTEBOOKS / f"{name}.ipynb", as_version=4)  # type: ignore[no-untyped-call]
 
 
-def code_cells(name: str) -> Any:
+def code_cells(name: str):
     """Return the sources of the code cells by their ids, top to bottom."""
     return {cell.id: cell.source for cell in read(name).cells if cell.cell_type == "code"}
 
 
-def prose(name: str) -> Any:
+def prose(name: str):
     """Return all text between the code cells."""
     return "\n\n".join(cell.source for cell in read(name).cells if cell.cell_type == "markdown")
 
 
-def run(name: str, order: Any = None) -> Any:
+def run(name: str, order=None):
     """Run a notebook's cells, from top to bottom or in a given order of their ids."""
     cells, session = code_cells(name), Session()
     for cell_id in order or cells:
@@ -42,13 +41,13 @@ def run(name: str, order: Any = None) -> Any:
     return session
 
 
-def run_to(name: str, last: str) -> Any:
+def run_to(name: str, last: str):
     """Run a lesson from its top down to the cell of this id."""
     ids = list(code_cells(name))
     return run(name, ids[: ids.index(last) + 1])
 
 
-def finished(name: str) -> Any:
+def finished(name: str):
     """Run a lesson from top to bottom, with the board at its usual address."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("JOBKIT_BOARD", "http://127.0.0.1:8000")
@@ -56,7 +55,7 @@ def finished(name: str) -> Any:
 
 
 @pytest.fixture(scope="module")
-def in_order(request: pytest.FixtureRequest) -> Any:
+def in_order(request: pytest.FixtureRequest):
     """The lesson that a module is about, run from top to bottom."""
     return finished(request.module.NAME)
 
@@ -69,6 +68,6 @@ def one_address(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(import_module("lesson.questions"), "_ANSWERS", {})
 
 
-def first_job(source: Any) -> Any:
+def first_job(source):
     """Return what happens to J1 in a log or a world: a lesson leaves out a story's other jobs."""
     return [fact[1:] for fact in import_module("lesson").facts(source) if fact.job_id == "J1"]

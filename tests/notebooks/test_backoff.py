@@ -1,7 +1,5 @@
 """Lesson 04 tells the truth: about its scenarios, and in the numbers of its text."""
 
-from typing import Any
-
 import lesson  # type: ignore[import-not-found]
 import pytest
 
@@ -14,7 +12,7 @@ NAME = "04_backoff_and_jitter"
 
 
 @pytest.mark.slow
-def test_the_lesson_the_board_and_the_simulator_have_the_same_events(in_order: Any) -> None:
+def test_the_lesson_the_board_and_the_simulator_have_the_same_events(in_order) -> None:
     """Seq, instant, kind, job, worker, attempt and generation: equal in notebook, board and World."""
     backoff, board = find_scenario("backoff"), animation_of(Recipe("backoff"))
     assert len(in_order.names["log"]) == 18
@@ -23,7 +21,7 @@ def test_the_lesson_the_board_and_the_simulator_have_the_same_events(in_order: A
 
 
 @pytest.mark.slow
-def test_ten_hours_with_a_cap_take_some_six_hundred_tries(in_order: Any) -> None:
+def test_ten_hours_with_a_cap_take_some_six_hundred_tries(in_order) -> None:
     """1 + 2 + 4 + ... + 32 s, and then a minute each: the 605th backoff reaches over ten hours."""
     assert in_order.shown["no-cap-run"][-1].splitlines() == [
         "With the cap, attempt 606 comes 3 s after the bank is back.",
@@ -32,7 +30,7 @@ def test_ten_hours_with_a_cap_take_some_six_hundred_tries(in_order: Any) -> None
 
 
 @pytest.mark.slow
-def test_only_jitter_makes_the_waves_lower(in_order: Any) -> None:
+def test_only_jitter_makes_the_waves_lower(in_order) -> None:
     """Without it all thousand share a second each time; the three kinds compare as the text says."""
     rows = {kind: retries for kind, (retries, _) in in_order.names["runs"].items()}
     assert [second for second, number in enumerate(rows["none"]) if number] == [4, 12, 28]
@@ -52,7 +50,7 @@ def test_only_jitter_makes_the_waves_lower(in_order: Any) -> None:
 
 
 @pytest.mark.slow
-def test_jitter_after_the_cap_hardly_spreads(in_order: Any) -> None:
+def test_jitter_after_the_cap_hardly_spreads(in_order) -> None:
     """On top of the backoff, the waves fill two seconds of eight."""
     waves = in_order.names["on_top"]
     assert [second for second, number in enumerate(waves) if number] == [4, 5, 13, 14, 29]
@@ -63,9 +61,7 @@ def test_jitter_after_the_cap_hardly_spreads(in_order: Any) -> None:
     [(lambda _, n: 1000 * 2**n, 1), (lambda *_: 0, 1), (lambda _, n: 1000 * 2 ** (n - 1), 5)],
     ids=["doubled too soon", "none", "no cap"],
 )
-def test_each_change_that_the_text_proposes_breaks_the_backoff(
-    in_order: Any, backoff: Any, attempt: int
-) -> None:
+def test_each_change_that_the_text_proposes_breaks_the_backoff(in_order, backoff, attempt: int) -> None:
     """The story is long enough to reach the cap; the rule as it stands breaks nothing."""
     assert in_order.text("change-this").strip().endswith("✓ Every guarantee held.")
     changed = type("Changed", (in_order.names["Mine"],), {"backoff": backoff})
@@ -75,23 +71,23 @@ def test_each_change_that_the_text_proposes_breaks_the_backoff(
     assert f"after attempt {attempt};" in broken
 
 
-def rule(attempt: Any, base: Any, cap: Any) -> Any:
+def rule(attempt, base, cap):
     return min(cap, base * 2 ** (attempt - 1))
 
 
-def doubled_too_soon(attempt: Any, base: Any, cap: Any) -> Any:
+def doubled_too_soon(attempt, base, cap):
     return min(cap, base * 2**attempt)
 
 
-def without_cap(attempt: Any, base: Any, cap: Any) -> Any:  # noqa: ARG001 - that is the fault
+def without_cap(attempt, base, cap):  # noqa: ARG001 - that is the fault
     return base * 2 ** (attempt - 1)
 
 
-def growing_evenly(attempt: Any, base: Any, cap: Any) -> Any:
+def growing_evenly(attempt, base, cap):
     return min(cap, base * attempt)
 
 
-def in_fractions(attempt: Any, base: Any, cap: Any) -> Any:
+def in_fractions(attempt, base, cap):
     return min(cap, base * 2.0 ** (attempt - 1))
 
 
@@ -104,13 +100,13 @@ def in_fractions(attempt: Any, base: Any, cap: Any) -> Any:
         (in_fractions, "the first backoff"),
     ],
 )
-def test_wrong_rules_of_the_learner_are_reported_where(in_order: Any, wrong: Any, case: Any) -> None:
+def test_wrong_rules_of_the_learner_are_reported_where(in_order, wrong, case) -> None:
     """Doubled too soon, without a cap, growing evenly, or in fractions: a case shows each of them."""
     cases, key = in_order.names["cases"], in_order.names["queue_backoff"]
     assert f"“{case}”" in lesson.own(wrong, key, cases).text
 
 
-def test_the_right_rule_of_the_learner_is_praised(in_order: Any) -> None:
+def test_the_right_rule_of_the_learner_is_praised(in_order) -> None:
     """One line is enough."""
     assert lesson.own(rule, in_order.names["queue_backoff"], in_order.names["cases"]).text.startswith("✓ All 6")
 

@@ -2,7 +2,6 @@
 
 import re
 from itertools import combinations
-from typing import Any
 from xml.etree import ElementTree as ET
 
 import pytest
@@ -26,11 +25,11 @@ from tests.notebooks.conftest import NOTEBOOKS
 SVG = "{http://www.w3.org/2000/svg}"
 
 
-def drawn(path: Any = (), **options: Any) -> Any:
+def drawn(path=(), **options):
     return ET.fromstring(LifeDiagram(path, "J1", **options).svg())  # noqa: S314 - our own
 
 
-def arrows(root: Any, look: Any) -> Any:
+def arrows(root, look):
     """The verbs of the arrows that look so."""
     groups = [g for g in root.iter(f"{SVG}g") if g.get("class") == look]
     return {g.find(f"{SVG}text").text for g in groups}
@@ -126,7 +125,7 @@ def test_no_label_lies_on_another_or_on_a_box_or_an_arrow(life: str, every: int)
     assert hits == []
 
 
-def box_of(text: Any) -> tuple[float, float, float, float]:
+def box_of(text) -> tuple[float, float, float, float]:
     """Return how much room a text takes, in a mono font."""
     size = 12 if "sm-small" in text.get("class") else 13
     x, y, width = float(text.get("x")), float(text.get("y")), len(text.text) * size * 0.602
@@ -181,7 +180,7 @@ def test_a_job_that_was_given_back_or_too_late_has_its_own_arrows() -> None:
 
 
 @pytest.mark.parametrize("standalone", [True, False])
-def test_looks_are_classes(standalone: Any) -> None:
+def test_looks_are_classes(standalone) -> None:
     """No inline style; a style sheet and a background only where the picture stands alone."""
     root = drawn(standalone=standalone)
     assert not [element for element in root.iter() if element.get("style")]

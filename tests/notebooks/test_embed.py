@@ -28,12 +28,12 @@ def embedded() -> Iterator[Any]:
     board.stop()
 
 
-def get(address: Any) -> Any:
+def get(address):
     with urllib.request.urlopen(address, timeout=PATIENCE) as answer:
         return answer.status, answer.headers, answer.read().decode()
 
 
-def test_the_front_page_is_served(embedded: Any) -> None:
+def test_the_front_page_is_served(embedded) -> None:
     """The address leads to the front page, and a notebook's page may frame it."""
     status, headers, page = get(embedded.address())
     assert status == 200
@@ -44,14 +44,14 @@ def test_the_front_page_is_served(embedded: Any) -> None:
     )
 
 
-def test_it_is_for_this_machine_only(embedded: Any) -> None:
+def test_it_is_for_this_machine_only(embedded) -> None:
     """The board listens at the loopback address, at a port that the system chose."""
     host, port = embedded.address().removeprefix("http://").rstrip("/").split(":")
     assert host == "127.0.0.1"
     assert int(port) > 1023
 
 
-def test_there_is_only_one(embedded: Any) -> None:
+def test_there_is_only_one(embedded) -> None:
     """Threads that ask at once get the same address, from one server."""
     barrier, found = threading.Barrier(8), []
 
@@ -70,7 +70,7 @@ def test_there_is_only_one(embedded: Any) -> None:
     assert threading.active_count() == before + 1
 
 
-def test_it_stops_and_can_start_again(embedded: Any) -> None:
+def test_it_stops_and_can_start_again(embedded) -> None:
     """After a stop nobody answers; stopping twice does no harm; the next who asks gets a new one."""
     old = embedded.address()
     embedded.stop()
@@ -105,7 +105,7 @@ def test_below_a_base_url_the_board_is_there_too(
 
 
 @pytest.mark.parametrize("named", ["http://127.0.0.1:9000/", " http://127.0.0.1:9000 "])
-def test_a_named_board_comes_first(named: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_named_board_comes_first(named, monkeypatch: pytest.MonkeyPatch) -> None:
     """With JOBKIT_BOARD set that address is taken, with one slash at its end, and no server is started."""
     monkeypatch.setenv("JOBKIT_BOARD", named)
     before = threading.active_count()

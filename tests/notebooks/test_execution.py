@@ -57,12 +57,12 @@ def kernel(own_folders: None) -> Iterator[NotebookClient]:  # noqa: ARG001 - it 
             yield shared
 
 
-def outputs(notebook: Any) -> Any:
+def outputs(notebook):
     """Return what the cells of an executed notebook show, by their ids."""
     return {cell.id: cell.outputs for cell in notebook.cells if cell.cell_type == "code"}
 
 
-def check_outputs(name: str, first: Any) -> None:
+def check_outputs(name: str, first) -> None:
     """Assert that a notebook shows text and pictures, and no cell a warning."""
     kinds = {output.output_type for outputs in first.values() for output in outputs}
     assert kinds <= {"stream", "display_data", "execute_result"}
@@ -120,7 +120,7 @@ def top_to_bottom() -> Iterator[Any]:
         yield cache(run)
 
 
-def shuffled(name: str, seed: Any) -> Any:
+def shuffled(name: str, seed):
     """The code cells in another order: wild for even seeds, a few cells swapped for odd ones.
 
     Only the imports stay first, because without them nothing runs.
@@ -136,12 +136,12 @@ def shuffled(name: str, seed: Any) -> Any:
     return [first, *others]
 
 
-def key_facts(log: EventLog) -> Any:
+def key_facts(log: EventLog):
     return [(e.seq, e.at, e.kind, e.job_id, e.worker_id, e.attempt, e.generation) for e in log]
 
 
 @pytest.mark.parametrize("name", LESSONS)
-def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom: Any) -> None:
+def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
     """No cell fails. Each question is a folded cell with a picture; its experiment then gives the answer."""
     session, asked = top_to_bottom(name), []
     assert session.failed == {}
@@ -162,7 +162,7 @@ def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom: Any) -> 
 
 
 @pytest.mark.parametrize("name", LESSONS)
-def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_to_bottom: Any) -> None:
+def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_to_bottom) -> None:
     """A slider, one rule of a small queue to edit, which as it stands breaks nothing, and questions."""
     source = "\n".join(code_cells(name).values())
     assert "lesson.drag(" in source or "lesson.real_runs(" in source or "%%shop" in source
@@ -172,7 +172,7 @@ def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_t
 
 @pytest.mark.parametrize("name", one_in(2, IN_MEMORY))
 @pytest.mark.parametrize("seeds", [SEEDS, MANY], ids=["few", "many"])
-def test_no_order_of_the_cells_makes_a_check_lie(name: str, seeds: Any, top_to_bottom: Any) -> None:
+def test_no_order_of_the_cells_makes_a_check_lie(name: str, seeds, top_to_bottom) -> None:
     """In any order a check says what it says from top to bottom, or fails, or says to restart."""
     in_order, heard = top_to_bottom(name), 0
     for seed in seeds:

@@ -7,7 +7,6 @@ import re
 import subprocess
 import sys
 from pathlib import Path
-from typing import Any
 from unittest.mock import Mock
 
 import nbformat
@@ -31,7 +30,7 @@ pytestmark = pytest.mark.usefixtures("no_board")
 
 
 @pytest.fixture
-def lessons(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
+def lessons(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     """A folder with a copy of a lesson, below the answers as in the lab; Jupyter's own files are elsewhere."""
     for folder in ("CONFIG", "DATA", "RUNTIME"):
         monkeypatch.setenv(f"JUPYTER_{folder}_DIR", str(tmp_path / folder.lower()))
@@ -43,7 +42,7 @@ def lessons(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     return folder
 
 
-def shown(lessons: Any, *cells: Any) -> Any:
+def shown(lessons, *cells):
     """What each cell shows as text, in a fresh kernel."""
     notebook = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(cell) for cell in cells])  # type: ignore[no-untyped-call]
     resources = {"metadata": {"path": str(lessons)}}
@@ -59,7 +58,7 @@ def shown(lessons: Any, *cells: Any) -> Any:
     return ["".join(one).rstrip() for one in reported]
 
 
-def in_a_terminal(lessons: Any) -> Any:
+def in_a_terminal(lessons):
     """What `jobkit check ex03` says in the folder above the answers."""
     command = [sys.executable, "-m", "webui.cli", "check", "ex03"]
     done = subprocess.run(command, cwd=lessons.parents[1], capture_output=True, encoding="utf-8", check=False)
@@ -67,7 +66,7 @@ def in_a_terminal(lessons: Any) -> Any:
 
 
 @pytest.mark.long
-def test_the_verdict_is_the_same_as_in_the_terminal(lessons: Any) -> None:
+def test_the_verdict_is_the_same_as_in_the_terminal(lessons) -> None:
     """Word for word, for a wrong answer and then for a right one; the file holds the cell."""
     file = lessons.parent / "ex03_tokens.py"
     _, first, wrong = shown(lessons, "import lesson", *[f"%%exercise ex03\n{WRONG}"] * 2)
@@ -88,7 +87,7 @@ def test_the_verdict_is_the_same_as_in_the_terminal(lessons: Any) -> None:
     ]
 
 
-def test_on_a_full_disk_the_old_answer_stays_and_the_cell_says_so(lessons: Any, monkeypatch: Any) -> None:
+def test_on_a_full_disk_the_old_answer_stays_and_the_cell_says_so(lessons, monkeypatch) -> None:
     magic = importlib.import_module("lesson.magic")
     file = lessons.parent / "ex03_tokens.py"
     file.write_text("# from an editor", encoding="utf-8")
@@ -99,7 +98,7 @@ def test_on_a_full_disk_the_old_answer_stays_and_the_cell_says_so(lessons: Any, 
     assert file.read_text(encoding="utf-8") == "# from an editor"
 
 
-def test_an_empty_cell_is_filled_and_an_unknown_name_is_answered_in_one_line(lessons: Any) -> None:
+def test_an_empty_cell_is_filled_and_an_unknown_name_is_answered_in_one_line(lessons) -> None:
     """The cell gets the starter, and no file is written for that; a wrong name gets a suggestion."""
     _, filled, said = shown(
         lessons, "%load_ext lesson_exercise", "%%exercise ex03", "%%exercise ex99_nothing\npass"

@@ -1,7 +1,5 @@
 """Lessons 02, 02b and 03 tell the truth: about leases, heartbeats, zombies, and the queues that they break."""
 
-from typing import Any
-
 import lesson  # type: ignore[import-not-found]
 import pytest
 
@@ -15,24 +13,24 @@ from tests.notebooks.test_execution import key_facts
 
 
 @pytest.fixture(scope="module")
-def expiring() -> Any:
+def expiring():
     """Lesson 02, run from top to bottom."""
     return finished("02_leases_and_expiry")
 
 
 @pytest.fixture(scope="module")
-def renewing() -> Any:
+def renewing():
     """Lesson 02b, run from top to bottom."""
     return finished("02b_heartbeats")
 
 
 @pytest.fixture(scope="module")
-def fencing() -> Any:
+def fencing():
     """Lesson 03, run from top to bottom."""
     return finished("03_zombies_and_fencing")
 
 
-def printed(session: Any, cell_id: Any) -> Any:
+def printed(session, cell_id):
     return session.shown[cell_id][-1].splitlines()
 
 
@@ -43,7 +41,7 @@ def test_the_lesson_and_the_simulator_have_the_same_events() -> None:
     assert names["policy"] == find_scenario("late_poll").policy
 
 
-def test_a_report_is_in_time_until_the_instant_before_the_end(expiring: Any) -> None:
+def test_a_report_is_in_time_until_the_instant_before_the_end(expiring) -> None:
     """A millisecond before the lease's end a report is accepted, at the end it is refused."""
     assert printed(expiring, "instant-run") == ["A's report at 5000 ms is refused"]
     cells = code_cells("02_leases_and_expiry")
@@ -51,7 +49,7 @@ def test_a_report_is_in_time_until_the_instant_before_the_end(expiring: Any) -> 
     assert run_all(cells)["instant-run"].strip().endswith("A's report at 4999 ms is accepted")
 
 
-def test_a_lease_that_is_too_short_sends_the_email_twice(expiring: Any) -> None:
+def test_a_lease_that_is_too_short_sends_the_email_twice(expiring) -> None:
     """The work takes eight seconds."""
     twice = ["sends it too" in expiring.names["slow_worker"](millis).text for millis in (2000, 5000, 10_000)]
     assert twice == [True, True, False]
@@ -72,19 +70,19 @@ def test_the_suggested_changes_break_a_guarantee(old: str, new: str) -> None:
     assert before != after  # the timeline shows it too
 
 
-def test_renewals_reach_from_now(renewing: Any) -> None:
+def test_renewals_reach_from_now(renewing) -> None:
     """Five seconds from the last renewal with the kit's rule, an hour and a half with leases that stack."""
     assert printed(renewing, "renewal-run") == ["Renewed at 2000 until 7000"]
     assert renewing.names["waits"] == [20_000, 5_405_000]
 
 
-def test_a_third_of_the_lease_survives_a_lost_heartbeat(renewing: Any) -> None:
+def test_a_third_of_the_lease_survives_a_lost_heartbeat(renewing) -> None:
     """With a heartbeat each second or two A keeps its job, with a slower one it doesn't."""
     kept = [renewing.names["one_is_lost"](1000 * every).text for every in range(1, 7)]
     assert [text.endswith("A keeps the job.") for text in kept] == [True, True, False, False, False, False]
 
 
-def test_a_hung_handler_loses_its_job(renewing: Any) -> None:
+def test_a_hung_handler_loses_its_job(renewing) -> None:
     """B gets the job at its first poll after max_run_millis and a backoff."""
     assert renewing.shown["longest"][0] == "at 32000 ms"
 
@@ -105,7 +103,7 @@ def test_the_questions_at_the_end_are_answered_by_a_queue() -> None:
     assert shorter.answer == lesson.seconds(queue.renew("J1", token, 5000).lease_until)
 
 
-def test_lesson_03_the_board_and_the_simulator_have_the_same_events(fencing: Any) -> None:
+def test_lesson_03_the_board_and_the_simulator_have_the_same_events(fencing) -> None:
     """Seq, instant, kind, job, worker, attempt and generation: equal in notebook, board and World."""
     zombie, board = find_scenario("zombie"), animation_of(Recipe("zombie"))
     world = fencing.names["lesson"].scenario("zombie")
@@ -114,7 +112,7 @@ def test_lesson_03_the_board_and_the_simulator_have_the_same_events(fencing: Any
     assert fencing.names["policy"] == zombie.policy
 
 
-def test_the_flawed_queues_lose_and_the_real_one_does_not(fencing: Any) -> None:
+def test_the_flawed_queues_lose_and_the_real_one_does_not(fencing) -> None:
     """By name the zombie wins where the second worker has the same; by token never."""
     names = fencing.names
     assert "✗" in fencing.text("change-this")
@@ -140,42 +138,42 @@ def without_backoff(lease_until: int, _backoff: int, now: int) -> str:
     return state_of(lease_until, 0, now)
 
 
-def renewed(started_at: Any, lease_until: Any, now: Any, lease_millis: Any, most: Any) -> Any:
+def renewed(started_at, lease_until, now, lease_millis, most):
     if now >= lease_until:
         return "refused"
     return max(lease_until, min(now + lease_millis, started_at + most))
 
 
-def stacking(started_at: Any, lease_until: Any, now: Any, lease_millis: Any, most: Any) -> Any:
+def stacking(started_at, lease_until, now, lease_millis, most):
     return "refused" if now >= lease_until else min(lease_until + lease_millis, started_at + most)
 
 
-def shortening(started_at: Any, lease_until: Any, now: Any, lease_millis: Any, most: Any) -> Any:
+def shortening(started_at, lease_until, now, lease_millis, most):
     return "refused" if now >= lease_until else min(now + lease_millis, started_at + most)
 
 
-def too_long(started_at: Any, lease_until: Any, now: Any, lease_millis: Any, most: Any) -> Any:
+def too_long(started_at, lease_until, now, lease_millis, most):
     return "refused" if now > lease_until else reviving(started_at, lease_until, now, lease_millis, most)
 
 
-def reviving(started_at: Any, lease_until: Any, now: Any, lease_millis: Any, most: Any) -> Any:
+def reviving(started_at, lease_until, now, lease_millis, most):
     return max(lease_until, min(now + lease_millis, started_at + most))
 
 
-def without_cap(_started_at: Any, lease_until: Any, now: Any, lease_millis: Any, _most: Any) -> Any:
+def without_cap(_started_at, lease_until, now, lease_millis, _most):
     return "refused" if now >= lease_until else max(lease_until, now + lease_millis)
 
 
-def capped_from_zero(_started_at: Any, lease_until: Any, now: Any, lease_millis: Any, most: Any) -> Any:
+def capped_from_zero(_started_at, lease_until, now, lease_millis, most):
     return "refused" if now >= lease_until else max(lease_until, min(now + lease_millis, most))
 
 
-def checked(session: Any, answer: Any) -> Any:
+def checked(session, answer):
     return lesson.own(answer, session.names["the_queue_says"], session.names["cases"]).text
 
 
 @pytest.mark.parametrize(("name", "right"), [("expiring", state_of), ("renewing", renewed)])
-def test_what_the_learner_writes_is_checked(request: pytest.FixtureRequest, name: str, right: Any) -> None:
+def test_what_the_learner_writes_is_checked(request: pytest.FixtureRequest, name: str, right) -> None:
     """Empty it is not written yet; right it is praised."""
     session = request.getfixturevalue(name)
     assert session.text("own").startswith("Not written yet.")
@@ -196,8 +194,6 @@ def test_what_the_learner_writes_is_checked(request: pytest.FixtureRequest, name
         ("renewing", capped_from_zero, "a start that is not 0"),
     ],
 )
-def test_each_misconception_has_its_case(
-    request: pytest.FixtureRequest, name: str, answer: Any, case: Any
-) -> None:
+def test_each_misconception_has_its_case(request: pytest.FixtureRequest, name: str, answer, case) -> None:
     """One instant too long or late, no backoff; stacked, shortened, revived, not capped: each is caught."""
     assert checked(request.getfixturevalue(name), answer).splitlines()[0] == f"✗ Not yet. Case “{case}”:"

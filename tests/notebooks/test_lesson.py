@@ -2,7 +2,6 @@
 
 import re
 from importlib.metadata import PackageNotFoundError, version
-from typing import Any
 from xml.etree import ElementTree as ET
 
 import lesson  # type: ignore[import-not-found]
@@ -16,7 +15,7 @@ POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_milli
 HOSTILE = "<script>alert('A')</script>&"
 
 
-def made(worker: Any = "A") -> Any:
+def made(worker="A"):
     """A queue with a job in the hands of a worker, at 0."""
     clock, log = ManualClock(), EventLog()
     queue = JobQueue(clock, POLICY, log=log)
@@ -155,10 +154,10 @@ def test_everything_is_found_here() -> None:
 
 
 @pytest.mark.parametrize("package", ["jobkit", "jupyterlab", "ipywidgets"])
-def test_a_missing_package_comes_with_advice(package: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_package_comes_with_advice(package, monkeypatch: pytest.MonkeyPatch) -> None:
     """What is missing is named, with what it is needed for and what to do; the others are still looked for."""
 
-    def without(name: Any) -> Any:
+    def without(name):
         if name == package:
             raise PackageNotFoundError(name)
         return version(name)
@@ -174,7 +173,7 @@ def test_a_missing_package_comes_with_advice(package: Any, monkeypatch: pytest.M
 def test_a_broken_board_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
     """What cannot even be imported is no traceback."""
 
-    def broken(name: Any) -> None:
+    def broken(name) -> None:
         raise ImportError(f"no <{name}> today")
 
     monkeypatch.setattr(l00_setup, "import_module", broken)

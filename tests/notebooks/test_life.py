@@ -1,7 +1,5 @@
 """Lesson 01 tells the truth: in its pictures, and about the function that a learner writes."""
 
-from typing import Any
-
 import lesson  # type: ignore[import-not-found]
 import pytest
 
@@ -11,7 +9,7 @@ from jobqueue.simulation import find_scenario
 NAME = "01_life_of_a_job"
 
 
-def test_the_pictures_have_the_facts_and_not_the_answer(in_order: Any) -> None:
+def test_the_pictures_have_the_facts_and_not_the_answer(in_order) -> None:
     """Jobs are listed by arrival, and A has none of them yet."""
     assert in_order.shown["again"][0].picture.text.replace("\xa0", " ").splitlines() == [
         "It's 9 s.",
@@ -35,27 +33,27 @@ def test_the_order_that_is_asked_for_at_the_end_is_the_queues() -> None:
     assert ", ".join(lease.type for lease in queue.poll_many("A", 1000, 3)) == lesson.quiz("01/three")[0].answer
 
 
-def right(jobs: Any, now: Any) -> Any:
+def right(jobs, now):
     ready = [job for job in jobs if job[2] <= now]
     best = min(ready, key=lambda job: (-job[1], job[2], int(job[0][1:])), default=None)
     return best[0] if best else "nobody"
 
 
-def wrongly(key: Any, *, due: Any = lambda run_at, now: run_at <= now) -> Any:
+def wrongly(key, *, due=lambda run_at, now: run_at <= now):
     """A function with a misconception in it, in what it compares or in what it takes for ready."""
 
-    def next_job(jobs: Any, now: Any) -> Any:
+    def next_job(jobs, now):
         best = min((job for job in jobs if due(job[2], now)), key=key, default=None)
         return best[0] if best else "nobody"
 
     return next_job
 
 
-def checked(in_order: Any, answer: Any) -> Any:
+def checked(in_order, answer):
     return lesson.own(answer, in_order.names["the_queue_says"], in_order.names["cases"]).text
 
 
-def test_what_the_learner_writes_is_checked(in_order: Any) -> None:
+def test_what_the_learner_writes_is_checked(in_order) -> None:
     """Empty it is not written yet; right it is praised."""
     assert in_order.text("own").startswith("Not written yet.")
     assert checked(in_order, right) == "✓ All 9 cases match the queue. Well done."
@@ -82,6 +80,6 @@ def test_what_the_learner_writes_is_checked(in_order: Any) -> None:
         ),
     ],
 )
-def test_each_misconception_has_its_case(answer: Any, case: Any, in_order: Any) -> None:
+def test_each_misconception_has_its_case(answer, case, in_order) -> None:
     """Text ids, no run_at, age first, no tie-break, size for sign, `<` for `<=`, no delay: all are caught."""
     assert checked(in_order, answer).splitlines()[0] == f"✗ Not yet. Case “{case}”:"

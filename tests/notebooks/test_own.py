@@ -1,7 +1,6 @@
 """A learner's own queue is compared with the kit's; the small one that they change keeps the same rules."""
 
 import re
-from typing import Any
 from xml.etree import ElementTree as ET
 
 import lesson  # type: ignore[import-not-found]
@@ -10,12 +9,12 @@ import pytest
 CASES = {"nothing left": (5, 5), "some left": (9, 5), "a list": ([4], 1)}
 
 
-def left(until: Any, now: Any) -> Any:
+def left(until, now):
     """What is right here: how much is left; of a list, how many."""
     return len(until) if isinstance(until, list) else until - now
 
 
-def shown(answer: Any) -> Any:
+def shown(answer):
     return lesson.own(answer, left, CASES).text
 
 
@@ -35,7 +34,7 @@ def test_a_right_function_is_praised() -> None:
 def test_the_first_difference_is_shown() -> None:
     """The case, the call, both results, and how many were right before."""
 
-    def mine(*_: Any) -> Any:
+    def mine(*_):
         return 0
 
     assert shown(mine) == (
@@ -56,7 +55,7 @@ def test_none_in_one_case_is_a_wrong_answer() -> None:
 
 
 @pytest.mark.parametrize("wrong", [0.0, False, "0"])
-def test_an_equal_value_of_another_type_is_no_match(wrong: Any) -> None:
+def test_an_equal_value_of_another_type_is_no_match(wrong) -> None:
     """0.0, False and "0" are not the integer 0: an instant is an int."""
     assert f"gives {wrong!r}" in shown(lambda *_: wrong)
 
@@ -64,7 +63,7 @@ def test_an_equal_value_of_another_type_is_no_match(wrong: Any) -> None:
 def test_arguments_can_be_changed_without_harm() -> None:
     """Each side gets its own copy, so that a function that sorts or pops its list spoils nothing."""
 
-    def popping(until: Any, now: Any) -> Any:
+    def popping(until, now):
         return 1 if isinstance(until, list) and until.pop() else left(until, now)
 
     assert shown(popping) == shown(popping) == "✓ All 3 cases match the queue. Well done."
@@ -83,18 +82,18 @@ NIGHT = [(0, "submit"), (0, "submit"), (0, "poll", "A", 5000), (0, "poll", "B", 
 NIGHT += [(5000, "sweep"), (60_000, "poll", "C", 5000), (61_000, "poll", "C", 5000)]
 
 
-def reported(*acts: Any) -> Any:
+def reported(*acts):
     queue = lesson.TinyQueue()
     for now, call, *arguments in acts:
         getattr(queue, call)(now, *arguments)
     return [(at, kind, job, worker, generation) for _, at, kind, job, worker, _, generation in facts(queue.log)]
 
 
-def facts(source: Any) -> Any:
+def facts(source):
     return [tuple(fact) for fact in lesson.facts(source)]
 
 
-def expected(name: str) -> Any:
+def expected(name: str):
     events = facts(lesson.scenario(name).log)
     return [(at, kind, job, worker, generation) for _, at, kind, job, worker, _, generation in events]
 
@@ -136,7 +135,7 @@ def test_unchanged_it_does_what_the_queue_does() -> None:
         ("is_dead", lambda *_: True, "attempt"),
     ],
 )
-def test_a_changed_rule_breaks_a_guarantee(rule: str, wrong: Any, broken: str) -> None:
+def test_a_changed_rule_breaks_a_guarantee(rule: str, wrong, broken: str) -> None:
     """The lamps name what is broken; the rules as they are break nothing."""
     assert lesson.play(lesson.TinyQueue, NIGHT).text.endswith("✓ Every guarantee held.")
     changed = type("Mine", (lesson.TinyQueue,), {rule: wrong})
@@ -151,7 +150,7 @@ def test_a_changed_rule_breaks_a_guarantee(rule: str, wrong: Any, broken: str) -
         ("is_over", lambda _, job, now: now >= job.until, "no attribute 'until'"),
     ],
 )
-def test_a_rule_that_makes_no_sense_is_a_sentence(rule: str, nonsense: Any, said: str) -> None:
+def test_a_rule_that_makes_no_sense_is_a_sentence(rule: str, nonsense, said: str) -> None:
     """Somebody is editing it: the report says when the queue stops and why, and there is no traceback."""
     changed = type("Mine", (lesson.TinyQueue,), {rule: nonsense})
     first, _ = lesson.play(changed, NIGHT).text.splitlines()

@@ -12,7 +12,7 @@ NAME = "03/lease_end"
 
 
 @pytest.mark.parametrize("guess", ["PENDING", "pending", " Pending "])
-def test_a_guess_is_only_recorded(guess: Any) -> None:
+def test_a_guess_is_only_recorded(guess) -> None:
     """A guess, right or wrong, is repeated and not judged, whatever its case and spaces."""
     assert lesson.predict(NAME).guess(guess).text == "You guessed “PENDING”. Now run the next cell."
     assert lesson.predict(NAME).guess("DEAD").text == "You guessed “DEAD”. Now run the next cell."
@@ -91,7 +91,7 @@ def test_questions_are_shown_and_never_run(monkeypatch: pytest.MonkeyPatch) -> N
     assert not [tag for page in pages for tag in ("<b>?", "<tt>", "<s>", "<u>", "<x>", "<q>") if tag in page]
 
 
-def every_question() -> Any:
+def every_question():
     for path in sorted(FEEDBACK.glob("*.toml")):
         for section, words in tomllib.loads(path.read_text(encoding="utf-8")).items():
             yield path, f"{path.stem.partition('_')[0]}/{section}", words
@@ -174,9 +174,7 @@ def test_a_picture_follows_what_is_dragged() -> None:
         ("", "", False),
     ],
 )
-def test_buttons_are_for_people(
-    wanted: Any, started_by: Any, expected: Any, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_buttons_are_for_people(wanted, started_by, expected, monkeypatch: pytest.MonkeyPatch) -> None:
     """Buttons appear where a person's notebook started the kernel, unless JOBKIT_WIDGETS says otherwise."""
     for name in ("JPY_SESSION_NAME", "VSCODE_PID", "VSCODE_CWD"):
         monkeypatch.delenv(name, raising=False)

@@ -25,10 +25,10 @@ def _losing(_: str) -> Iterator[Any]:
     """Open a queue that never hands out the first job."""
 
     class Losing:
-        def submit(self, payloads: Any, _batch: int) -> None:
+        def submit(self, payloads, _batch: int) -> None:
             self.jobs = list(payloads)
 
-        def work(self, _batch: int) -> Any:
+        def work(self, _batch: int):
             return self.jobs[1:]
 
     yield Losing()

@@ -36,12 +36,12 @@ COMMANDS = sorted(main.commands)
 STOPS = ["SIGINT", "SIGTERM", "SIGHUP"]
 
 
-def _call(*arguments: Any) -> Any:
+def _call(*arguments):
     return CliRunner().invoke(main, arguments)
 
 
 @pytest.mark.parametrize("command", [None, *COMMANDS])
-def test_every_command_has_help(command: Any) -> None:
+def test_every_command_has_help(command) -> None:
     """`--help` says what a command does."""
     result = _call(*([command] if command else []), "--help")
     assert result.exit_code == 0
@@ -128,7 +128,7 @@ def test_scenarios_are_listed_with_their_questions() -> None:
         (["submit", "--db", "memory:"], "Submit a job from Python"),
     ],
 )
-def test_bad_use_gets_a_clear_line(arguments: Any, words: Any) -> None:
+def test_bad_use_gets_a_clear_line(arguments, words) -> None:
     """What is wrong is said in the last line, without a traceback."""
     result = _call(*arguments)
     assert result.exit_code in {1, 2}
@@ -153,7 +153,7 @@ def test_a_taken_port_gets_one_clear_line(command) -> None:
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGINT for one process")
 @pytest.mark.parametrize("name", STOPS)
-def test_the_board_answers_and_stops_at_once(name: Any, tmp_path: Path) -> None:
+def test_the_board_answers_and_stops_at_once(name, tmp_path: Path) -> None:
     """The printed address answers; Ctrl-C, kill and a closed terminal end the program with code 0."""
     sort = getattr(signal, name)
     command = [sys.executable, "-u", "-m", "webui.cli", "board", "--db", "memory:"]
@@ -207,7 +207,7 @@ def test_a_machine_without_a_new_enough_python_gets_one_clear_line(tmp_path: Pat
 class _Lab:
     """A running `jobkit lab` with folders of its own, and the JupyterLab that it started."""
 
-    def __init__(self, folder: Any) -> None:
+    def __init__(self, folder) -> None:
         self.work, self.scratch = folder / "work", folder / "scratch"
         self.work.mkdir()
         self.scratch.mkdir()
@@ -219,10 +219,10 @@ class _Lab:
         noted = next(self.scratch.glob("jobkit-*/jpserver-*.json"))
         self.jupyter = os.pidfd_open(json.loads(noted.read_text())["pid"])
 
-    def address(self) -> Any:
+    def address(self):
         return next(line.split()[-1] for line in self.lines if line.startswith("The lessons:"))
 
-    def ended(self, seconds: Any) -> Any:
+    def ended(self, seconds):
         """Wait for the end of JupyterLab, and return whether it came in time."""
         return select.select([self.jupyter], [], [], seconds)[0] != []
 
@@ -247,7 +247,7 @@ ON_LINUX = pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="waiting for
     "name", [STOPS[0], *(pytest.param(name, marks=pytest.mark.long) for name in STOPS[1:])]
 )
 @pytest.mark.slow
-def test_the_lab_leaves_nothing_behind(lab: Any, name: str) -> None:
+def test_the_lab_leaves_nothing_behind(lab, name: str) -> None:
     """It ends with code 0, JupyterLab with it, and of its temporary folder nothing is left; the copies stay."""
     with urllib.request.urlopen(lab.address(), timeout=PATIENCE) as answer:
         assert answer.status == 200
@@ -260,7 +260,7 @@ def test_the_lab_leaves_nothing_behind(lab: Any, name: str) -> None:
 
 @pytest.mark.long
 @ON_LINUX
-def test_a_lab_that_is_killed_takes_jupyter_along(lab: Any) -> None:
+def test_a_lab_that_is_killed_takes_jupyter_along(lab) -> None:
     """Nobody can tell JupyterLab of a kill -9: it notices that the pipe to its parent is closed."""
     lab.process.kill()
     assert lab.process.wait(PATIENCE) == -signal.SIGKILL
@@ -327,7 +327,7 @@ CASES = [
 ]
 
 
-def assert_plain(output: Any) -> None:
+def assert_plain(output) -> None:
     """Line breaks are ours, and nothing else in it is for the terminal."""
     assert output.replace("\n", "").isprintable(), ascii(output)
     assert not any(line.startswith(FORGED) for line in output.splitlines())
@@ -340,7 +340,7 @@ def test_every_command_is_asked() -> None:
 
 @pytest.mark.parametrize("arguments", CASES, ids=lambda case: plain_text(" ".join(case)[:40]))
 def test_no_argument_reaches_the_terminal_as_it_is(
-    arguments: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    arguments, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Whatever a command says of a name, a path or an address, it writes its control characters out."""
     monkeypatch.chdir(tmp_path)
@@ -358,9 +358,7 @@ def test_no_argument_reaches_the_terminal_as_it_is(
 @pytest.mark.parametrize(
     "word", ["leased", "renewed", "failed", "refused", "released", "abandoned", "unanswered"]
 )
-def test_a_worker_prints_one_line_for_each_thing_that_it_says(
-    word: Any, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_worker_prints_one_line_for_each_thing_that_it_says(word, capsys: pytest.CaptureFixture[str]) -> None:
     """An error's text cannot make a line of its own, and neither can the name of a type or of the worker."""
     queue = JobQueue(ManualClock(), RetryPolicy(1, 0, 0))
     queue.submit(HOSTILE, HOSTILE, tenant=HOSTILE)

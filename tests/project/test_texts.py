@@ -9,7 +9,6 @@ import subprocess
 from functools import cache
 from operator import methodcaller
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -20,7 +19,7 @@ from webui.cli import main
 TEXT = "\n".join(path.read_text(encoding="utf-8") for path in PAGES)
 
 
-def _named(pattern: Any) -> Any:
+def _named(pattern):
     """Return what the README's code names: in indented lines and between backticks."""
     code = re.findall(r"^    .*$|`[^`\n]+`", TEXT, re.MULTILINE)
     return sorted({name for piece in code for name in re.findall(r"(?<![\w-])" + pattern, piece)})
@@ -33,7 +32,7 @@ def test_the_made_parts_are_as_made() -> None:
 
 @pytest.mark.parametrize("target", _named(r"make ([a-z][a-z-]+)"))
 @needs_make
-def test_each_make_target_exists(target: Any) -> None:
+def test_each_make_target_exists(target) -> None:
     """A target that the README names is one that make knows."""
     known = subprocess.run(["make", "--dry-run", target], cwd=ROOT, capture_output=True, check=False)
     assert known.returncode == 0
@@ -50,7 +49,7 @@ def test_a_target_that_takes_long_begins_with_how_long(target: str) -> None:
 
 
 @pytest.mark.parametrize("command", _named(r"jobkit ([a-z-]+)"))
-def test_each_command_exists(command: Any) -> None:
+def test_each_command_exists(command) -> None:
     """A command that the README names is one of jobkit's."""
     assert command in {*main.commands, "help"}
 
@@ -58,7 +57,7 @@ def test_each_command_exists(command: Any) -> None:
 @pytest.mark.parametrize(
     "path", sorted(set(re.findall(r"`((?:jobqueue|webui|notebooks|tests)/[\w./]*)`", TEXT)))
 )
-def test_each_path_exists(path: Any) -> None:
+def test_each_path_exists(path) -> None:
     """A file or folder that the README names is there."""
     assert (ROOT / path).exists()
 

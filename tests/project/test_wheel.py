@@ -11,7 +11,6 @@ import venv
 import zipfile
 from email import message_from_bytes
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -22,7 +21,7 @@ from tests.worker.boards import own_data, said_at_start
 
 
 @pytest.fixture(scope="module")
-def wheel(tmp_path_factory: pytest.TempPathFactory) -> Any:
+def wheel(tmp_path_factory: pytest.TempPathFactory):
     """Build the wheel once."""
     pytest.importorskip("hatchling", reason="the wheel is built with hatchling: pip install --group dev")
     folder = tmp_path_factory.mktemp("wheel")
@@ -32,7 +31,7 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Any:
     return found
 
 
-def test_the_wheel_holds_what_runs_and_nothing_else(wheel: Any) -> None:
+def test_the_wheel_holds_what_runs_and_nothing_else(wheel) -> None:
     """Packages, data, licences and the marker for type checkers; no tests."""
     with zipfile.ZipFile(wheel) as archive:
         names = archive.namelist()
@@ -61,7 +60,7 @@ def test_the_wheel_holds_what_runs_and_nothing_else(wheel: Any) -> None:
 
 
 @pytest.fixture(scope="module")
-def installed(wheel: Any, tmp_path_factory: pytest.TempPathFactory) -> Any:
+def installed(wheel, tmp_path_factory: pytest.TempPathFactory):
     """Install the wheel into a fresh environment; what it depends on is lent by this one."""
     folder = tmp_path_factory.mktemp("fresh")
     venv.create(folder)
@@ -76,13 +75,13 @@ def installed(wheel: Any, tmp_path_factory: pytest.TempPathFactory) -> Any:
 
 
 @pytest.mark.slow
-def test_the_installed_command_runs_from_an_empty_folder(installed: Any, tmp_path: Path) -> None:
+def test_the_installed_command_runs_from_an_empty_folder(installed, tmp_path: Path) -> None:
     """It says its version, plays a scenario, begins and checks an exercise, and serves the board."""
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
     environment |= own_data(tmp_path / "own")
     more = {"cwd": tmp_path, "env": environment, "text": True, "encoding": "utf-8"}
 
-    def jobkit(*arguments: Any) -> Any:
+    def jobkit(*arguments):
         reported = subprocess.run([installed / "jobkit", *arguments], capture_output=True, check=False, **more)  # type: ignore[call-overload]
         assert "Traceback" not in reported.stderr
         return reported.returncode, reported.stdout

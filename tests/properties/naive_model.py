@@ -43,13 +43,13 @@ class NaiveQueue(NaiveViews):
 
     # -- producers ----------------------------------------------------------------------------------------
 
-    def submit(self, now: int, run_at: int | None, deadline: int | None, **order: Any) -> str:
+    def submit(self, now: int, run_at: int | None, deadline: int | None, **order) -> str:
         """Append a job; no run_at means now."""
         self.expire_due(now)
         return self.accept(now, run_at, deadline, order)
 
     def submit_once(
-        self, now: int, key: str, run_at: int | None, deadline: int | None, **order: Any
+        self, now: int, key: str, run_at: int | None, deadline: int | None, **order
     ) -> dict[str, Any]:
         """Find the job of a key, or append one."""
         self.expire_due(now)

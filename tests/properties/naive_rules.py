@@ -113,7 +113,7 @@ class NaiveTurns:
 
     # -- who may ------------------------------------------------------------------------------------------
 
-    def may_run(self, job: Any, jobs: Iterable[Any], types: set[str] | None) -> bool:
+    def may_run(self, job, jobs: Iterable[Any], types: set[str] | None) -> bool:
         """Return whether a ready job is eligible now."""
         rules, running = self.rules, [other for other in jobs if other.status == "RUNNING"]
         of_tenant = sum(other.tenant == job.tenant for other in running)
@@ -129,7 +129,7 @@ class NaiveTurns:
             is_open = is_open and of_type < self.limit.get(job.type, rules.dispatch[0])
         return is_open and not self.held_by_budget(job, running)
 
-    def held_by_budget(self, job: Any, running: Iterable[Any]) -> bool:
+    def held_by_budget(self, job, running: Iterable[Any]) -> bool:
         """Return whether a retry waits until fewer others run."""
         if self.rules.budget is None or job.attempts == 0:
             return False
@@ -140,7 +140,7 @@ class NaiveTurns:
 
     # -- who is next --------------------------------------------------------------------------------------
 
-    def pick(self, eligible: Sequence[Any]) -> Any:
+    def pick(self, eligible: Sequence[Any]):
         """Return the next job and take its slot, turn and price."""
         if not self.rules.cycle:
             return min(eligible, key=lambda job: (-job.priority, job.run_at, job.number))
@@ -182,7 +182,7 @@ class NaiveTurns:
             tenant = self.last[band] = self.following(band, jobs)
             self.credit[band, tenant] = self.credit.get((band, tenant), 0) + self.rules.quantum
 
-    def best(self, tenant: str | None, jobs: Sequence[Any]) -> Any:
+    def best(self, tenant: str | None, jobs: Sequence[Any]):
         """Return a tenant's next job: aged ones first, the longest ready; then by priority."""
         own = [job for job in jobs if job.tenant == tenant]
         aged = [job for job in own if job.band != self.rules.band(job.priority, 0, 0)]
@@ -192,13 +192,13 @@ class NaiveTurns:
 
     # -- what is learned ----------------------------------------------------------------------------------
 
-    def started(self, job: Any) -> None:
+    def started(self, job) -> None:
         """Count a hand-out."""
         self.handed_out += 1
         job.handed_out_as = self.handed_out
         self.shares[job.held_in] += 1
 
-    def ended(self, job: Any, outcome: str, *, permanent: bool) -> None:
+    def ended(self, job, outcome: str, *, permanent: bool) -> None:
         """Halve the dispatch limit after a fresh failure, add one after a row of successes."""
         if not self.rules.dispatch or outcome == "released" or permanent:
             return

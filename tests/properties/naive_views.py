@@ -159,7 +159,7 @@ def count_by(jobs: list[NaiveJob], name: str) -> dict[str, int]:
     return {value: values.count(value) for value in values}
 
 
-def oldest(ages: Any) -> dict[str, int]:
+def oldest(ages) -> dict[str, int]:
     """Return the largest age for each name."""
     found: dict[str, int] = {}
     for name, age in ages:

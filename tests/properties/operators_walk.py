@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from hypothesis import strategies as st
 from hypothesis.stateful import rule
 
@@ -16,7 +14,7 @@ class OperatorsWalk(RandomWalk):
     """The calls of operators, between those of producers and workers."""
 
     @rule(wait=WAITS, type_=st.sampled_from("ab"), is_pause=st.sampled_from([True, False, False]))
-    def pause_or_resume(self, wait: Any, type_: Any, is_pause: Any) -> None:
+    def pause_or_resume(self, wait, type_, is_pause) -> None:
         """Pause a type, or resume it; both may be so already."""
         now = self.wait(wait)
         self.model.expire_due(now)
@@ -25,7 +23,7 @@ class OperatorsWalk(RandomWalk):
         self.met["pause" if is_pause else "resume"] += 1
 
     @rule(wait=WAITS, pick=PICKS)
-    def retry_dead(self, wait: Any, pick: Any) -> None:
+    def retry_dead(self, wait, pick) -> None:
         """Bring back a dead job if there is one, else some job that is not dead."""
         now, job_id = self.wait(wait), self.job_in("DEAD", pick)
         self.compare(
@@ -39,7 +37,7 @@ class OperatorsWalk(RandomWalk):
         deadline=st.sampled_from([None, None, 3000, 0]),
         unchanged=st.booleans(),
     )
-    def redrive(self, wait: Any, pick: Any, payload: Any, deadline: Any, unchanged: Any) -> None:
+    def redrive(self, wait, pick, payload, deadline, unchanged) -> None:
         """Bring back a job with a record of it."""
         now, job_id = self.wait(wait), self.job_in("DEAD", pick)
         until = None if deadline is None else now + deadline
@@ -51,7 +49,7 @@ class OperatorsWalk(RandomWalk):
         )
 
     @rule(wait=WAITS, spread=st.sampled_from([0, 0, 700]), picks=st.lists(PICKS, max_size=3))
-    def redrive_many(self, wait: Any, spread: Any, picks: Any) -> None:
+    def redrive_many(self, wait, spread, picks) -> None:
         """Bring back every dead letter, some other jobs, and one that does not exist."""
         now = self.wait(wait)
         dead = [job.id for job in self.model.jobs if job.status == "DEAD"]
@@ -63,7 +61,7 @@ class OperatorsWalk(RandomWalk):
         )
 
     @rule(wait=WAITS)
-    def lower_the_maximum(self, wait: Any) -> None:
+    def lower_the_maximum(self, wait) -> None:
         """Allow one attempt less, as a queue that is opened with another policy does."""
         now = self.wait(wait)
         # What is due ends by the old policy in both: whoever looks at the queue alone would expire it there.
@@ -77,7 +75,7 @@ class OperatorsWalk(RandomWalk):
                     job.max_attempts_of_lease = rules.max_attempts
 
     @rule(wait=WAITS, keep=st.integers(0, 4), dead=st.booleans())
-    def prune(self, wait: Any, keep: Any, dead: Any) -> None:
+    def prune(self, wait, keep, dead) -> None:
         """Forget old jobs, seldom enough for some to be left."""
         now = self.wait(wait)
         self.compare(

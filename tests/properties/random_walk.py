@@ -56,7 +56,7 @@ JOBS = st.sampled_from([0, 3, 12, 24])
 BACKOFFS = st.sampled_from([(0, 0), (500, 500), (1000, 60_000), (1000, 1500)])
 
 
-def plain(answer: Any) -> Any:
+def plain(answer):
     """Return records as dicts, so that they can be compared with what the model says."""
     if isinstance(answer, list):
         return [plain(part) for part in answer]
@@ -64,7 +64,7 @@ def plain(answer: Any) -> Any:
     return answer if names is None else {name: plain(getattr(answer, name)) for name in names}
 
 
-def answer_of(call: Any) -> Any:
+def answer_of(call):
     """Return what a call returned, or the kind and reason of its refusal."""
     try:
         return plain(call())
@@ -95,14 +95,14 @@ class RandomWalk(RuleBasedStateMachine):
 
     met: ClassVar[Counter[Any]] = Counter()
 
-    def made(self, *args: Any, **options: Any) -> JobQueue:
+    def made(self, *args, **options) -> JobQueue:
         """Return an empty queue."""
         return JobQueue(*args, **options)
 
     @initialize(
         rules=MODEL_OPTIONS, is_plain=st.sampled_from([True, False, False]), backoff=BACKOFFS, jobs=JOBS
     )
-    def begin(self, rules: Any, is_plain: Any, backoff: Any, jobs: Any) -> None:
+    def begin(self, rules, is_plain, backoff, jobs) -> None:
         """Start with a queue of some rules, often with more jobs than have one digit."""
         if is_plain:  # the defaults deserve their share of the walks
             rules = ModelOptions(rules.max_attempts, keep_finished=rules.keep_finished)
@@ -133,7 +133,7 @@ class RandomWalk(RuleBasedStateMachine):
         self.clock.advance_to(now + wait if isinstance(wait, int) else min(later, default=now))
         return self.clock.now()
 
-    def compare(self, name: str, of_queue: Any, of_model: Any) -> Any:
+    def compare(self, name: str, of_queue, of_model):
         """Make a call on both and require one answer."""
         answer = answer_of(of_queue)
         assert answer == answer_of(of_model), name
@@ -179,9 +179,7 @@ class RandomWalk(RuleBasedStateMachine):
         cost=st.sampled_from([1, 1, 3, 10, 40]),
         deadline=DEADLINES,
     )
-    def submit(
-        self, wait: Any, type_: Any, *, priority: Any, run_at: Any, tenant: Any, cost: Any, deadline: Any
-    ) -> None:
+    def submit(self, wait, type_, *, priority, run_at, tenant, cost, deadline) -> None:
         """Submit a job that is due now, later or long ago."""
         now = self.wait(wait)
         due = None if run_at is None else now + run_at
@@ -201,7 +199,7 @@ class RandomWalk(RuleBasedStateMachine):
         run_at=st.sampled_from([None, None, 1000]),
         deadline=st.sampled_from([None, None, 5000]),
     )
-    def submit_once(self, wait: Any, key: Any, type_: Any, *, tenant: Any, run_at: Any, deadline: Any) -> None:
+    def submit_once(self, wait, key, type_, *, tenant, run_at, deadline) -> None:
         """Make a request that may have been made before, with the same content or other."""
         now = self.wait(wait)
         order = {"payload": "once", "priority": 0, "tenant": tenant, "cost": 2}
@@ -212,7 +210,7 @@ class RandomWalk(RuleBasedStateMachine):
         )
 
     @rule(wait=WAITS, pick=PICKS)
-    def cancel(self, wait: Any, pick: Any) -> None:
+    def cancel(self, wait, pick) -> None:
         """Cancel some job."""
         now, job_id = self.wait(wait), self.job_id(pick)
         self.compare("cancel", lambda: self.queue.cancel(job_id), lambda: self.model.cancel(now, job_id))
@@ -220,12 +218,12 @@ class RandomWalk(RuleBasedStateMachine):
     # -- workers ------------------------------------------------------------------------------------------
 
     @rule(wait=WAITS, worker=st.sampled_from("xyz"), lease=LEASES, types=TYPES)
-    def poll(self, wait: Any, worker: Any, lease: Any, types: Any) -> None:
+    def poll(self, wait, worker, lease, types) -> None:
         """Poll for all types or for some."""
         self.wait(wait)
         self.hand_out(worker, lease, types)
 
-    def hand_out(self, worker: str, lease: int, types: set[str] | None = None) -> Any:
+    def hand_out(self, worker: str, lease: int, types: set[str] | None = None):
         """Poll both and return the lease."""
         now = self.clock.now()
         of_queue = answer_of(lambda: self.queue.poll(worker, lease, types=types))
@@ -236,7 +234,7 @@ class RandomWalk(RuleBasedStateMachine):
         )
 
     @rule(wait=WAITS, limit=st.integers(1, 6), types=TYPES)
-    def poll_many(self, wait: Any, limit: Any, types: Any) -> None:
+    def poll_many(self, wait, limit, types) -> None:
         """Poll several times at one instant."""
         now = self.wait(wait)
         self.compare(
@@ -246,7 +244,7 @@ class RandomWalk(RuleBasedStateMachine):
         )
 
     @rule(wait=WAITS, pick=PICKS, kind=TOKENS, result=st.sampled_from([None, "done"]))
-    def complete(self, wait: Any, pick: Any, kind: Any, result: Any) -> None:
+    def complete(self, wait, pick, kind, result) -> None:
         """Complete some job with some token."""
         now, job_id = self.wait(wait), self.job_in("RUNNING", pick)
         token = self.token(job_id, kind)
@@ -257,7 +255,7 @@ class RandomWalk(RuleBasedStateMachine):
         )
 
     @rule(wait=WAITS, pick=PICKS, kind=TOKENS, permanent=st.sampled_from([False, False, False, True]))
-    def fail(self, wait: Any, pick: Any, kind: Any, permanent: Any) -> None:
+    def fail(self, wait, pick, kind, permanent) -> None:
         """Fail some job with some token."""
         now, job_id = self.wait(wait), self.job_in("RUNNING", pick)
         token = self.token(job_id, kind)
@@ -268,7 +266,7 @@ class RandomWalk(RuleBasedStateMachine):
         )
 
     @rule(wait=WAITS, pick=PICKS, kind=TOKENS, lease=LEASES, checkpoint=st.sampled_from([None, "half"]))
-    def renew(self, wait: Any, pick: Any, kind: Any, lease: Any, checkpoint: Any) -> None:
+    def renew(self, wait, pick, kind, lease, checkpoint) -> None:
         """Renew the lease of some job with some token."""
         now, job_id = self.wait(wait), self.job_in("RUNNING", pick)
         token = self.token(job_id, kind)
@@ -279,7 +277,7 @@ class RandomWalk(RuleBasedStateMachine):
         )
 
     @rule(wait=WAITS, pick=PICKS, kind=TOKENS)
-    def release(self, wait: Any, pick: Any, kind: Any) -> None:
+    def release(self, wait, pick, kind) -> None:
         """Give back some job with some token."""
         now, job_id = self.wait(wait), self.job_in("RUNNING", pick)
         token = self.token(job_id, kind)
@@ -290,13 +288,13 @@ class RandomWalk(RuleBasedStateMachine):
         )
 
     @rule(wait=WAITS)
-    def sweep(self, wait: Any) -> None:
+    def sweep(self, wait) -> None:
         """Expire what is due and count it."""
         now = self.wait(wait)
         self.compare("sweep", self.queue.sweep, lambda: self.model.expire_due(now))
 
     @rule(wait=WAITS)
-    def bad_hour(self, wait: Any) -> None:
+    def bad_hour(self, wait) -> None:
         """Poll and fail whatever is ready, so that walks get as deep as dead letters of a second era."""
         self.wait(wait)
         for _ in range(8):
@@ -305,7 +303,7 @@ class RandomWalk(RuleBasedStateMachine):
             self.fail(0, 1, "latest", permanent=False)
 
     @rule(wait=WAITS, hand_outs=st.integers(1, 12))
-    def good_hour(self, wait: Any, hand_outs: Any) -> None:
+    def good_hour(self, wait, hand_outs) -> None:
         """Hand out job after job and complete each third, so that turns go around and credits add up."""
         self.wait(wait)
         for number in range(hand_outs):

@@ -161,7 +161,7 @@ class StoreAgainstModel(AgainstModel):
         if self.steps % 6 == 0:
             super().queue_and_model_show_the_same()
 
-    def made(self, *args: Any, **options: Any) -> JobQueue:
+    def made(self, *args, **options) -> JobQueue:
         """Return a queue over an empty store; without a log, which would keep it off the fast path."""
         del options["log"]
         self.folder = tempfile.TemporaryDirectory()
@@ -184,7 +184,7 @@ class PostgresAgainstModel(StoreAgainstModel):
 
 @pytest.mark.parametrize("machine", [StoreAgainstModel, PostgresAgainstModel], ids=["sqlite", "postgres"])
 @pytest.mark.parametrize("times", [1, pytest.param(20, marks=pytest.mark.long)])
-def test_a_store_and_the_model_give_the_same_answers(machine: Any, times: int) -> None:
+def test_a_store_and_the_model_give_the_same_answers(machine, times: int) -> None:
     """Whatever is called when and by whom, with whatever options, a store answers as a list would."""
     if machine.kind == "postgres":
         need_postgres()

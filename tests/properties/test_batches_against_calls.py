@@ -41,14 +41,14 @@ STEPS = st.one_of(
 )
 
 
-def in_batches(queue: JobQueue, name: str, items: Any) -> list[Any]:
+def in_batches(queue: JobQueue, name: str, items) -> list[Any]:
     """Make one call for all items."""
     if name == "poll":
         return queue.poll_many("w", 1000, items)
     return getattr(queue, f"{name}_many")(items)  # type: ignore[no-any-return]
 
 
-def one_by_one(queue: JobQueue, name: str, items: Any) -> list[Any]:
+def one_by_one(queue: JobQueue, name: str, items) -> list[Any]:
     """Make one call for each item."""
     if name == "poll":
         leases = (queue.poll("w", 1000) for _ in range(items))
@@ -63,7 +63,7 @@ def plain(answers: list[Any]) -> list[Any]:
     return [(type(a), str(a), vars(a)) if isinstance(a, Exception) else a for a in answers]
 
 
-def live(queue: JobQueue, clock: ManualClock, call: Callable[..., list[Any]], steps: Any) -> list[Any]:
+def live(queue: JobQueue, clock: ManualClock, call: Callable[..., list[Any]], steps) -> list[Any]:
     """Lead a queue through some steps and return all answers."""
     answers = []
     for name, drawn in steps:
@@ -87,7 +87,7 @@ def test_a_batch_is_so_many_calls_at_one_instant(store: str) -> None:
 
     @settings(max_examples=EXAMPLES[store], derandomize=True, deadline=None, phases=shrinks)
     @given(rules=MODEL_OPTIONS, backoff=BACKOFFS, steps=st.lists(STEPS, min_size=4, max_size=14))
-    def compared(rules: Any, backoff: Any, steps: Any) -> None:
+    def compared(rules, backoff, steps) -> None:
         lives = []
         for call in (in_batches, one_by_one):
             with tempfile.TemporaryDirectory() as folder:

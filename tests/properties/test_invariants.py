@@ -79,7 +79,7 @@ class TurnsUnderWatch(UnderWatch):
     @initialize(
         cycle=st.sampled_from(["HHHNNL", "HN", "NL", "LNH", "N"]), quantum=st.sampled_from([None, None, 1, 10])
     )
-    def begin(self, cycle: Any, quantum: Any) -> None:
+    def begin(self, cycle, quantum) -> None:
         """Start with bands and many jobs."""
         rules, backoff = ModelOptions(cycle=cycle, quantum=quantum), (500, 500)
         super().begin(rules=rules, is_plain=False, backoff=backoff, jobs=24)

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from jobqueue import Event, EventKind, Limits, RetryPolicy, WeightedBands
@@ -25,7 +23,7 @@ class Story:
         self.watch = GuaranteeChecker(promises)
         self._seq = 0
 
-    def tell(self, at: int, kind: str, job: str = "J1", by: str | None = None, **detail: Any) -> Story:
+    def tell(self, at: int, kind: str, job: str = "J1", by: str | None = None, **detail) -> Story:
         """Tell one event; generation and attempt are named where they count."""
         self._seq += 1
         generation, attempt = detail.pop("generation", 1), detail.pop("attempt", 1)
@@ -34,11 +32,11 @@ class Story:
         self.watch.see(Event(self._seq, at, EventKind(kind), job, by, attempt, generation, detail))
         return self
 
-    def submit(self, job: str = "J1", at: int = 0, **more: Any) -> Story:
+    def submit(self, job: str = "J1", at: int = 0, **more) -> Story:
         """Tell of a submit."""
         return self.tell(at, "submitted", job, **(SUBMIT | more))
 
-    def lease(self, at: int, until: int, token: str, by: str = "A", **more: Any) -> Story:
+    def lease(self, at: int, until: int, token: str, by: str = "A", **more) -> Story:
         """Tell of a hand-out."""
         job, _, generation = token.partition(":")
         numbers = {"generation": int(generation), "attempt": int(generation)} | more
@@ -172,7 +170,7 @@ def test_dropped_jobs_are_not_missed() -> None:
 def test_bands_wait_no_longer_than_a_cycle() -> None:
     """With the cycle HL, two high hand-outs in a row while a low job waits are one too many."""
 
-    def story(**low: Any) -> Story:
+    def story(**low) -> Story:
         reported = Story().submit("J1", priority=-1, **low)
         for number in (2, 3, 4):
             reported.submit(f"J{number}", priority=1)

@@ -8,7 +8,6 @@ from base64 import urlsafe_b64encode
 from cProfile import Profile
 from dataclasses import replace
 from time import process_time
-from typing import Any
 
 import pytest
 
@@ -112,7 +111,7 @@ def forged(text: str | bytes, version: int = links.VERSION) -> str:
     return f"{version}-{links._checksum(body)}{body}"
 
 
-def story(**more: Any) -> str:
+def story(**more) -> str:
     """Return a code of one story with these values."""
     return forged(json.dumps([{"name": "zombie"} | more]))
 

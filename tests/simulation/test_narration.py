@@ -217,7 +217,7 @@ def test_a_repeated_effect_says_what_receivers_have() -> None:
     assert thrice == f"{once} yet again: {have.format(3)}"
 
 
-def last_sentence(do: Callable[[JobQueue, ManualClock], object], **options: Any) -> tuple[str, str, str]:
+def last_sentence(do: Callable[[JobQueue, ManualClock], object], **options) -> tuple[str, str, str]:
     """Return who, what and rule of the last thing that happened to a queue, which may be a refusal."""
     clock, log = ManualClock(), EventLog()
     queue = JobQueue(clock, RetryPolicy(2, 1000, 60_000), log=log, **options)

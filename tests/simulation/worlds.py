@@ -22,7 +22,7 @@ THREE_TRIES = RetryPolicy(3, 1000, 60_000)
 REST = ("crashed", "restarted", "froze", "thawed")
 
 
-def world(*workers: Habits, tasks: tuple[Task, ...] = (), **more: Any) -> World:
+def world(*workers: Habits, tasks: tuple[Task, ...] = (), **more) -> World:
     """Return a world in which nothing has happened yet."""
     policy = more.pop("policy", THREE_TRIES)
     scenario = Scenario("test", "Test", "Why?", "", (), policy, workers, tasks, **more)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from html.parser import HTMLParser
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 from urllib.parse import parse_qs, urlsplit
 
 from jobqueue.simulation.saved_runs.link import encode
@@ -114,12 +114,12 @@ class BoardClient:
         beside = {"beside": self.beside} if self.beside else {}
         return {"position": str(self.position), "at": str(self.at)} | beside
 
-    def answer(self, verb: str, headers: Any = None, **form: Any) -> TestResponse:
+    def answer(self, verb: str, headers=None, **form) -> TestResponse:
         """Return the answer to an action."""
         headers = SCRIPT | (headers or {})
         return self.client.post(f"{self.base}/{verb}", data=self.query | form, headers=headers)
 
-    def do(self, verb: str, **form: Any) -> Board:
+    def do(self, verb: str, **form) -> Board:
         """Do something, show the step that it brings, and return the board."""
         answer = self.answer(verb, **form)
         assert answer.status_code == 200, answer.text
@@ -133,7 +133,7 @@ class BoardClient:
         self.beside = parse_qs(urlsplit(reported["address"]).query).get("beside", [""])[0]
         return self.board
 
-    def refused(self, verb: str, **form: Any) -> str:
+    def refused(self, verb: str, **form) -> str:
         """Return why an action is refused."""
         answer = self.answer(verb, **form)
         assert answer.status_code in {409, 422}, answer.text

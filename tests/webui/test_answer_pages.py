@@ -62,7 +62,7 @@ def played(learner: FlaskClient, **form: str) -> tuple[str, Any]:
     return answer.headers["Location"], story_at(learner, answer.headers["Location"])
 
 
-def story_at(learner: FlaskClient, url: str) -> Any:
+def story_at(learner: FlaskClient, url: str):
     """Return the story that a page brings along for its script."""
     found = re.search(
         r'<script type="application/json" id="story">(.*?)</script>', learner.get(url).text, re.DOTALL
@@ -71,7 +71,7 @@ def story_at(learner: FlaskClient, url: str) -> Any:
     return json.loads(found[1])
 
 
-def broken(story: Any) -> list[str]:
+def broken(story) -> list[str]:
     """Return the guarantees that the steps of a story break, in order."""
     return [name for step in story["steps"] for run in step["runs"] for name, _ in run.get("broken", [])]
 

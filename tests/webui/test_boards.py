@@ -264,7 +264,7 @@ def test_a_file_that_is_none_of_ours_is_a_friendly_page(app: Flask, content: byt
     assert answer.status_code == 400
 
 
-def test_the_saved_test_passes(app: Flask, tmp_path: Any) -> None:
+def test_the_saved_test_passes(app: Flask, tmp_path) -> None:
     """It plays the story up to the position that was shown, and finds the same."""
     client = BoardClient(app, "zombie", 8)
     client.do("crash", target="B")

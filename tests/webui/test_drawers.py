@@ -61,7 +61,7 @@ def test_a_request_builds_its_view_once(app: Flask, monkeypatch: pytest.MonkeyPa
     def count(what: str, owner: object, name: str) -> None:
         build = getattr(owner, name)
 
-        def counted(*args: Any, **options: Any) -> Any:
+        def counted(*args, **options):
             built[what] += 1
             return build(*args, **options)
 

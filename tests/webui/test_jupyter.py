@@ -56,7 +56,7 @@ def test_the_command_is_one_of_ours() -> None:
     assert Path(server()["launcher_entry"]["icon_path"]).is_file()
 
 
-def workspace(folder: Path) -> Any:
+def workspace(folder: Path):
     """Return the one workspace that was written, and its file."""
     (file,) = folder.iterdir()
     return file, json.loads(file.read_text(encoding="utf-8"))
@@ -115,7 +115,7 @@ def test_a_board_that_jupyter_starts_knows_where_the_lessons_are(
     assert running_lesson("01_life_of_a_job") == "/user/ada/lab/tree/notebooks/01_life_of_a_job.ipynb"
 
 
-def notebook(*sources: Any, outputs: tuple[str, ...] = ()) -> str:
+def notebook(*sources, outputs: tuple[str, ...] = ()) -> str:
     """Return a notebook as text; a source may be one text or a list of lines."""
     cells = [{"cell_type": "code", "source": source, "outputs": list(outputs)} for source in sources]
     return json.dumps({"cells": cells})

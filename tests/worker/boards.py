@@ -10,7 +10,6 @@ import subprocess
 import sys
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Any
 from urllib.error import HTTPError
 from urllib.request import urlopen
 
@@ -26,7 +25,7 @@ ROOT = Path(__file__).parents[2]
 COMMAND = [sys.executable, "-u", "-m", "webui.cli"]
 
 
-def lasting_port() -> Any:
+def lasting_port():
     """Return a free port that no client of this machine is given by chance while its board is away.
 
     A system gives its clients ports above 32,767; a worker that asks again and again for a board that is away
@@ -42,7 +41,7 @@ def lasting_port() -> Any:
     raise AssertionError("no port is free")
 
 
-def said_at_start(process: Any) -> list[str]:
+def said_at_start(process) -> list[str]:
     """Return what a board says before it can be stopped; one that ends instead fails the test."""
     lines = list[str]()
     for line in process.stdout:
@@ -52,7 +51,7 @@ def said_at_start(process: Any) -> list[str]:
     raise AssertionError(f"the board ended: {''.join(lines)}")
 
 
-def own_data(folder: Any) -> Any:
+def own_data(folder):
     """Return the environment in which a user's own data are in a folder, on any system."""
     return dict.fromkeys(("XDG_DATA_HOME", "LOCALAPPDATA", "HOME"), str(folder))
 
@@ -66,7 +65,7 @@ class Board:
         arguments: more for its command.
     """
 
-    def __init__(self, folder: Any, db: Any = "memory:", *arguments: Any) -> None:
+    def __init__(self, folder, db="memory:", *arguments) -> None:
         self.folder = folder
         self.db = [] if db is None else ["--db", db]
         self.environment = os.environ | {"PYTHONPATH": str(ROOT)} | own_data(folder)
@@ -78,12 +77,12 @@ class Board:
         self.producer = QueueClient(self.url, self.tokens["producer"], timeout=PATIENCE)
         self.operator = QueueClient(self.url, self.tokens["operator"], timeout=PATIENCE)
 
-    def serve(self, *arguments: Any) -> Any:
+    def serve(self, *arguments):
         """Start the board, and return what it says."""
         self.process = self.start("board", *self.db, *arguments)
         return said_at_start(self.process)
 
-    def start(self, *arguments: Any) -> Any:
+    def start(self, *arguments):
         process = Child(
             [*COMMAND, *arguments],
             cwd=self.folder,
@@ -95,17 +94,17 @@ class Board:
         self.processes.append(process)
         return process
 
-    def worker(self, *arguments: Any, name: Any = "w", lease: Any = "600", over_http: Any = True) -> Any:
+    def worker(self, *arguments, name="w", lease="600", over_http=True):
         """Start a worker and wait until it says that it works."""
         way = ["--url", self.url, "--token", self.tokens["worker"]] if over_http else self.db
         process = self.start("worker", "--pace", "0", *way, "--id", name, "--lease", lease, *arguments)
         assert untimed(process.stdout.readline()).startswith(f"{name}: works on ")
         return process
 
-    def status(self, job_id: Any = "J1") -> Any:
+    def status(self, job_id="J1"):
         return self.operator.view(job_id).status
 
-    def page(self, path: Any = "") -> Any:
+    def page(self, path=""):
         """Return the status of a live page, and its words."""
         try:
             with urlopen(f"{self.url}live/{path}", timeout=PATIENCE) as answer:
@@ -126,12 +125,12 @@ def untimed(output):
     return re.sub(r"(?m)^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[+-]\d\d:\d\d ", "", output)
 
 
-def says(process: Any, words: Any) -> Any:
+def says(process, words):
     """Return the next line of a process that has these words."""
     return next(line for line in iter(process.stdout.readline, "") if words in line)
 
 
-def ends_with(process: Any, signal_: Any) -> Any:
+def ends_with(process, signal_):
     process.send_signal(signal_)
     output, _ = process.communicate(timeout=PATIENCE)
     if os.name == "nt":

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from jobqueue import JobQueue, Lease, ManualClock, RetryPolicy
@@ -36,10 +34,10 @@ def reported() -> Reports:
 
 
 @pytest.fixture
-def make_worker(clock: ManualClock, queue: JobQueue, reported: Reports) -> Any:
+def make_worker(clock: ManualClock, queue: JobQueue, reported: Reports):
     """Return the constructor of a worker on `queue`, which rests no real time."""
 
-    def make(handler: Any, of: Any = None, **options: Any) -> Worker:
+    def make(handler, of=None, **options) -> Worker:
         handlers = handler if isinstance(handler, dict) else {"mail": handler}
         asked = {
             "worker_id": "w",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -52,12 +52,12 @@ class Unreadable(str):
     ids=lambda value: type(value).__name__,
 )
 def test_what_a_handler_raises_is_the_attempts_failure(  # noqa: PLR0917
-    queue: JobQueue, make_worker: Any, reported: Any, error: Any, status: str, last_error: Any
+    queue: JobQueue, make_worker, reported, error, status: str, last_error
 ) -> None:
     """And never the worker's: it goes on."""
     queue.submit("mail")
 
-    def handler(_context: Any) -> None:
+    def handler(_context) -> None:
         raise error
 
     worker = make_worker(handler)
@@ -67,7 +67,7 @@ def test_what_a_handler_raises_is_the_attempts_failure(  # noqa: PLR0917
     assert reported == [("leased", "J1"), ("failed", "J1")]
 
 
-def test_a_text_of_a_class_of_its_own_is_kept_as_plain_text(queue: JobQueue, make_worker: Any) -> None:
+def test_a_text_of_a_class_of_its_own_is_kept_as_plain_text(queue: JobQueue, make_worker) -> None:
     """What the handler returned runs no code in the worker."""
     queue.submit("mail")
     make_worker(lambda _context: Unreadable("sent")).run_once()
@@ -78,17 +78,17 @@ def test_a_text_of_a_class_of_its_own_is_kept_as_plain_text(queue: JobQueue, mak
     "error", [ValueError("closed"), BrokenPipeError(), SystemExit(), NamelessError()], ids=repr
 )
 def test_a_listener_that_raises_ends_nothing(
-    queue: JobQueue, make_worker: Any, error: Any, caplog: pytest.LogCaptureFixture
+    queue: JobQueue, make_worker, error, caplog: pytest.LogCaptureFixture
 ) -> None:
     """The jobs are done as if it had listened; what it raised is logged."""
     for _ in range(2):
         queue.submit("mail")
     queue.submit("pdf")
 
-    def tell(*_: Any) -> None:
+    def tell(*_) -> None:
         raise error
 
-    def pdf(context: Any) -> None:
+    def pdf(context) -> None:
         assert not context.checkpoint("a\0b")
         worker.stop()
         raise NamelessError
@@ -104,16 +104,16 @@ def test_a_listener_that_raises_ends_nothing(
 @pytest.mark.parametrize("text", ["a\0b", "\ud800", None, 7, b"half"], ids=repr)
 @pytest.mark.parametrize("refuses", [False, True])
 def test_a_checkpoint_that_cannot_be_kept_is_false_and_no_error(
-    queue: Any, make_worker: Any, reported: Any, text: Any, refuses: Any
+    queue, make_worker, reported, text, refuses
 ) -> None:
     """Whatever is wrong with it, or with the queue: the handler goes on, and its lease is what it was."""
     queue.submit("mail")
 
     class Narrow(Silent):
-        def renew(self, *_: Any) -> None:
+        def renew(self, *_) -> None:
             raise RuntimeError("something else")
 
-    def handler(context: Any) -> Any:
+    def handler(context):
         assert context.checkpoint("half" if refuses else text) is False
         return "whole"
 
@@ -125,11 +125,11 @@ def test_a_checkpoint_that_cannot_be_kept_is_false_and_no_error(
 class Denying:
     """A board that does not know our token: it denies the methods of some names, so many times."""
 
-    def __init__(self, queue: JobQueue, clock: ManualClock, names: Any, times: Any) -> None:
+    def __init__(self, queue: JobQueue, clock: ManualClock, names, times) -> None:
         self.queue, self.clock, self.names, self.times = queue, clock, names, times
 
-    def __getattr__(self, name: Any) -> Any:
-        def method(*args: Any, **named: Any) -> Any:
+    def __getattr__(self, name):
+        def method(*args, **named):
             if name in self.names and self.times > 0:
                 self.times -= 1
                 self.clock.advance(100)
@@ -140,13 +140,11 @@ class Denying:
 
 
 @pytest.mark.parametrize("verb", ["complete", "fail", "renew"])
-def test_a_board_that_denies_our_token_once_is_asked_again(
-    queue: Any, make_worker: Any, clock: Any, verb: Any
-) -> None:
+def test_a_board_that_denies_our_token_once_is_asked_again(queue, make_worker, clock, verb) -> None:
     """Finished work is reported as soon as the token counts again; the worker goes on."""
     queue.submit("mail")
 
-    def handler(context: Any) -> None:
+    def handler(context) -> None:
         if verb == "renew":
             assert not context.checkpoint("half")
             assert context.checkpoint("half")
@@ -161,7 +159,7 @@ def test_a_board_that_denies_our_token_once_is_asked_again(
 
 @pytest.mark.parametrize("verbs", [{"complete"}, {"complete", "renew"}])
 def test_a_board_that_goes_on_denying_stops_the_worker_when_the_lease_is_over(
-    queue: JobQueue, make_worker: Any, clock: ManualClock, reported: Any, verbs: Any
+    queue: JobQueue, make_worker, clock: ManualClock, reported, verbs
 ) -> None:
     """It tries until then, says that it gives the job up, and ends with the board's own words."""
     queue.submit("mail")

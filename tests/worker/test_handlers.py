@@ -12,7 +12,6 @@ import sys
 from email import message_from_bytes
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from click.testing import CliRunner
@@ -32,7 +31,7 @@ from webui.name_clashes import name_clashes
 from webui.user_folder import own_folder
 
 
-def run(folder: Any, type_: Any, payload: Any, job_id: Any = "J1") -> Any:
+def run(folder, type_, payload, job_id="J1"):
     lease = Lease(job_id, f"{job_id}:1", type_, payload, 1, 1000, 1, "w")
     return handlers(folder)[type_](SimpleNamespace(lease=lease))  # type: ignore[arg-type]
 
@@ -41,7 +40,7 @@ def run(folder: Any, type_: Any, payload: Any, job_id: Any = "J1") -> Any:
 @pytest.mark.parametrize(
     "payload", ["", "plain text", "{}", "[1]", '{"to": "bo@example.org"}', "\N{ZOMBIE}\r\n"]
 )
-def test_work_that_is_done_twice_is_done_once(tmp_path: Path, type_: Any, payload: Any) -> None:
+def test_work_that_is_done_twice_is_done_once(tmp_path: Path, type_, payload) -> None:
     """One file for each job, the same after the second time, and no half one beside it."""
     if type_ == "resize":
         pytest.importorskip("PIL")
@@ -90,7 +89,7 @@ def test_a_mail_is_a_mail(tmp_path: Path) -> None:
         ("resize", {"width": 10**9, "height": 10**9}),
     ],
 )
-def test_what_can_never_be_done_fails_for_good(tmp_path: Path, type_: Any, reported: Any) -> None:
+def test_what_can_never_be_done_fails_for_good(tmp_path: Path, type_, reported) -> None:
     """With words that say what is wrong, and no file."""
     if type_ == "resize":
         pytest.importorskip("PIL")
@@ -120,7 +119,7 @@ def test_without_pillow_only_pictures_fail(tmp_path: Path, monkeypatch: pytest.M
         ("win32", {}, "home/AppData/Local/jobkit"),
     ],
 )
-def test_each_platform_has_its_place(platform: Any, environment: Any, folder: Any) -> None:
+def test_each_platform_has_its_place(platform, environment, folder) -> None:
     """Where programs keep what their user must not lose."""
     assert own_folder(platform, environment, Path("home")).as_posix() == folder
 
@@ -201,7 +200,7 @@ def test_what_the_readme_shows_works(tmp_path: Path) -> None:
     ],
 )
 def test_a_module_without_handlers_is_refused_with_the_reason(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: Any, content: str | None, words: str
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request, content: str | None, words: str
 ) -> None:
     """Before any queue is opened."""
     n = abs(hash(request.node.name))  # a module is imported once, so each case has its own

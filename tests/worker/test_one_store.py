@@ -33,7 +33,7 @@ def board(tmp_path: Path) -> Iterator[Any]:
 
 
 @pytest.mark.slow
-def test_the_board_shows_what_a_worker_did_that_it_never_heard_of(board: Any) -> None:
+def test_the_board_shows_what_a_worker_did_that_it_never_heard_of(board) -> None:
     """The worker opens the file itself; figures, pages and histories of the board tell of it."""
     board.producer.submit("mail", MAIL)
     board.producer.submit("mail", '{"to": "nobody"}')
@@ -47,7 +47,7 @@ def test_the_board_shows_what_a_worker_did_that_it_never_heard_of(board: Any) ->
 
 
 @pytest.mark.long
-def test_a_worker_that_holds_no_lease_any_more_was_seen(board: Any) -> None:
+def test_a_worker_that_holds_no_lease_any_more_was_seen(board) -> None:
     """It was seen with one, although it never asked the board."""
     board.producer.submit("mail", MAIL)
     board.worker("--types", "mail", "--pace", "2.5", name="anna", lease="2", over_http=False)
@@ -57,7 +57,7 @@ def test_a_worker_that_holds_no_lease_any_more_was_seen(board: Any) -> None:
 
 
 @pytest.mark.slow
-def test_the_job_of_a_killed_worker_is_done_by_the_other(board: Any) -> None:
+def test_the_job_of_a_killed_worker_is_done_by_the_other(board) -> None:
     """Kill -9; the page shows the lease that runs out, then two attempts, and the whole way."""
     board.producer.submit("mail", MAIL)
     anna = board.worker("--types", "mail", "--behave", "slow", name="anna", lease="2", over_http=False)
@@ -82,7 +82,7 @@ def test_the_job_of_a_killed_worker_is_done_by_the_other(board: Any) -> None:
 
 
 @pytest.mark.slow
-def test_a_dead_letter_is_brought_back_with_a_corrected_payload(board: Any) -> None:
+def test_a_dead_letter_is_brought_back_with_a_corrected_payload(board) -> None:
     """The worker that opened the file does it then; the audit is on the page."""
     board.producer.submit("mail", '{"to": "nobody"}')
     board.worker("--types", "mail", over_http=False)
@@ -96,7 +96,7 @@ def test_a_dead_letter_is_brought_back_with_a_corrected_payload(board: Any) -> N
 
 
 @pytest.mark.slow
-def test_a_worker_outlives_a_restart_of_the_board(board: Any) -> None:
+def test_a_worker_outlives_a_restart_of_the_board(board) -> None:
     """The tokens that were shown at the first start work at the second: what is done meanwhile is reported."""
     board.producer.submit("mail", MAIL)
     board.worker("--types", "mail", "--pace", "2", lease="60")
@@ -111,7 +111,7 @@ def test_a_worker_outlives_a_restart_of_the_board(board: Any) -> None:
 
 
 @pytest.mark.long
-def test_a_file_that_another_keeps_is_a_503(board: Any) -> None:
+def test_a_file_that_another_keeps_is_a_503(board) -> None:
     """A request that writes gets a time to come again; a page only reads, and is there; then all is well."""
     board.producer.submit("mail", MAIL)
     other = sqlite3.connect(board.folder / "jobs.db", isolation_level=None)

@@ -29,7 +29,7 @@ def board(tmp_path: Path) -> Iterator[Any]:
     board.stop()
 
 
-def test_a_worker_does_the_work(board: Any) -> None:
+def test_a_worker_does_the_work(board) -> None:
     """Mails and invoices lie in its folder, each once; it says what it did, and SIGTERM ends it with code 0."""
     board.producer.submit("mail", '{"to": "bo@example.org", "subject": "Hello"}')
     board.producer.submit("invoice", '{"customer": "<b>Bo</b>", "lines": [["Hosting", 990]]}')
@@ -49,7 +49,7 @@ def test_a_worker_does_the_work(board: Any) -> None:
 
 @POSIX
 @pytest.mark.slow
-def test_sigterm_lets_the_running_job_finish_and_gives_the_rest_back(board: Any) -> None:
+def test_sigterm_lets_the_running_job_finish_and_gives_the_rest_back(board) -> None:
     """Three are taken at once; the first is done, the others are PENDING with no attempt counted."""
     for _ in range(3):
         board.producer.submit("mail")
@@ -69,7 +69,7 @@ def test_sigterm_lets_the_running_job_finish_and_gives_the_rest_back(board: Any)
 
 @POSIX
 @pytest.mark.slow
-def test_sigterm_gives_back_at_once_what_is_not_begun(board: Any) -> None:
+def test_sigterm_gives_back_at_once_what_is_not_begun(board) -> None:
     """Long before the grace of the running job is over: another worker can take the four others meanwhile."""
     for _ in range(5):
         board.producer.submit("mail")
@@ -82,7 +82,7 @@ def test_sigterm_gives_back_at_once_what_is_not_begun(board: Any) -> None:
 
 @POSIX
 @pytest.mark.slow
-def test_a_worker_whose_output_nobody_reads_goes_on(board: Any) -> None:
+def test_a_worker_whose_output_nobody_reads_goes_on(board) -> None:
     """The reader of the pipe is gone, as after `| head`: jobs are done, and it ends with code 0."""
     worker = board.worker("--types", "mail")
     worker.stdout.close()
@@ -95,7 +95,7 @@ def test_a_worker_whose_output_nobody_reads_goes_on(board: Any) -> None:
 
 @pytest.mark.long
 @POSIX
-def test_killed_right_after_sigterm_a_job_is_not_lost(board: Any) -> None:
+def test_killed_right_after_sigterm_a_job_is_not_lost(board) -> None:
     """SIGTERM, then SIGKILL after 100 ms: the lease runs out, the job is retried, and never counted as done."""
     board.producer.submit("mail")
     worker = board.worker("--types", "mail", "--behave", "slow", lease="3")
@@ -112,7 +112,7 @@ def test_killed_right_after_sigterm_a_job_is_not_lost(board: Any) -> None:
 
 
 @pytest.mark.long
-def test_a_crash_is_noticed_by_the_end_of_the_lease(board: Any) -> None:
+def test_a_crash_is_noticed_by_the_end_of_the_lease(board) -> None:
     """A worker of the same name cannot keep the dead one's job alive; it gets it by a new lease."""
     board.producer.submit("mail")
     crashed = board.worker("--types", "mail", "--behave", "crash", lease="1")
@@ -126,7 +126,7 @@ def test_a_crash_is_noticed_by_the_end_of_the_lease(board: Any) -> None:
 
 
 @POSIX
-def test_a_zombie_is_refused(board: Any) -> None:
+def test_a_zombie_is_refused(board) -> None:
     """Frozen past its lease, it reports all the same; the queue has given the job to another."""
     board.producer.submit("mail")
     zombie = board.worker("--types", "mail", "--behave", "freeze", name="zombie", lease="2")
@@ -153,7 +153,7 @@ def test_without_a_board_a_worker_waits_for_one(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_bad_token_ends_a_worker_with_one_line(board: Any) -> None:
+def test_a_bad_token_ends_a_worker_with_one_line(board) -> None:
     """Trying again would not help."""
     board.tokens["worker"] = board.tokens["operator"]
     worker = board.worker()
@@ -167,7 +167,7 @@ def test_a_bad_token_ends_a_worker_with_one_line(board: Any) -> None:
 
 
 @pytest.mark.long
-def test_a_mixture_is_submitted(board: Any) -> None:
+def test_a_mixture_is_submitted(board) -> None:
     """`jobkit demo-load` over HTTP: it says what it did, and the jobs are there."""
     load = board.start("demo-load", "--url", board.url, "--token", board.tokens["producer"], "--jobs", "30")
     output, _ = load.communicate(timeout=PATIENCE)

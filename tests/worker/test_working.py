@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import threading
 from itertools import pairwise
-from typing import Any
 
 import pytest
 
 from jobqueue import JobQueue, JobQueueError, ManualClock, StaleTokenError, StoreError
 
 
-def test_a_job_is_done_and_its_result_kept(queue: Any, make_worker: Any, reported: Any) -> None:
+def test_a_job_is_done_and_its_result_kept(queue, make_worker, reported) -> None:
     """The handler sees the lease, and what it returns is the job's result."""
     queue.submit("mail", "to bo")
     seen = []
@@ -31,14 +30,12 @@ def test_a_worker_can_be_renamed(queue, make_worker):
     assert queue.view("J1").result == "child"
 
 
-def test_a_lease_is_renewed_at_each_third(
-    queue: JobQueue, make_worker: Any, clock: ManualClock, reported: Any
-) -> None:
+def test_a_lease_is_renewed_at_each_third(queue: JobQueue, make_worker, clock: ManualClock, reported) -> None:
     """A handler of 9 s on leases of 3 s: never a second between renewals, and nobody else ever gets the job."""
     queue.submit("mail")
     renewed_at, others = [0], []  # type: ignore[var-annotated]
 
-    def handler(context: Any) -> None:
+    def handler(context) -> None:
         for _ in range(18):
             clock.advance(500)
             until = context.lease.lease_until
@@ -56,7 +53,7 @@ def test_a_lease_is_renewed_at_each_third(
     assert reported.count_of("renewed") == 9
 
 
-def test_it_renews_only_what_it_holds_itself(queue: JobQueue, make_worker: Any, clock: ManualClock) -> None:
+def test_it_renews_only_what_it_holds_itself(queue: JobQueue, make_worker, clock: ManualClock) -> None:
     """A process of the same name died with J1; whatever the new one renews, J1's lease ends."""
     queue.submit("mail")
     queue.poll("w", 1000)
@@ -70,13 +67,13 @@ def test_it_renews_only_what_it_holds_itself(queue: JobQueue, make_worker: Any, 
 class Silent:
     """A queue whose renewals get no answer: each takes `millis`, then fails as a client does."""
 
-    def __init__(self, queue: JobQueue, clock: ManualClock, millis: Any) -> None:
+    def __init__(self, queue: JobQueue, clock: ManualClock, millis) -> None:
         self.queue, self.clock, self.millis = queue, clock, millis
 
-    def __getattr__(self, name: Any) -> Any:
+    def __getattr__(self, name):
         return getattr(self.queue, name)
 
-    def renew(self, *_: Any) -> None:
+    def renew(self, *_) -> None:
         self.clock.advance(self.millis)
         raise StoreError("no answer")
 
@@ -84,13 +81,13 @@ class Silent:
 
 
 def test_a_handler_is_told_to_stop_before_its_lease_may_be_over(
-    queue: JobQueue, make_worker: Any, clock: ManualClock, reported: Any
+    queue: JobQueue, make_worker, clock: ManualClock, reported
 ) -> None:
     """No renewal is answered: 300 ms before the last confirmed end it is cancelled, and nothing is reported."""
     queue.submit("mail")
     seen = {}
 
-    def handler(context: Any) -> None:
+    def handler(context) -> None:
         for instant in (999, 2699, 2700, 2999):
             clock.advance_to(instant)
             seen[instant] = context.cancelled
@@ -103,7 +100,7 @@ def test_a_handler_is_told_to_stop_before_its_lease_may_be_over(
 
 
 def test_a_renewal_that_hangs_hides_nothing_from_the_handler(
-    queue: JobQueue, make_worker: Any, clock: ManualClock
+    queue: JobQueue, make_worker, clock: ManualClock
 ) -> None:
     """While one thread hangs in a renewal, the handler's flag still follows the clock."""
     queue.submit("mail")
@@ -111,12 +108,12 @@ def test_a_renewal_that_hangs_hides_nothing_from_the_handler(
     seen = []
 
     class Hanging(Silent):
-        def renew(self, *_: Any) -> None:
+        def renew(self, *_) -> None:
             hanging.set()
             assert go_on.wait(20)
             raise StoreError("no answer")
 
-    def handler(context: Any) -> None:
+    def handler(context) -> None:
         clock.advance_to(1000)
         assert hanging.wait(20)
         seen.append(context.cancelled)
@@ -130,24 +127,24 @@ def test_a_renewal_that_hangs_hides_nothing_from_the_handler(
 
 
 def test_after_a_refusal_nothing_is_reported_and_nothing_tried_again(
-    queue: Any, make_worker: Any, clock: Any, reported: Any
+    queue, make_worker, clock, reported
 ) -> None:
     """The lease ran out unnoticed and another has the job: one refusal, then silence."""
     queue.submit("mail")
     calls = []
 
     class Counting:
-        def __getattr__(self, name: Any) -> Any:
+        def __getattr__(self, name):
             return lambda *args, **named: calls.append(name) or getattr(queue, name)(*args, **named)  # type: ignore[func-returns-value]
 
-    def handler(context: Any) -> None:
+    def handler(context) -> None:
         clock.advance_to(4000)
         assert queue.poll("other", 10_000).generation == 2
         # The worker's own clock stood still meanwhile, as a frozen process's does.
         assert not context.cancelled
 
     class Still:
-        def now(self) -> Any:
+        def now(self):
             return 0
 
     worker = make_worker(handler, Counting(), time=Still())
@@ -159,12 +156,12 @@ def test_after_a_refusal_nothing_is_reported_and_nothing_tried_again(
 
 
 def test_a_refused_renewal_cancels_and_is_the_last_word(
-    queue: JobQueue, make_worker: Any, clock: ManualClock, reported: Any
+    queue: JobQueue, make_worker, clock: ManualClock, reported
 ) -> None:
     """The handler learns it, its result is dropped, and no further renewal is tried."""
     queue.submit("mail")
 
-    def handler(context: Any) -> Any:
+    def handler(context):
         queue.complete("J1", context.lease.token, "somebody else")
         clock.advance(1000)
         worker.beat()
@@ -179,16 +176,16 @@ def test_a_refused_renewal_cancels_and_is_the_last_word(
     assert reported == [("leased", "J1"), ("refused", "J1"), ("abandoned", "J1")]
 
 
-def test_a_report_without_an_answer_is_made_again(queue: JobQueue, make_worker: Any) -> None:
+def test_a_report_without_an_answer_is_made_again(queue: JobQueue, make_worker) -> None:
     """No answer is no refusal: while the lease is sure, the same report is sent again."""
     queue.submit("mail")
     answers = [StoreError("lost"), StoreError("lost"), None]
 
     class Lossy:
-        def __getattr__(self, name: Any) -> Any:
+        def __getattr__(self, name):
             return getattr(queue, name)
 
-        def complete(self, *args: Any) -> None:
+        def complete(self, *args) -> None:
             answer = answers.pop(0)
             if answer is not None:
                 raise answer
@@ -198,12 +195,12 @@ def test_a_report_without_an_answer_is_made_again(queue: JobQueue, make_worker: 
     assert (queue.view("J1").result, answers) == ("sent", [])
 
 
-def test_a_checkpoint_reaches_the_next_attempt(queue: JobQueue, make_worker: Any, clock: ManualClock) -> None:
+def test_a_checkpoint_reaches_the_next_attempt(queue: JobQueue, make_worker, clock: ManualClock) -> None:
     """It is kept at once, and handed out with the next lease."""
     queue.submit("mail")
     seen = []
 
-    def handler(context: Any) -> None:
+    def handler(context) -> None:
         seen.append(context.lease.checkpoint)
         assert context.checkpoint(f"page {len(seen)}")
         if len(seen) == 1:
@@ -218,7 +215,7 @@ def test_a_checkpoint_reaches_the_next_attempt(queue: JobQueue, make_worker: Any
 
 
 def test_it_asks_only_for_types_that_it_has_handlers_for(
-    queue: JobQueue, make_worker: Any, clock: ManualClock
+    queue: JobQueue, make_worker, clock: ManualClock
 ) -> None:
     """P died with a pdf; Q, who can only mail, expires the lease and leaves the job; the next P gets it."""
     queue.submit("pdf")
@@ -234,21 +231,19 @@ def test_it_asks_only_for_types_that_it_has_handlers_for(
 @pytest.mark.parametrize(
     ("handlers", "types"), [({"mail": print}, ["mail", "pdf"]), ({}, None), ({"a": print}, [])]
 )
-def test_a_type_without_a_handler_is_refused_at_once(make_worker: Any, handlers: Any, types: Any) -> None:
+def test_a_type_without_a_handler_is_refused_at_once(make_worker, handlers, types) -> None:
     """Not when the first such job comes and is failed for nothing."""
     with pytest.raises(ValueError, match="types: there is no handler for"):
         make_worker(handlers, types=types)
 
 
-def test_a_lost_batch_is_not_begun(
-    queue: JobQueue, make_worker: Any, clock: ManualClock, reported: Any
-) -> None:
+def test_a_lost_batch_is_not_begun(queue: JobQueue, make_worker, clock: ManualClock, reported) -> None:
     """The first job took so long that the second's lease may be over: it is left to whoever comes next."""
     for _ in range(2):
         queue.submit("mail")
     seen = []
 
-    def handler(context: Any) -> None:
+    def handler(context) -> None:
         seen.append(context.lease.job_id)
         clock.advance(3000)
 
@@ -257,14 +252,14 @@ def test_a_lost_batch_is_not_begun(
     assert reported[-2:] == [("abandoned", "J1"), ("abandoned", "J2")]
 
 
-def test_nothing_but_the_lost_report_is_hidden(make_worker: Any) -> None:
+def test_nothing_but_the_lost_report_is_hidden(make_worker) -> None:
     """A queue that refuses the poll itself is no reason to spin: the error is the caller's."""
     broken = type("Broken", (), {"poll_many": lambda *_, **__: (_ for _ in ()).throw(JobQueueError("no"))})()
     with pytest.raises(JobQueueError):
         make_worker(lambda _context: None, broken).run_once()
 
 
-def test_a_zombie_is_refused(queue: Any, clock: Any) -> None:
+def test_a_zombie_is_refused(queue, clock) -> None:
     """What all this is for: the old token is worth nothing once the lease is over."""
     queue.submit("mail")
     lease = queue.poll("w", 1000)
