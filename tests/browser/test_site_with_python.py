@@ -46,7 +46,7 @@ def own_exercise(tmp_path_factory):
 @pytest.fixture(scope="module")
 def top(tmp_path_factory):
     folder = tmp_path_factory.mktemp("host")
-    build(folder / "a" / "b", Site(has_lite=True), print)
+    build(folder / "a" / "b", Site(has_lite=True, publishes_checks=True), print)
     with ThreadingHTTPServer(("127.0.0.1", 0), partial(Host, directory=folder)) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield f"http://127.0.0.1:{server.server_port}/a/b"

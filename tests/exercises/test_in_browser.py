@@ -21,6 +21,7 @@ from exercises.grader.judging.records import Verdict
 from exercises.grader.process import browser_answer, watchdog
 from webui.cli import main
 from webui.jupyter import lite, lite_python
+from webui.site.pages import Site
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
 
@@ -97,7 +98,7 @@ def test_seven_tasks_of_ex18_pass_and_the_notebooks_python_stays_as_it_was():
 
 
 def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
-    lite._write_exercises(tmp_path)
+    lite._write_exercises(tmp_path, catalogue())
     for exercise in catalogue():
         text = (tmp_path / f"{exercise.id}.ipynb").read_text()
         feature = missing_feature(exercise)
@@ -112,7 +113,7 @@ def test_a_teachers_exercise_is_published_with_its_hints_and_without_its_solutio
     CliRunner().invoke(main, ["verify", "ex51", "--write"])
     own = find("ex51")
     (own.folder / "notes.txt").write_text("self._limit")
-    lite_python._write_kit(tmp_path)
+    lite_python._write_kit(tmp_path, [own])
     with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
         names = [name for name in wheel.namelist() if own.id in name]
         assert [name for name in names if b"self._limit" in wheel.read(name)] == []
@@ -122,3 +123,25 @@ def test_a_teachers_exercise_is_published_with_its_hints_and_without_its_solutio
     result = graded_in_browser(load(tmp_path / "exercises" / own.id), source)
     assert result.diagnosis.hints
     assert result == graded(own, source)
+
+
+@pytest.mark.parametrize(("flags", "is_published"), [([], False), (["--publish-checks"], True)])
+def test_a_teachers_checks_are_published_only_on_request(tmp_path, monkeypatch, flags, is_published):
+    CliRunner().invoke(main, ["new-exercise", "rate_limit", "--exercises", str(tmp_path / "own")])
+    monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
+
+    def write_only_the_kit(_folder, _package, exercises):
+        lite_python._write_kit(tmp_path, exercises)
+        raise lite.LiteFailedError("The rest needs downloads.")
+
+    monkeypatch.setattr(lite.shutil, "which", lambda name: name)
+    monkeypatch.setattr(lite, "_install_build_tools", lambda *_: "python")
+    monkeypatch.setattr(lite, "_download_pyodide", lambda *_: tmp_path)
+    monkeypatch.setattr(lite, "write_python", write_only_the_kit)
+    monkeypatch.setattr("webui.cli.site.stop_politely", lambda: None)
+    CliRunner().invoke(main, ["site", str(tmp_path / "public"), "--lite", *flags])
+
+    with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
+        assert any("ex51" in name for name in wheel.namelist()) is is_published
+    site = Site(has_lite=True, publishes_checks=is_published)
+    assert bool(site.notebook_address(find("ex51"))) is is_published

@@ -6,6 +6,7 @@ from pathlib import Path
 import click
 
 from exercises.grader import ExerciseError
+from exercises.grader.judging.catalogue import catalogue
 from jobqueue.installation import install_command
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import examples, say
@@ -32,7 +33,12 @@ def _web_address(_context: click.Context, _option: click.Parameter, address: str
 @click.option(
     "--lite",
     is_flag=True,
-    help="Let the front page, missions, labs and lessons run in the browser; needs npm and pip.",
+    help="Let the front page, missions, labs, lessons and exercises run in the browser; needs npm and pip.",
+)
+@click.option(
+    "--publish-checks",
+    is_flag=True,
+    help="With --lite, your own exercises run in the browser too. Anyone can read their checks and hints.",
 )
 @click.option(
     "--base-url",
@@ -49,20 +55,25 @@ def _web_address(_context: click.Context, _option: click.Parameter, address: str
     help="The repository from which readers can clone the kit.",
 )
 @own_exercises
-def site(out: Path, base_url: str, source_url: str, *, lite: bool) -> None:
+def site(out: Path, base_url: str, source_url: str, *, lite: bool, publish_checks: bool = False) -> None:
     """Write the map, lessons, stories, tasks and manual into the folder OUT, for any static host.
 
     OUT must be new, empty, or a site that this command wrote. The first run takes a minute or two, because it
     runs every lesson.
     """
+    if publish_checks and not lite:
+        raise click.UsageError("--publish-checks needs --lite, which runs the checks in the browser.")
+    options = Site(base_url and f"{base_url}/", source_url, has_lite=lite, publishes_checks=publish_checks)
     stop_politely()  # so that `kill` too removes the unfinished files
     try:
-        pages = build(out, Site(base_url and f"{base_url}/", source_url, has_lite=lite), say)
+        pages = build(out, options, say)
     except (SiteError, ExerciseError) as error:
         raise click.ClickException(str(error)) from error
     except OSError as error:
         raise click.ClickException(f"The site can't be written to {out}: {error}") from error
     say(f"Wrote {pages} pages to {out}. To look at them, run this there: python -m http.server -b 127.0.0.1")
+    if lite and not publish_checks and any(exercise.is_own for exercise in catalogue()):
+        say("Your own exercises' checks stay private. To run them in the browser, add --publish-checks.")
     if not can_draw():
         say(f"The pages have no preview pictures, because Pillow is missing: {install_command('demo')}")
     elif not base_url:

@@ -17,8 +17,13 @@ from exercises.grader.reports import tasks
 _HOW = """\
 ## Your answer
 
-Run the next two cells with Shift+Enter. The second one is your answer. Each time you run it, it's saved as
-`answers/{name}.py` and checked, and the report appears below it."""
+Run the next two cells with Shift+Enter, or the toolbar's ▶. The second one is your answer. Each time you run
+it, it's saved as `answers/{name}.py` and checked, and the report appears below it."""
+_OWN_QUEUE_IN_BROWSER = """\
+# ex18: build your own queue
+
+You write one queue, a few lines at a time. Tasks 1 to 7 run here. Task 8 needs threads, so it needs the kit on
+your own computer. So does the picture in which you break your queue."""
 _HOW_TO_BUILD = """\
 # ex18: build your own queue
 
@@ -82,6 +87,8 @@ def exercise_notebook(folder: Path, *, has_board: bool = True) -> dict[str, Any]
 def _first_task(exercise: Exercise) -> str:
     """Return the Markdown of an exercise's title, an overview of its tasks, and the first of them."""
     opening = exercise.text("task.md").partition("\n## ")[0].strip()
+    if exercise.id == OWN_QUEUE_ID:  # with a board, its tasks are on the pinned page
+        opening = _OWN_QUEUE_IN_BROWSER
     overview = "\n".join(f"{task.number}. {task.title}" for task in exercise.tasks)
     return "\n\n".join([opening, overview, _LATER_TASKS, tasks.as_markdown(exercise, 1)])
 

@@ -7,17 +7,15 @@ This module builds JupyterLite with the lessons in it, and `lite_python.py` adds
 
 import json
 import os
-import re
 import shutil
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging.answer_session import needs_the_kit
-from exercises.grader.judging.catalogue import catalogue
+from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.in_browser import missing_feature
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.exercise_notebooks import exercise_notebook
@@ -34,8 +32,6 @@ NEEDS = {
     "12_the_queue_you_use_at_work": "processes",
 }
 """The lessons that can't run in a browser's Python, each with the feature that it needs."""
-
-_OWN_QUEUE_NOTE = "Tasks 1 to 7 run here. Task 8 needs threads, and so the kit on your own computer."
 
 _BUILD_TOOLS = (
     "jupyterlite-core==0.8.6",
@@ -58,8 +54,10 @@ _LAB_SETTINGS = {
 _SITE_SCRIPT = '<script type="module" src="../../static/js/site/notebook.js"></script>'
 
 
-def build(site: Path, *, stands_alone: bool = True) -> None:
+def build(site: Path, *, stands_alone: bool = True, publishes_checks: bool = False) -> None:
     """Build the JupyterLite site in a new folder. Unless it `stands_alone`, that is in the course's site.
+
+    It has a teacher's own exercises only if it `publishes_checks`.
 
     Raises:
         LiteFailedError: npm is missing, or a download or a build step failed.
@@ -67,14 +65,15 @@ def build(site: Path, *, stands_alone: bool = True) -> None:
     npm = shutil.which("npm")
     if npm is None:
         raise LiteFailedError("Python for browsers comes from npm, which is not installed. It is needed once.")
+    exercises = [exercise for exercise in catalogue() if publishes_checks or not exercise.is_own]
     with tempfile.TemporaryDirectory(prefix="jobkit-lite-") as scratch:
         source = Path(scratch, "source")
         built = Path(scratch, "site")
         _write_lessons(source / "files")
-        _write_exercises(source / "files")
+        _write_exercises(source / "files", exercises)
         python = _install_build_tools(Path(scratch, "tools"), source)
         pyodide = Path(scratch, "pyodide")
-        packages = write_python(pyodide, _download_pyodide(npm, python, Path(scratch)))
+        packages = write_python(pyodide, _download_pyodide(npm, python, Path(scratch)), exercises)
         settings = _settings(packages, stands_alone=stands_alone)
         (source / "jupyter-lite.json").write_text(json.dumps(settings), encoding="utf-8")
 
@@ -143,18 +142,14 @@ def _write_lessons(folder: Path) -> None:
         (folder / path.name).write_text(json.dumps(lesson), encoding="utf-8")
 
 
-def _write_exercises(folder: Path) -> None:
+def _write_exercises(folder: Path, exercises: Sequence[Exercise]) -> None:
     """Write each exercise's notebook. One that a browser can't check has only its text, and says why."""
-    for exercise in catalogue():
+    for exercise in exercises:
         notebook = exercise_notebook(exercise.folder, has_board=False)
         task = notebook["cells"][0]
         if feature := missing_feature(exercise):
             note = needs_the_kit("This exercise", feature)
             notebook["cells"] = [task | {"source": f"**{note}**\n\n{exercise.text('task.md')}"}]
-        elif exercise.id == OWN_QUEUE_ID:
-            task["source"] = re.sub(r"`jobkit build` [^.]*\.", _OWN_QUEUE_NOTE, task["source"])
-        for cell in notebook["cells"]:
-            cell["source"] = cell["source"].replace("with Shift+Enter", "with Shift+Enter, or the toolbar's ▶")
         (folder / f"{exercise.id}.ipynb").write_text(json.dumps(notebook), encoding="utf-8")
 
 

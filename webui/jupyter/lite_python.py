@@ -9,14 +9,14 @@ import json
 import sys
 import tarfile
 import zipfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from hashlib import sha256
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
 from exercises.course import OWN_QUEUE_ID
-from exercises.grader.judging.catalogue import EXERCISES, catalogue, folders
+from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders
 from exercises.grader.judging.in_browser import missing_feature, without_solution
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.lite_tools import run_tool
@@ -41,7 +41,7 @@ _Entries = dict[str, dict[str, Any]]
 """Entries of a lock file, by package name or by file name."""
 
 
-def write_python(folder: Path, npm_package: Path) -> str:
+def write_python(folder: Path, npm_package: Path, exercises: Sequence[Exercise] = ()) -> str:
     """Write Pyodide's runtime, the wheels and their lock file. Return where the kernel installs the wheels."""
     _unpack_runtime(npm_package, folder)
     lock = json.loads((folder / _LOCK).read_text(encoding="utf-8"))
@@ -51,7 +51,7 @@ def write_python(folder: Path, npm_package: Path) -> str:
     pinned = [f"{entry['name']}=={entry['version']}" for entry in known.values()]
     pinned += [f"{name}=={version(name)}" for name in _FOR_EXERCISES]
     _download_wheels([*pinned, *_WIDGETS, _SIMPY], folder, python_version=lock["info"]["python"])
-    _write_kit(folder)
+    _write_kit(folder, exercises)
 
     lock["packages"] = dict(_lock_entries(folder, known))
     (folder / _LOCK).write_text(json.dumps(lock), encoding="utf-8")
@@ -88,8 +88,11 @@ def _download_wheels(requirements: list[str], folder: Path, python_version: str)
     run_tool([sys.executable, "-m", "pip", "download", "--quiet", *options, *requirements], folder)
 
 
-def _write_kit(folder: Path) -> None:
-    """Write the kit as a wheel, in which the packages that lessons import, such as `lesson`, are top-level."""
+def _write_kit(folder: Path, exercises: Sequence[Exercise] = ()) -> None:
+    """Write the kit as a wheel, in which the packages that lessons import, such as `lesson`, are top-level.
+
+    Those `exercises` that are a teacher's own are added, without their solutions.
+    """
     name = f"jobkit-{version('jobkit')}"
     with zipfile.ZipFile(folder / f"{name}-py3-none-any.whl", "w", zipfile.ZIP_DEFLATED) as wheel:
         for top in ("jobqueue", "exercises", "webui", "notebooks"):
@@ -97,7 +100,7 @@ def _write_kit(folder: Path) -> None:
             for path in sorted((KIT / top).rglob("*")):
                 if path.is_file() and _belongs_in_wheel(path.relative_to(KIT)):
                     wheel.write(path, path.relative_to(base))
-        for exercise in catalogue():
+        for exercise in exercises:
             if exercise.is_own and not missing_feature(exercise):
                 for file, text in without_solution(exercise).items():
                     wheel.writestr(f"exercises/{exercise.id}/{file}", text)

@@ -41,7 +41,7 @@ def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
         fresh.mkdir()
         old.mkdir()
         if site.has_lite:  # first: it needs npm and the network, so it is the likeliest part to fail
-            _write_python_for_browsers(fresh, report)
+            _write_python_for_browsers(fresh, site, report)
 
         writer = Writer(static_board(site, _lesson_outputs(report)), site, fresh)
         pages = _write_pages(writer, ["/", "/404"] if site.has_lite else ["/"], report)
@@ -70,10 +70,10 @@ def _contents(folder: Path) -> list[str]:
     return sorted(path.relative_to(folder).as_posix() for path in folder.rglob("*"))
 
 
-def _write_python_for_browsers(folder: Path, report: Callable[[str], None]) -> None:
+def _write_python_for_browsers(folder: Path, site: Site, report: Callable[[str], None]) -> None:
     report("Making the lessons that run in the browser; this takes a minute or two ...")
     try:
-        lite.build(folder / LITE_FOLDER, stands_alone=False)
+        lite.build(folder / LITE_FOLDER, stands_alone=False, publishes_checks=site.publishes_checks)
     except LiteFailedError as error:
         raise SiteError(str(error)) from error
     report("Packing the pages that run in the browser ...")

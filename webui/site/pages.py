@@ -73,12 +73,14 @@ class Site:
         source_url: the repository from which readers get the kit; empty if unknown.
         has_lite: whether the lessons, the front page, the missions and the labs also run in the browser.
         is_running: whether this is the Python in the browser.
+        publishes_checks: whether a teacher's own exercises are checked in the browser too.
     """
 
     base_url: str = ""
     source_url: str = ""
     has_lite: bool = False
     is_running: bool = False
+    publishes_checks: bool = False
 
     def waits_for_python(self) -> bool:
         """Return whether the page being written needs Python in the browser before it can react to a click."""
@@ -113,7 +115,8 @@ class Site:
 
     def notebook_address(self, exercise: Exercise) -> str:
         """Return the JupyterLite URL of an exercise's notebook; empty if a browser can't check it."""
-        if not self.has_lite or missing_feature(exercise):
+        is_private = exercise.is_own and not self.publishes_checks
+        if not self.has_lite or is_private or missing_feature(exercise):
             return ""
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={exercise.id}.ipynb"
 
