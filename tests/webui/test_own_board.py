@@ -391,10 +391,7 @@ def test_a_handler_ends_its_job_as_under_a_real_worker(notebook, function):
     shown, real = JobQueue(ManualClock()), JobQueue(ManualClock())
     for queue in (shown, real):
         queue.submit("sum", [1, 2])
-    page = Page(notebook, shown, 1, function)
-    page.press("step", "step")
-    if shown.view("J1").status == "RUNNING":  # only a failure is reported at once
-        page.press("step")
+    Page(notebook, shown, 1, function).press("step", "step", "step")
     Worker(real, {"sum": function}, worker_id="A", lease_millis=60_000).run_once()
 
     def ending(queue):
@@ -550,7 +547,7 @@ def test_users_text_stays_text(notebook, queue):
     queue.submit(text, text)
     queue.submit(text, text)
     queue.poll(text)
-    assert page.press("step", "step").count(text) == 7
+    assert page.press("step", "step", "step").count(text) == 7
     assert "<script" not in page.html
     assert "hunter2" not in page.html
 

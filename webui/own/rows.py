@@ -29,7 +29,7 @@ class OwnRow(Row):
         super().__init__(worker, record, lost_job)
         self.lease_millis = (job.lease_until or 0) - (job.started_at or 0) if job else 0
         self.report = _REPORTS.get(event.detail.get("operation", ""), "") if event else ""
-        self.has_run = isinstance(worker, OwnWorker) and worker.has_run
+        self.has_run = isinstance(worker, OwnWorker) and worker.has_run and worker.failure is None
         self.has_yet_to_report = self.has_run and self.face == "working"
 
 
