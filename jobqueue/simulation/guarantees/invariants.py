@@ -268,8 +268,8 @@ INVARIANTS = (
     ),
     Invariant(
         "attempts_count",
-        "A job dies after its allowed attempts",
-        "each hand-out counts, up to the policy's maximum; a redrive starts again at 1",
+        "Attempts count to the limit, then a job dies",
+        "1, 2, 3, up to the policy's maximum; a redrive starts again at 1",
         check_event=attempts_count,
     ),
     Invariant(
