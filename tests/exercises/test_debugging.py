@@ -155,6 +155,7 @@ def test_a_check_mentions_the_flag_if_there_is_a_breakpoint():
     assert "--debug" not in jobkit("check")
     Path("answers/ex03_tokens.py").write_text("# breakpoint()\nbreakpoint()\n", encoding="utf-8")
     assert "Line 2 has a breakpoint. To stop there: jobkit check ex03 --debug\n" in jobkit("check")
+    assert "Line 3 has a breakpoint." in jobkit("check", "--in-cell")
 
 
 def test_your_line_is_in_the_method_and_not_in_its_decorator():

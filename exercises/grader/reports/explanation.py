@@ -4,10 +4,10 @@ A diagnosis is *proved* if repairing the answer made the check pass, and only th
 other comes from a likeness of failed checks, which many slips share, and is offered as a common cause.
 """
 
-import sys
 from dataclasses import dataclass, replace
 from textwrap import shorten
 
+from exercises import grader
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Diagnosis, How, RepairedLine, Result, Verdict
 
@@ -158,7 +158,7 @@ def _advice_on(check: CheckResult) -> str:
 
 def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:
     """Return a way to look into this failure that works here. A browser's Python has no terminal."""
-    has_terminal = sys.platform != "emscripten"
+    has_terminal = not grader.IN_BROWSER
     if check.verdict is Verdict.INCONCLUSIVE:
         return ""
     if _never_ran(check, result):
