@@ -159,6 +159,21 @@ def test_the_site_keeps_a_visitors_progress_and_continues_from_it(new_context, p
     page.wait_for_url(f"**{lessons[1]}.html")
 
 
+def test_the_sites_buttons_lead_past_what_is_done(new_context, publish):
+    top = publish("/lessons", "/exercises/ex01", "/exercises/ex02")
+    page = new_context().new_page()
+    done = ["exercises/ex01", f"lessons/{IDEAS['00'].lesson}"]
+    page.goto(f"{top}/lessons.html")
+    page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
+    page.reload()
+    expect(page.locator("#begin a")).to_have_text(f"Next: {IDEAS['01'].title} →")
+    page.goto(f"{top}/exercises/ex01.html")
+    expect(page.locator("#score")).to_have_text("✓ Passed: 27 of 27 points.")
+    expect(page.locator("main .primary")).to_have_text(["Continue the course →"] * 2)
+    page.goto(f"{top}/exercises/ex02.html")
+    expect(page.locator("#score")).to_have_text("Worth 43 points.")
+
+
 def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
     top, page = publish("/course", "/paths/safe"), new_context().new_page()
     done = [f"lessons/{idea.lesson}" for idea in PATHS["first"].ideas]

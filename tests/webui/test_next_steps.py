@@ -9,6 +9,7 @@ from exercises.grader.judging.catalogue import folders
 from exercises.grader.progress.progress_file import Progress
 from tests.webui.pages import Parsed, words
 from webui import create_app
+from webui.reading import pages
 
 
 @pytest.fixture
@@ -74,3 +75,15 @@ def test_an_exercise_shows_the_score_and_leads_on_after_a_pass(own, tmp_path):
     assert "Passed: 39 of" in words(own.get("/exercises/ex03").text)
     assert set(buttons(own, "/exercises/ex03")) == {"/course"}
     assert set(buttons(own, "/exercises/ex18")) == {"/build"}
+
+
+def test_a_teachers_draft_shows_its_task(own, tmp_path, monkeypatch):
+    task = tmp_path / "ex51_draft" / "task.md"
+    task.parent.mkdir()
+    task.write_text("# ex51: a draft\n\nCount the calls.")
+    task.with_name("exercise.toml").write_text("title = ")
+    monkeypatch.setattr(pages, "_task_files", lambda: {"ex51": task})
+    page = own.get("/exercises/ex51")
+    assert page.status_code == 200
+    assert "jobkit verify ex51 Count the calls." in words(page.text)
+    assert own.get("/starters/ex51.txt").status_code == 404

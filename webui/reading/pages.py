@@ -13,6 +13,7 @@ from pathlib import Path
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
 
 from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, idea_of
+from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import folders, load
 from exercises.grader.progress.outlook import outlook
 from jobqueue.simulation import Scenario
@@ -31,7 +32,7 @@ texts = Blueprint("texts", __name__)
 
 _LESSONS = {idea.lesson: idea for idea in IDEAS.values()}
 _PLAYGROUND = "playground"
-_exercise_in = cache(load)
+_DRAFT = "This exercise can't be checked yet. If it's yours, find out why with: jobkit verify {name}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -138,7 +139,10 @@ def exercise(name: str) -> str:
         abort(404, "There is no such exercise.")
     title, task = split_title(path.read_text(encoding="utf-8"))
     html = prose(task, resolve_link, has_anchors=True)
-    shown = _exercise_in(path.parent)
+    try:
+        shown = load(path.parent)
+    except BadExerciseError:  # a teacher's draft
+        return render_template("problem.html", title=title, text=_DRAFT.format(name=name), task=html)
     return render_template(
         "exercise.html",
         exercise=shown,
@@ -160,9 +164,9 @@ def exercise(name: str) -> str:
 def starter(name: str) -> Response:
     """Send an exercise's starter. On a site it's a .txt file, since some hosts would run a .py file."""
     path = _task_files().get(name)
-    if path is None:
+    if path is None or not (file := path.with_name("starter.py")).is_file():
         abort(404, "There is no such exercise.")
-    return Response(_exercise_in(path.parent).text("starter.py"), mimetype="text/plain")
+    return Response(file.read_bytes(), mimetype="text/plain")
 
 
 def resolve_link(address: str) -> str | None:

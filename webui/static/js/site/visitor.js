@@ -56,6 +56,23 @@ function showMarks() {
   Object.assign(find(".start a"), left.length ? { href: left[0].href, text: "Play the next one" } : { text: "Play the first again" });
 }
 
+/** On an exercise's page, show its pass, and make the course the next step. */
+function showPassed(template) {
+  find("#score").textContent = template.dataset.score;
+  for (const button of document.querySelectorAll(".next-step .primary")) {
+    button.before(template.content.cloneNode(true));
+    button.className = "";
+  }
+  template.remove();
+}
+
+/** Point a list's button past the items that are done. */
+function showNextInList(button) {
+  const next = find(".listed a.item:not(.done)");
+  if (next) Object.assign(button, { href: next.href, text: `Next: ${next.querySelector("span").firstChild.data.trim()} →` });
+  else Object.assign(button, { href: `${TOP}course.html`, text: "Back to the course →" });
+}
+
 /** Point Continue to the first lesson of the visitor's path that isn't finished. */
 function showContinue({ paths, usual }) {
   const { path, begun } = read(),
@@ -96,6 +113,8 @@ function keepWorld({ elements }) {
 
 function show() {
   showMarks();
+  if (find("#passed") && isDone(location.href)) showPassed(find("#passed"));
+  if (find(".listed") && isDone(find("#begin a").href)) showNextInList(find("#begin a"));
   if (find("#paths") && find(".onward, .continue")) showContinue(JSON.parse(find("#paths").textContent));
 }
 
