@@ -2,7 +2,7 @@
 
 Each worker is a process with one thread and an empty handler. A proxy adds 10 ms to each round trip, as if the
 server were on another machine. It prints the jobs per second, and how much processor time the server needs for
-a job. PgQueuer takes part if it's installed. It needs a system with `fork`.
+a job, each as the median of three rounds. PgQueuer takes part if it's installed. It needs a system with `fork`.
 
 A fleet that is *behind* has a backlog that is minutes old, a tenth of its attempts fail, and a third of its
 jobs fall due while it works. Only successes count, so it can reach 0.9 of the plain rate at best.
@@ -19,6 +19,7 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from importlib import import_module
 from itertools import count
+from statistics import median
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
@@ -42,6 +43,7 @@ from webui.bench import postgres, races
 
 ROUND_TRIP_SECONDS = 0.010
 FLEETS = (1, 2, 4, 8, 16)
+ROUNDS = 3
 BATCH = 10
 TENANTS = 5
 LONGEST_WAIT_SECONDS = 120
@@ -264,12 +266,21 @@ def measure(work: Callable[[CountJob], None], url: str, workers: int, jobs: int)
     return measured / (last.seconds - first.seconds), 1000 * used / measured
 
 
+def run_round(contestant: Contestant, url: str, proxy: str, workers: int) -> tuple[float, float]:
+    """Fill an empty database, and measure a fleet that reaches it through the proxy."""
+    jobs = workers * contestant.jobs_per_worker
+    contestant.fill(url, jobs)
+    work = partial(contestant.work, f"{proxy}{urlsplit(url).path}?sslmode=disable", contestant.batch)
+    return measure(work, url, workers, jobs)
+
+
 def main(*, is_short: bool, only_options: bool = False) -> None:
     """Print the table, one row at a time."""
     server = races.new_server() or sys.exit("There is no PostgreSQL server to start.")
     fleets = (1, 8) if is_short else FLEETS
     print(races.machine())
-    print(f"| Workers | Batch | {' | '.join(map(str, fleets))} | Server CPU per job | Ratio |")
+    headings = " | ".join("1 worker" if workers == 1 else f"{workers} workers" for workers in fleets)
+    print(f"| Queue | Batch | {headings} | Server CPU per job | Ratio |")
     print(f"|---|--:|{'--:|' * len(fleets)}--:|--:|")
     with (
         socket.create_server(("127.0.0.1", 0)) as listener,
@@ -282,11 +293,9 @@ def main(*, is_short: bool, only_options: bool = False) -> None:
             batch = contestant.batch
             rates = measured[contestant.name, batch] = []
             for workers in fleets:
-                url, jobs = new_database(), workers * contestant.jobs_per_worker
-                contestant.fill(url, jobs)
-                work = partial(contestant.work, f"{proxy}{urlsplit(url).path}?sslmode=disable", batch)
-                rate, server_millis = measure(work, url, workers, jobs)
-                rates.append(rate)
+                rounds = [run_round(contestant, new_database(), proxy, workers) for _ in range(ROUNDS)]
+                rates.append(median(rate for rate, _ in rounds))
+                server_millis = median(millis for _, millis in rounds)
             ratio = ""
             if contestant.compared_with is not None:
                 ratio = f"{rates[-1] / measured[contestant.compared_with, batch][-1]:.2f}"
