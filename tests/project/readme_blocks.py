@@ -56,23 +56,23 @@ def blocks() -> dict[str, str]:
     }
 
 
-def written(text: str) -> str:
-    """Return a text with its blocks made again."""
+def written(text: str, size_tolerance: float = 0) -> str:
+    """Return a text with its blocks and sizes made again. A size that is off by at most this share stays."""
     made = blocks()
 
     def block(found: re.Match[str]) -> str:
         name = found[1]
         return f"<!-- {name} -->\n\n{made[name]}\n<!-- /{name} -->" if name in made else found[0]
 
-    return _SIZE.sub(_size, _BLOCK.sub(block, text))
+    return _SIZE.sub(lambda row: _size(row, size_tolerance), _BLOCK.sub(block, text))
 
 
-def _size(row: re.Match[str]) -> str:
-    """Return a row of the table of sizes. A figure changes only when it's 10% off, and not with each commit."""
+def _size(row: re.Match[str], tolerance: float) -> str:
+    """Return a row of the table of sizes, with its count rounded to two digits."""
     paths = [ROOT / name for name in re.findall(r"`(.*?)`", row[1])]
     files = [file for path in paths for file in (path, *path.rglob("*")) if file.suffix in {".py", ".js"}]
     lines = sum(file.read_bytes().count(b"\n") for file in files if "vendor" not in file.parts)
-    is_near = abs(int(row[2].replace(",", "")) - lines) <= lines / 10
+    is_near = abs(int(row[2].replace(",", "")) - lines) <= lines * tolerance
     return row[0] if is_near else f"{row[1]}about {round(lines, 2 - len(str(lines))):,} |"
 
 

@@ -27,7 +27,8 @@ def _named(pattern):
 
 def test_the_made_parts_are_as_made() -> None:
     """Lists, maps and sizes are those of the project; `make docs` writes them again."""
-    assert written(TEXT) == TEXT
+    # Without a tolerance, one new line could tip a rounded size and fail an unrelated commit.
+    assert written(TEXT, size_tolerance=0.03) == TEXT
 
 
 @pytest.mark.parametrize("target", _named(r"make ([a-z][a-z-]+)"))

@@ -1,4 +1,10 @@
-"""Queues with one common mistake each, a few lines long, to be watched beside the right one."""
+"""Queues with one common mistake each, a few lines long, to be watched beside the right one.
+
+expiry.py   mistakes about the end of a lease
+tokens.py   mistakes about tokens, and a race between two polls
+retries.py  mistakes about backoff and redrives, and logs that lose something in a restart
+turns.py    mistakes about who is next
+"""
 
 from jobqueue.simulation.flawed.expiry import (
     CountsAtTheEnd,

@@ -2,6 +2,7 @@
 
 connection.py   opening the file, transactions, errors
 settings.py     the checks and settings of a new connection
+borrowed.py     a submit over the caller's own connection
 sql.py          the dialect, and the fast path's statements: start at `claim`
 migrations.py   what each version of the schema adds for SQLite alone
 counts.py       the triggers that count jobs
