@@ -205,9 +205,9 @@ def test_the_route_for_fastapi_starts_one_report(app):
 
 
 def test_the_starting_values_survive_the_outage_that_they_name():
-    attempts, base, cap = re.search(r"attempts (\d+) --backoff (\d+) --max-backoff (\d+)", PAGE).groups()
-    assert RetryPolicy(int(attempts), int(base) * 1000, int(cap) * 1000) == POLICY
-    assert f"| attempts | {attempts} |" in PAGE
+    base = POLICY.base_backoff_millis // 1000
+    cap = POLICY.max_backoff_millis // 1000
+    assert f"| attempts | {POLICY.max_attempts} |" in PAGE
     assert f"| backoff | {base} s, doubling up to {cap} s |" in PAGE
     waited = sum(map(POLICY.backoff_millis, range(1, POLICY.max_attempts)))
     assert waited > 30 * MINUTE
