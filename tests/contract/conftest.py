@@ -1,4 +1,4 @@
-"""The table of stores that the contract suite runs over, and the queues that its tests start from."""
+"""Fixtures for the contract tests, and the hooks that run each test on every store."""
 
 from __future__ import annotations
 
@@ -17,32 +17,32 @@ STORES = ("memory", *PLACES)
 def pytest_configure(config: pytest.Config) -> None:
     """Register the marks that say which stores a test runs over."""
     for mark in (
-        "one_store(reason): a pure rule, or a promise of the queue in memory: no other store could differ",
-        "long_over_stores: many calls, of which a few are tested over each store elsewhere: a heavy run",
-        "each_over_stores: a store could differ in each case of the list",
-        "over_http: what the queue promises here, it promises at a distance, too",
+        "one_store(reason): run in memory only, because the other stores would add nothing",
+        "long_over_stores: makes many calls, so it counts as `long` except in memory",
+        "each_over_stores: run every parametrized case on the databases, not only the first",
+        "over_http: also run through the HTTP client",
         "not_over_http(reason): the exception in a module that is `over_http`",
     ):
         config.addinivalue_line("markers", mark)
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Let a test that makes queues run over every store where the store could make a difference."""
+    """Parametrize each test that uses `make_queue` with its stores."""
     if "make_queue" in metafunc.fixturenames:
         is_heavy = metafunc.definition.get_closest_marker("long_over_stores")
         marks = [pytest.mark.store, *([pytest.mark.long] if is_heavy else [])]
-        by_store = {"memory": [], "postgres": [*marks, pytest.mark.slow]}  # `make test` has its random walks
+        by_store = {"memory": [], "postgres": [*marks, pytest.mark.slow]}  # `make test` keeps the random walks
         stores = [
             pytest.param(store, marks=by_store.get(store, marks)) for store in stores_of(metafunc.definition)
         ]
         metafunc.parametrize("make_queue", stores, indirect=True)
 
 
-@pytest.hookimpl(tryfirst=True)  # before those that are marked are left out
+@pytest.hookimpl(tryfirst=True)  # before `-m` deselects tests by their marks
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Leave all but the first case of a list to the heavy runs where a test runs over a database.
+    """On a database, mark all but the first case of a parametrized test as `long`.
 
-    In memory each case runs every time; what a database makes of drawn cases is tested against the model.
+    In memory, every case runs every time. `tests/properties` compares the databases with a model.
     """
     seen = set[tuple[str, str]]()
     for item in items:
@@ -89,7 +89,7 @@ def make_queue(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPath
 
 @pytest.fixture
 def clock() -> ManualClock:
-    """Return a clock that stands at 0."""
+    """Return a manual clock at 0."""
     return ManualClock()
 
 
@@ -109,5 +109,5 @@ def queue(make_queue: Factory, clock: ManualClock, request: pytest.FixtureReques
 
 @pytest.fixture
 def one_try(make_queue: Factory, clock: ManualClock) -> JobQueue:
-    """Return a queue where the first failure of a job is its last."""
+    """Return a queue with one attempt per job."""
     return make_queue(clock, RetryPolicy(1, 1000, 60_000))

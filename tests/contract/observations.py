@@ -1,4 +1,4 @@
-"""How tests fill queues, bring jobs into any state, and read what an outsider can see."""
+"""Helpers that set up queues and jobs, and read their state through the public API."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def seen(queue: JobQueue, job_id: str) -> tuple[Any, ...] | None:
+def job_state(queue: JobQueue, job_id: str) -> tuple[Any, ...] | None:
     """Return view, payload and history of a job, or None when the queue does not know it."""
     try:
         return queue.view(job_id), queue.payload(job_id), queue.history(job_id)
@@ -34,14 +34,14 @@ def seen(queue: JobQueue, job_id: str) -> tuple[Any, ...] | None:
 
 
 def everything(queue: JobQueue, submitted: int) -> dict[str, Any]:
-    """Return all that can be seen of the first `submitted` jobs, and the dead letters."""
-    state: dict[str, Any] = {f"J{n}": seen(queue, f"J{n}") for n in range(1, submitted + 1)}
+    """Return a snapshot of the first `submitted` jobs and of the dead letters."""
+    state: dict[str, Any] = {f"J{n}": job_state(queue, f"J{n}") for n in range(1, submitted + 1)}
     state["dead letters"] = queue.dead_letters()
     return state
 
 
 def outcome(call, *args, **options):
-    """Return what the call returned, or the error that it was refused with."""
+    """Return the call's result, or the error if the queue refuses the call."""
     try:
         return call(*args, **options)
     except (JobQueueError, TypeError, ValueError) as refusal:
@@ -74,7 +74,7 @@ def submit_as(queue: JobQueue, status: str) -> str:
 
 
 def use_policy(queue: JobQueue, policy: RetryPolicy) -> None:
-    """Let a queue go on with another policy, and its replay too: as if it had been opened anew with that."""
+    """Switch a queue and its replays to another retry policy, as if it had been reopened with it."""
     queue._lifecycle.retry = replace(queue._lifecycle.retry, policy=policy)
     fast_path.leased.cache_clear()  # its decisions include the policy
     queue._options = replace(queue._options, policy=policy)
@@ -91,34 +91,34 @@ def polled_ids(queue: JobQueue, limit: int = 1000) -> list[str]:
 PRIORITIES = {"H": 1, "N": 0, "L": -1}
 
 
-def banded(make_queue: Callable[..., JobQueue], clock, scheduler=None, **options) -> JobQueue:
-    """Return a queue with weighted bands, the default ones unless told otherwise, and retries at once."""
+def queue_with_bands(make_queue: Callable[..., JobQueue], clock, scheduler=None, **options) -> JobQueue:
+    """Return a queue without backoff whose scheduler defaults to `WeightedBands()`, the cycle HHHNNL."""
     return make_queue(clock, RetryPolicy(20, 0, 0), scheduler=scheduler or WeightedBands(), **options)
 
 
-def fill(queue: JobQueue, **jobs: int) -> None:
-    """Submit so many jobs to each band."""
+def fill_bands(queue: JobQueue, **jobs: int) -> None:
+    """Submit the given number of jobs to each band, as in `H=3, L=1`."""
     for band, number in jobs.items():
         for _ in range(number):
             queue.submit("mail", priority=PRIORITIES[band])
 
 
 def fill_tenants(queue: JobQueue, **jobs: int) -> None:
-    """Submit so many jobs for each tenant."""
+    """Submit the given number of jobs for each tenant, as in `A=3, B=1`."""
     for tenant, number in jobs.items():
         for _ in range(number):
             queue.submit("mail", tenant=tenant)
 
 
 def bands_served(queue: JobQueue, polls: int, **options) -> str:
-    """Poll so often and return the bands of what was handed out, by the jobs' own priorities."""
+    """Poll `polls` times, and return the band of each leased job, ignoring aging: "HHN"."""
     letters = {priority: band for band, priority in PRIORITIES.items()}
     leases = [queue.poll("w", 1_000_000, **options) for _ in range(polls)]
     return "".join(letters[queue.view(lease.job_id).priority] for lease in leases if lease)
 
 
 def tenants_served(queue: JobQueue, polls: int, **options) -> str:
-    """Poll so often and return the tenants of what was handed out."""
+    """Poll `polls` times, and return the tenant of each leased job: "A B A"."""
     leases = [queue.poll("w", 1_000_000, **options) for _ in range(polls)]
     return " ".join(lease.tenant for lease in leases if lease)
 
@@ -133,7 +133,7 @@ def last_error_after(queue: JobQueue, error):
 
 
 def submit_dead(queue: JobQueue, jobs) -> None:
-    """Submit so many jobs to a queue with one attempt per job and fail each."""
+    """Submit `jobs` jobs and fail each. The queue must allow only one attempt per job."""
     for _ in range(jobs):
         queue.submit("mail")
     for _ in range(jobs):
@@ -149,14 +149,14 @@ REPORTS = {
 
 
 def assert_refused(queue: JobQueue, call, job_id: str, token, reason, *, submitted=2) -> None:
-    """Assert that the call is refused for `reason`, and that it changed nothing that can be seen."""
+    """Assert that the call is refused for `reason`, and changes no job."""
     before = everything(queue, submitted)
     refusal = outcome(call, queue, job_id, token)
     assert isinstance(refusal, StaleTokenError), f"the token {token!a:.40} works"
     assert (refusal.reason, everything(queue, submitted)) == (reason, before)
 
 
-def by_cost(
+def queue_with_costs(
     make_queue: Callable[..., JobQueue],
     clock: ManualClock,
     quantum=10,
@@ -164,10 +164,10 @@ def by_cost(
     aging_millis=None,
     **options,
 ):
-    """Return a queue whose tenants take turns by cost."""
+    """Return a queue that serves its tenants by deficit round robin."""
     tenants = DeficitRoundRobin(quantum=quantum)
     bands = WeightedBands(cycle, tenants=tenants, aging_millis=aging_millis)
-    return banded(make_queue, clock, bands, **options)
+    return queue_with_bands(make_queue, clock, bands, **options)
 
 
 def submit_costs(queue: JobQueue, tenant, *costs, **options):
@@ -182,7 +182,7 @@ def attempt_row(number, worker_id, started_at, *ending):
 
 
 def expected_view(**changes):
-    """Return the view of a job submitted at 5 with every option left out, and the changes made to it."""
+    """Return the view of a default job submitted at 5, with `changes` applied."""
     values = dict.fromkeys(JobView.__dataclass_fields__) | {
         "id": "J1",
         "type": "mail",

@@ -1,4 +1,4 @@
-"""What the queue refuses before it looks at any job."""
+"""Argument validation: which values the queue accepts, and what it checks first."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ PAYLOAD: dict[str, Call] = {"payload": lambda queue, value: queue.submit("mail",
 
 
 @pytest.fixture
-def busy(queue: JobQueue) -> JobQueue:
+def busy_queue(queue: JobQueue) -> JobQueue:
     """Return a queue where J1 is running and J2 is ready."""
     queue.submit("mail")
     polled(queue, lease_millis=5000)
@@ -43,96 +43,94 @@ def busy(queue: JobQueue) -> JobQueue:
 
 
 def is_refused(queue: JobQueue, error: type[Exception], call: Call, value, word: str = "") -> bool:
-    """Return whether the call is refused with `error`, naming `word`, and changed nothing that can be seen."""
+    """Return whether the call raises `error` with `word` in its message, and changes no job."""
     before = everything(queue, submitted=2)
     refusal = outcome(call, queue, value)
-    is_meant = isinstance(refusal, error) and not isinstance(
-        refusal, JobQueueError
-    )  # the caller's fault, no state
-    return is_meant and word in str(refusal) and everything(queue, submitted=2) == before
+    is_argument_error = isinstance(refusal, error) and not isinstance(refusal, JobQueueError)
+    return is_argument_error and word in str(refusal) and everything(queue, submitted=2) == before
 
 
-def taken(
-    queue: JobQueue, error: type[Exception], calls: dict[str, Call], values: Iterable[Any], words: bool = False
+def not_refused(
+    queue: JobQueue,
+    error: type[Exception],
+    calls: dict[str, Call],
+    values: Iterable[Any],
+    names_field: bool = False,
 ) -> list[tuple[str, Any]]:
-    """Return the arguments that are not refused as they should be; afterwards, the next id is still J3."""
+    """Try each value in each call, and return the (argument, value) pairs that aren't properly refused."""
     found = [
         (name, value)
         for name, call in calls.items()
         for value in values
-        if not is_refused(queue, error, call, value, name.removesuffix("s") if words else "")
+        if not is_refused(queue, error, call, value, name.removesuffix("s") if names_field else "")
     ]
     assert found or queue.submit("next") == "J3", "a refused call uses up no id"
     return found
 
 
 @checked_first
-def test_a_non_integer_is_a_type_error(busy: JobQueue) -> None:
-    """An integer argument takes an int and nothing that resembles one; a bool is none."""
-    assert taken(busy, TypeError, INTEGER_ARGUMENTS, [True, False, 1.0, 1.5, "1", b"1", [1]]) == []
+def test_a_non_integer_is_a_type_error(busy_queue: JobQueue) -> None:
+    assert not_refused(busy_queue, TypeError, INTEGER_ARGUMENTS, [True, False, 1.0, 1.5, "1", b"1", [1]]) == []
 
 
 @checked_first
-def test_none_is_no_integer(busy: JobQueue) -> None:
-    """Only run_at_millis may be left open with None."""
+def test_none_is_a_type_error_for_a_required_integer(busy_queue: JobQueue) -> None:
     arguments = {name: call for name, call in INTEGER_ARGUMENTS.items() if name != "run_at_millis"}
-    assert taken(busy, TypeError, arguments, [None]) == []
+    assert not_refused(busy_queue, TypeError, arguments, [None]) == []
 
 
 @checked_first
-def test_an_integer_beyond_the_range_of_json_is_a_value_error(busy: JobQueue) -> None:
-    """Integers stay within +-(2**53 - 1), so that every client can represent them."""
-    assert taken(busy, ValueError, INTEGER_ARGUMENTS, [LARGEST + 1, -LARGEST - 1, 10**30]) == []
+def test_an_integer_beyond_the_range_of_json_is_a_value_error(busy_queue: JobQueue) -> None:
+    """A client that parses JSON numbers as doubles is only safe within +-(2**53 - 1)."""
+    assert not_refused(busy_queue, ValueError, INTEGER_ARGUMENTS, [LARGEST + 1, -LARGEST - 1, 10**30]) == []
 
 
 @pytest.mark.each_over_stores
 @pytest.mark.parametrize("value", [LARGEST, -LARGEST])
 @pytest.mark.parametrize("argument", ["priority", "run_at_millis"])
-def test_the_ends_of_the_range_are_accepted(busy: JobQueue, argument: str, value: int) -> None:
-    """The largest and the smallest integer are still integers; negative priorities and instants are fine."""
-    assert INTEGER_ARGUMENTS[argument](busy, value) == "J3"
-    view = busy.view("J3")
+def test_the_largest_and_the_smallest_integer_are_accepted(
+    busy_queue: JobQueue, argument: str, value: int
+) -> None:
+    assert INTEGER_ARGUMENTS[argument](busy_queue, value) == "J3"
+    view = busy_queue.view("J3")
     assert value in (view.priority, view.next_run_at)
 
 
 def test_the_longest_lease_is_accepted(queue: JobQueue) -> None:
-    """A lease may be as long as an integer goes."""
     queue.submit("mail")
     assert polled(queue, lease_millis=LARGEST).lease_until == LARGEST
 
 
 @checked_first
-def test_a_cost_outside_one_to_a_million_is_refused(busy: JobQueue) -> None:
-    """Cost runs from 1 to 1,000,000."""
-    assert taken(busy, ValueError, {"cost": INTEGER_ARGUMENTS["cost"]}, [0, -1, 1_000_001]) == []
+def test_a_cost_outside_one_to_a_million_is_refused(busy_queue: JobQueue) -> None:
+    assert not_refused(busy_queue, ValueError, {"cost": INTEGER_ARGUMENTS["cost"]}, [0, -1, 1_000_001]) == []
 
 
 def test_the_smallest_and_the_largest_cost_are_accepted(queue: JobQueue) -> None:
-    """Cost runs from 1 to 1,000,000, both included."""
     assert [queue.view(queue.submit("mail", cost=cost)).cost for cost in (1, 1_000_000)] == [1, 1_000_000]
 
 
 @checked_first
-def test_a_name_that_is_no_text_is_a_type_error(busy: JobQueue) -> None:
-    """Type, worker and tenant are str."""
-    assert taken(busy, TypeError, NAME_ARGUMENTS, [None, 3, b"mail", ["mail"], True]) == []
+def test_a_name_that_is_not_a_string_is_a_type_error(busy_queue: JobQueue) -> None:
+    assert not_refused(busy_queue, TypeError, NAME_ARGUMENTS, [None, 3, b"mail", ["mail"], True]) == []
 
 
 @checked_first
-def test_a_name_that_is_blank_or_too_long_is_refused(busy: JobQueue) -> None:
-    """Names have 1 to 200 characters and are not blank, whatever kind of space they are made of."""
-    assert taken(busy, ValueError, NAME_ARGUMENTS, ["", " ", "\t\n", "\u2003\u00a0", "x" * 201]) == []
+def test_a_name_that_is_blank_or_too_long_is_refused(busy_queue: JobQueue) -> None:
+    assert (
+        not_refused(busy_queue, ValueError, NAME_ARGUMENTS, ["", " ", "\t\n", "\u2003\u00a0", "x" * 201]) == []
+    )
 
 
 @checked_first
-def test_a_name_that_no_store_could_keep_is_refused_by_field(busy: JobQueue) -> None:
-    """A NUL or a lone surrogate is refused here, by the field's name, rather than by a database later."""
+def test_a_name_with_a_nul_or_a_lone_surrogate_is_refused(busy_queue: JobQueue) -> None:
+    """The error names the field, which is more helpful than a database error later."""
     names = ["m\0", "\0", "a\ud800b", "\udfff", "\ud83d\ude00"]
-    assert taken(busy, ValueError, NAME_ARGUMENTS, names, words=True) == []
+    assert not_refused(busy_queue, ValueError, NAME_ARGUMENTS, names, names_field=True) == []
 
 
-def test_any_other_name_is_accepted_as_it_is(queue: JobQueue) -> None:
-    """Names are kept character by character: no trimming, no folding, length counted in code points."""
+def test_a_valid_name_is_stored_unchanged(queue: JobQueue) -> None:
+    """Names aren't trimmed, and their length is counted in code points."""
     for name in ["x", "x" * 200, "\U0001f600" * 200, " mail ", "naïve"]:
         job_id = queue.submit(name, tenant=name)
         lease = queue.poll(name, 1000, types=[name])
@@ -141,45 +139,44 @@ def test_any_other_name_is_accepted_as_it_is(queue: JobQueue) -> None:
 
 
 @checked_first
-def test_a_payload_with_a_nul_or_a_lone_surrogate_is_refused(busy: JobQueue) -> None:
-    """A payload is text that every store can keep; the message names the field."""
-    assert taken(busy, ValueError, PAYLOAD, ["a\0b", "\ud800", '["x", "\0"]'], words=True) == []
+def test_a_payload_with_a_nul_or_a_lone_surrogate_is_refused(busy_queue: JobQueue) -> None:
+    assert (
+        not_refused(busy_queue, ValueError, PAYLOAD, ["a\0b", "\ud800", '["x", "\0"]'], names_field=True) == []
+    )
 
 
 @checked_first
-def test_a_payload_that_is_no_text_is_a_type_error(busy: JobQueue) -> None:
-    """The queue does not guess how a value should be written down."""
-    assert taken(busy, TypeError, PAYLOAD, [3, b"x", {"a": b"x"}, True]) == []
+def test_a_payload_that_is_not_text_or_a_json_container_is_a_type_error(busy_queue: JobQueue) -> None:
+    assert not_refused(busy_queue, TypeError, PAYLOAD, [3, b"x", {"a": b"x"}, True]) == []
 
 
-def test_any_other_payload_is_handed_out_as_it_came(queue: JobQueue) -> None:
-    """A payload is opaque: it comes back character by character."""
+def test_a_text_payload_is_handed_out_unchanged(queue: JobQueue) -> None:
     for payload in ["", " ", "\n", "\\u0000", '{"n": 1e400}', "\U0001f600", "x" * 100_000]:
         assert queue.payload(queue.submit("mail", payload)) == payload
         assert polled(queue).payload == payload
 
 
 @checked_first
-def test_an_empty_filter_is_refused(busy: JobQueue) -> None:
-    """It could never match."""
-    assert taken(busy, ValueError, FILTER, [[], (), set()]) == []
+def test_an_empty_types_filter_is_refused(busy_queue: JobQueue) -> None:
+    """It could never match a job."""
+    assert not_refused(busy_queue, ValueError, FILTER, [[], (), set()]) == []
 
 
 @checked_first
-def test_a_filter_that_is_a_single_text_is_refused(busy: JobQueue) -> None:
-    """It would be read letter by letter."""
-    assert taken(busy, TypeError, FILTER, ["mail", 3]) == []
+def test_a_types_filter_must_be_a_collection(busy_queue: JobQueue) -> None:
+    """A bare string would be read letter by letter."""
+    assert not_refused(busy_queue, TypeError, FILTER, ["mail", 3]) == []
 
 
 @checked_first
-def test_a_token_that_is_no_text_is_a_type_error(busy: JobQueue) -> None:
+def test_a_token_that_is_not_a_string_is_a_type_error(busy_queue: JobQueue) -> None:
     """A missing token is a mistake in the caller's code, not a stale lease."""
     calls: dict[str, Call] = {
         "complete": lambda queue, token: queue.complete("J1", token),
         "fail": lambda queue, token: queue.fail("J1", token, "x"),
         "renew": lambda queue, token: queue.renew("J1", token, 1000),
     }
-    assert taken(busy, TypeError, calls, [None, 1, b"J1:1", ["J1:1"], True]) == []
+    assert not_refused(busy_queue, TypeError, calls, [None, 1, b"J1:1", ["J1:1"], True]) == []
 
 
 @pytest.mark.parametrize(
@@ -196,14 +193,13 @@ def test_a_token_that_is_no_text_is_a_type_error(busy: JobQueue) -> None:
     ],
     ids=["view", "payload", "history", "cancel", "retry_dead", "complete", "fail", "renew"],
 )
-def test_an_id_that_was_never_handed_out_is_unknown(busy: JobQueue, call: Call) -> None:
-    """Only the exact text that submit returned names a job; the id is checked before state and token."""
-    before = everything(busy, submitted=2)
+def test_an_id_that_submit_never_returned_is_unknown(busy_queue: JobQueue, call: Call) -> None:
+    before = everything(busy_queue, submitted=2)
     for job_id in ["J3", "J0", "J01", "j1", "J1 ", " J1", "1", "", "J-1", "J1:1", "J" + "9" * 5000]:
-        refusal = outcome(call, busy, job_id)
+        refusal = outcome(call, busy_queue, job_id)
         assert isinstance(refusal, UnknownJobError), f"{job_id:.20}: {refusal}"
         assert job_id[:20] in str(refusal)
-    assert everything(busy, submitted=2) == before
+    assert everything(busy_queue, submitted=2) == before
 
 
 @checked_first
@@ -211,8 +207,7 @@ def test_an_id_that_was_never_handed_out_is_unknown(busy: JobQueue, call: Call) 
     ("value", "error"),
     [(-1, ValueError), (True, TypeError), (1.0, TypeError), ("1", TypeError), (2**53, ValueError)],
 )
-def test_an_invalid_retention_is_refused(make_queue, value, error: type[Exception]) -> None:
-    """keep_finished is a number of jobs, or None for all of them."""
+def test_an_invalid_keep_finished_is_refused(make_queue, value, error: type[Exception]) -> None:
     with pytest.raises(error):
         make_queue(ManualClock(), RetryPolicy(3, 1000, 60_000), keep_finished=value)
 
@@ -235,7 +230,6 @@ def test_an_invalid_retention_is_refused(make_queue, value, error: type[Exceptio
 def test_arguments_are_checked_before_anything_expires(
     queue: JobQueue, clock: ManualClock, log: EventLog, call: Callable[[JobQueue], Any]
 ) -> None:
-    """A call with bad arguments does not even expire a lease that is over."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(1000)
@@ -244,10 +238,9 @@ def test_arguments_are_checked_before_anything_expires(
     assert [event.kind for event in log.events] == ["submitted", "leased"]
 
 
-def test_what_is_due_expires_before_the_id_is_looked_up(
+def test_a_call_with_an_unknown_id_still_expires_overdue_leases(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """A call for an unknown job is refused after it has expired what was due."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(1000)

@@ -1,4 +1,7 @@
-"""Weighted bands: each hand-out takes a slot of the cycle; the next band can use a slot that its own cannot."""
+"""Weighted bands (priority classes): high, normal and low jobs share the hand-outs.
+
+Each hand-out takes the next slot of a cycle, by default HHHNNL. A slot whose band has no work is skipped.
+"""
 
 from __future__ import annotations
 
@@ -7,27 +10,35 @@ from typing import TYPE_CHECKING
 import pytest
 
 from jobqueue import JobQueue, Limits, ManualClock, WeightedBands
-from tests.contract.observations import PRIORITIES, banded, bands_served, fill, polled, polled_ids
+from tests.contract.observations import (
+    PRIORITIES,
+    bands_served,
+    fill_bands,
+    polled,
+    polled_ids,
+    queue_with_bands,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 
 @pytest.mark.parametrize(("priority", "first"), [(1, "H"), (9, "H"), (0, "N"), (-1, "L"), (-9, "L")])
-def test_a_band_is_the_sign_of_the_priority(
+def test_the_sign_of_the_priority_decides_the_band(
     make_queue: Callable[..., JobQueue], clock: ManualClock, priority, first
 ) -> None:
-    """Above zero is high, zero is normal, below is low; each in a cycle that begins with it."""
+    """The cycle starts with the band that J2 should be in, so J2 goes before J1."""
     other = {"H": -1, "N": 1, "L": 1}[first]
-    queue = banded(make_queue, clock, WeightedBands(first + "HNL".replace(first, "")))
+    queue = queue_with_bands(make_queue, clock, WeightedBands(first + "HNL".replace(first, "")))
     queue.submit("mail", priority=other)
     queue.submit("mail", priority=priority)
     assert polled_ids(queue) == ["J2", "J1"]
 
 
-def test_inside_a_band_the_best_goes_first(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """Priority, then run_at, then submission order, as without bands."""
-    queue = banded(make_queue, clock)
+def test_a_band_orders_jobs_by_priority_then_run_at_then_submission(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
+    queue = queue_with_bands(make_queue, clock)
     clock.advance_to(100)
     for priority, run_at in ((1, 50), (5, 90), (5, 80), (1, 50)):
         queue.submit("mail", priority=priority, run_at_millis=run_at)
@@ -35,32 +46,30 @@ def test_inside_a_band_the_best_goes_first(make_queue: Callable[..., JobQueue], 
 
 
 @pytest.mark.parametrize("cycle", ["HN", "HL"])
-def test_equal_weights_are_equal_shares_at_any_moment(make_queue, clock, cycle) -> None:
-    """In every beginning of the sequence the counts differ by one at most."""
-    queue = banded(make_queue, clock, WeightedBands.from_weights(**dict.fromkeys(cycle, 5)))  # type: ignore[arg-type]
-    fill(queue, **dict.fromkeys(cycle, 10))
+def test_bands_of_equal_weight_never_differ_by_more_than_one_hand_out(make_queue, clock, cycle) -> None:
+    queue = queue_with_bands(make_queue, clock, WeightedBands.from_weights(**dict.fromkeys(cycle, 5)))  # type: ignore[arg-type]
+    fill_bands(queue, **dict.fromkeys(cycle, 10))
     served = bands_served(queue, 20)
     differences = {abs(served[:n].count(cycle[0]) - served[:n].count(cycle[1])) for n in range(21)}
     assert (len(served), differences) == (20, {0, 1})
 
 
-def test_a_band_without_a_slot_is_served_when_no_other_can_be(
+def test_a_band_without_a_slot_is_served_only_when_the_others_are_empty(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Lowest of all, but not lost; and it moves nothing."""
-    queue = banded(make_queue, clock, WeightedBands("NNH"))
-    fill(queue, L=3, N=1, H=1)
+    """Serving it doesn't advance the cycle."""
+    queue = queue_with_bands(make_queue, clock, WeightedBands("NNH"))
+    fill_bands(queue, L=3, N=1, H=1)
     assert bands_served(queue, 3) == "NHL"
-    fill(queue, N=3, H=1)
+    fill_bands(queue, N=3, H=1)
     assert bands_served(queue, 6) == "NNHNLL"
 
 
 def test_of_two_bands_without_a_slot_the_higher_goes_first(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Among those that nothing was promised to, order is by band."""
-    queue = banded(make_queue, clock, WeightedBands("N"))
-    fill(queue, L=2, H=2)
+    queue = queue_with_bands(make_queue, clock, WeightedBands("N"))
+    fill_bands(queue, L=2, H=2)
     assert bands_served(queue, 4) == "HHLL"
 
 
@@ -75,8 +84,7 @@ def test_of_two_bands_without_a_slot_the_higher_goes_first(
         (3, TypeError),
     ],
 )
-def test_a_cycle_is_checked(cycle, error) -> None:
-    """Letters of H, N and L, at least one."""
+def test_an_invalid_cycle_is_refused(cycle, error) -> None:
     with pytest.raises(error, match="cycle"):
         WeightedBands(cycle)
 
@@ -92,27 +100,24 @@ def test_a_cycle_is_checked(cycle, error) -> None:
         ({"H": True}, TypeError),
     ],
 )
-def test_weights_are_checked(weights, error) -> None:
-    """Known bands, no negative number, and something must be left to serve."""
+def test_invalid_weights_are_refused(weights, error) -> None:
     with pytest.raises(error):
         WeightedBands.from_weights(**weights)
 
 
-def test_each_queue_has_its_own_place_in_the_cycle(
+def test_queues_that_share_a_scheduler_keep_separate_cycle_positions(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """One scheduler given to two queues is a description, not a position."""
     bands = WeightedBands()
-    first, second = (banded(make_queue, clock, bands) for _ in range(2))
+    first, second = (queue_with_bands(make_queue, clock, bands) for _ in range(2))
     for queue in (first, second):
-        fill(queue, H=6, N=6, L=6)
+        fill_bands(queue, H=6, N=6, L=6)
     assert (bands_served(first, 4), bands_served(second, 6), bands_served(first, 2)) == ("HHHN", "HHHNNL", "NL")
 
 
 def test_a_retry_stays_in_its_band(make_queue, clock) -> None:
-    """Failing makes nobody more or less important."""
-    queue = banded(make_queue, clock, WeightedBands("HL"))
-    fill(queue, H=1, L=2)
+    queue = queue_with_bands(make_queue, clock, WeightedBands("HL"))
+    fill_bands(queue, H=1, L=2)
     lease = queue.poll("w", 1000)
     queue.fail(lease.job_id, lease.token)  # type: ignore[union-attr]
     assert bands_served(queue, 3) == "LHL"
@@ -122,38 +127,35 @@ def test_a_retry_stays_in_its_band(make_queue, clock) -> None:
 def test_an_empty_poll_does_not_move_the_cycle(
     make_queue: Callable[..., JobQueue], clock: ManualClock, before
 ) -> None:
-    """However often an idle queue is polled, the cycle stands where it stood."""
-    queue = banded(make_queue, clock)
+    queue = queue_with_bands(make_queue, clock)
     for band in "HHHNNL"[:before]:
         queue.submit("mail", priority=PRIORITIES[band])
     assert len(bands_served(queue, before)) == before
     for _ in range(5):
         assert queue.poll("w", 1000) is None
-    fill(queue, H=9, N=9, L=9)
+    fill_bands(queue, H=9, N=9, L=9)
     assert bands_served(queue, 6) == ("HHHNNL" * 2)[before : before + 6]
 
 
-def test_a_band_that_comes_back_finds_the_cycle_where_it_is(
+def test_a_band_gets_no_extra_slots_for_the_time_it_was_empty(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Nothing is owed to a band for the time in which it had no work."""
-    queue = banded(make_queue, clock)
-    fill(queue, N=20, L=20)
+    queue = queue_with_bands(make_queue, clock)
+    fill_bands(queue, N=20, L=20)
     assert bands_served(queue, 4) == "NNLN"
-    fill(queue, H=20)
+    fill_bands(queue, H=20)
     assert bands_served(queue, 8) == "NLHHHNNL"
 
 
 @pytest.mark.parametrize("reason", ["delayed", "paused", "at its limit", "of another type", "running"])
-def test_a_band_with_nothing_eligible_lends_its_slots(
+def test_a_band_without_an_eligible_job_is_skipped(
     make_queue: Callable[..., JobQueue], clock: ManualClock, reason
 ) -> None:
-    """Work that cannot be handed out now is no work, whatever keeps it back."""
     limits = Limits(max_running_per_band={"H": 0}) if reason == "at its limit" else None
-    queue = banded(make_queue, clock, limits=limits)
+    queue = queue_with_bands(make_queue, clock, limits=limits)
     for _ in range(1 if reason == "running" else 5):
         queue.submit("fax", priority=1, run_at_millis=9000 if reason == "delayed" else None)
-    fill(queue, N=9, L=9)
+    fill_bands(queue, N=9, L=9)
     if reason == "paused":
         queue.pause("fax")
     if reason == "running":

@@ -1,4 +1,8 @@
-"""How many jobs of a type can run, found out by trying, and how many retries beside first attempts."""
+"""Two ways to protect an overloaded service, each applied per job type.
+
+A `DispatchLimit` caps the running jobs: failures halve it, and successes raise it by one.
+A `RetryBudget` caps the running retries, in proportion to the running first attempts.
+"""
 
 from __future__ import annotations
 
@@ -27,133 +31,126 @@ def make_limited(make_queue: Callable[..., JobQueue], clock: ManualClock):
     return make
 
 
-def filled(queue: JobQueue, lease_millis=60_000):
-    """Hand out all that may run and return the leases."""
+def poll_all(queue: JobQueue, lease_millis=60_000):
+    """Lease as many jobs as the limit allows."""
     return queue.poll_many("w", lease_millis, 100)
 
 
-def succeed(queue: JobQueue, leases) -> None:
-    """Complete each."""
+def complete_all(queue: JobQueue, leases) -> None:
     for lease in leases:
         queue.complete(lease.job_id, lease.token)
 
 
-def fail(queue: JobQueue, leases) -> None:
-    """Fail each."""
+def fail_all(queue: JobQueue, leases) -> None:
     for lease in leases:
         queue.fail(lease.job_id, lease.token)
 
 
 def test_a_dispatch_limit_starts_at_its_ceiling(make_limited) -> None:
-    """Nothing is known yet, so as many run as may."""
     queue = make_limited(ceiling=8)
-    assert len(filled(queue)) == 8
+    assert len(poll_all(queue)) == 8
     assert queue.poll("w", 1000) is None
 
 
-def test_failures_of_one_moment_halve_once(make_limited) -> None:
-    """All eight were handed out before the first halving, so the other seven tell nothing new."""
+def test_failures_of_jobs_that_ran_together_halve_the_limit_once(make_limited) -> None:
+    """All eight jobs started before the first failure halved the limit, so the other seven don't halve it."""
     queue = make_limited(ceiling=8)
-    fail(queue, filled(queue))
-    assert len(filled(queue)) == 4
+    fail_all(queue, poll_all(queue))
+    assert len(poll_all(queue)) == 4
 
 
-def test_each_later_failure_halves_again_down_to_the_floor(make_limited) -> None:
-    """8, 4, 2, and then the floor, which odd numbers round down to."""
+def test_each_round_of_failures_halves_the_limit_down_to_the_floor(make_limited) -> None:
     queue = make_limited(ceiling=9, floor=2)
     sizes = []
     for _ in range(5):
-        leases = filled(queue)
+        leases = poll_all(queue)
         sizes.append(len(leases))
-        fail(queue, leases)
+        fail_all(queue, leases)
     assert sizes == [9, 4, 2, 2, 2]
 
 
-def test_an_expired_attempt_halves_like_a_failed_one(make_limited, clock: ManualClock) -> None:
-    """A worker that is not heard of is the plainest sign of too much."""
+def test_an_expired_lease_halves_the_limit_like_a_failure(make_limited, clock: ManualClock) -> None:
     queue = make_limited(ceiling=8)
-    filled(queue, lease_millis=1000)
+    poll_all(queue, lease_millis=1000)
     clock.advance_to(1000)
-    assert len(filled(queue)) == 4
+    assert len(poll_all(queue)) == 4
 
 
-def test_a_failure_handed_out_after_the_halving_halves_again(make_limited) -> None:
-    """Handed out after the first halving, its failure is news."""
+def test_a_job_that_starts_after_a_halving_halves_the_limit_again_if_it_fails(make_limited) -> None:
     queue = make_limited(ceiling=4)
-    old = filled(queue)
-    fail(queue, old[:1])
-    for lease in old[1:3]:  # then one of four is left, at a limit of two
+    old = poll_all(queue)
+    fail_all(queue, old[:1])
+    for lease in old[1:3]:  # leaves one job running, under a limit of two
         queue.release(lease.job_id, lease.token)
-    fresh = filled(queue)
+    fresh = poll_all(queue)
     assert len(fresh) == 1
-    fail(queue, fresh)
+    fail_all(queue, fresh)
     queue.release(old[3].job_id, old[3].token)
-    assert len(filled(queue)) == 1
+    assert len(poll_all(queue)) == 1
 
 
 @pytest.mark.parametrize("end", ["permanent", "release"])
-def test_endings_unrelated_to_load_do_not_halve_the_limit(make_limited, end) -> None:
-    """A permanent failure is the job's own, and a job that was given back was not tried."""
+def test_permanent_failures_and_releases_do_not_halve_the_limit(make_limited, end) -> None:
+    """Neither is a sign of overload."""
     queue = make_limited(ceiling=8)
-    for lease in filled(queue):
+    for lease in poll_all(queue):
         if end == "permanent":
             queue.fail(lease.job_id, lease.token, permanent=True)
         else:
             queue.release(lease.job_id, lease.token)
-    assert len(filled(queue)) == 8
+    assert len(poll_all(queue)) == 8
 
 
-def test_as_many_successes_in_a_row_as_the_limit_add_one(make_limited) -> None:
-    """At a limit of 4: three successes are not enough, the fourth makes it 5."""
+def test_a_limit_of_n_grows_by_one_after_n_successes_in_a_row(make_limited) -> None:
+    """The limit is 4. The fourth success frees one place and raises the limit to 5, so two more jobs start."""
     queue = make_limited(ceiling=8)
-    fail(queue, filled(queue))
-    leases = filled(queue)
-    succeed(queue, leases[:3])
-    assert len(filled(queue)) == 3
-    succeed(queue, leases[3:])
-    assert len(filled(queue)) == 2
+    fail_all(queue, poll_all(queue))
+    leases = poll_all(queue)
+    complete_all(queue, leases[:3])
+    assert len(poll_all(queue)) == 3
+    complete_all(queue, leases[3:])
+    assert len(poll_all(queue)) == 2
 
 
-def test_a_failure_resets_the_successes_even_without_halving(make_limited) -> None:
-    """An old failure is no news for the limit, but a row with it in between is none."""
+def test_a_failure_resets_the_success_streak_even_if_it_does_not_halve_the_limit(make_limited) -> None:
+    """The first failure halves the limit to 4. The second doesn't, since its job started before that.
+
+    But it splits six successes into two streaks of three, and the limit needs four in a row to grow.
+    """
     queue = make_limited(ceiling=8)
-    old = filled(queue)
-    fail(queue, old[:1])
-    succeed(queue, old[1:4])
-    fail(queue, old[4:5])
-    succeed(queue, old[5:8])
-    assert len(filled(queue)) == 4
+    old = poll_all(queue)
+    fail_all(queue, old[:1])
+    complete_all(queue, old[1:4])
+    fail_all(queue, old[4:5])
+    complete_all(queue, old[5:8])
+    assert len(poll_all(queue)) == 4
     assert queue.poll("w", 1000) is None
 
 
 def test_the_limit_never_grows_past_the_ceiling(make_limited) -> None:
-    """However long the row."""
     queue = make_limited(ceiling=2)
     for _ in range(8):
-        leases = filled(queue)
+        leases = poll_all(queue)
         assert len(leases) == 2
-        succeed(queue, leases)
+        complete_all(queue, leases)
 
 
-def test_each_type_finds_its_own_limit(make_limited) -> None:
-    """The failures of one type say nothing of another."""
+def test_each_type_has_its_own_dispatch_limit(make_limited) -> None:
     queue = make_limited(ceiling=4)
-    fail(queue, filled(queue))
+    fail_all(queue, poll_all(queue))
     for _ in range(6):
         queue.submit("fax", priority=5)
-    types = [lease.type for lease in filled(queue)]
+    types = [lease.type for lease in poll_all(queue)]
     assert (types.count("fax"), types.count("mail")) == (4, 2)
 
 
-def test_the_limit_is_local_to_one_queue_object(make_limited) -> None:
-    """Another queue with the same options starts at its ceiling."""
+def test_each_queue_object_has_its_own_dispatch_limit(make_limited) -> None:
     first = make_limited(ceiling=4)
-    fail(first, filled(first))
-    assert (len(filled(make_limited(ceiling=4))), len(filled(first))) == (4, 2)
+    fail_all(first, poll_all(first))
+    assert (len(poll_all(make_limited(ceiling=4))), len(poll_all(first))) == (4, 2)
 
 
-def test_a_job_beyond_the_limit_is_not_lost(make_limited) -> None:
-    """It waits, and why_not says for what."""
+def test_a_job_over_the_dispatch_limit_waits_until_a_running_job_ends(make_limited) -> None:
     queue = make_limited(ceiling=1)
     lease = polled(queue)
     assert queue.view("J2").status == "PENDING"
@@ -167,15 +164,14 @@ def test_a_job_beyond_the_limit_is_not_lost(make_limited) -> None:
     ("arguments", "error"),
     [((0,), ValueError), ((4, 0), ValueError), ((4, 5), ValueError), ((True,), TypeError), ((2.5,), TypeError)],
 )
-def test_a_dispatch_limit_is_checked(arguments, error) -> None:
-    """A floor above the ceiling or below 1 makes no sense."""
+def test_an_invalid_dispatch_limit_is_refused(arguments, error) -> None:
     with pytest.raises(error):
         DispatchLimit(*arguments)
 
 
 @pytest.fixture
 def make_budgeted(make_queue: Callable[..., JobQueue], clock: ManualClock):
-    """Return the constructor of a queue with a budget and retries at once."""
+    """Return the constructor of a queue with a retry budget and no backoff."""
 
     def make(percent=20, floor=1, attempts=5):
         return make_queue(clock, RetryPolicy(attempts, 0, 0), retry_budget=RetryBudget(percent, floor))
@@ -183,8 +179,8 @@ def make_budgeted(make_queue: Callable[..., JobQueue], clock: ManualClock):
     return make
 
 
-def failed_once(queue: JobQueue, jobs, type_="mail"):
-    """Submit jobs and fail each once, so that all of them wait for their first retry."""
+def submit_and_fail_once(queue: JobQueue, jobs, type_="mail"):
+    """Return the ids of `jobs` new jobs that now wait for their first retry."""
     ids = [queue.submit(type_) for _ in range(jobs)]
     for lease in queue.poll_many("w", 1000, jobs, types=[type_]):
         queue.fail(lease.job_id, lease.token)
@@ -198,8 +194,8 @@ def run_first_attempts(queue: JobQueue, jobs, type_="mail"):
     return [polled(queue, lease_millis=60_000) for _ in range(jobs)]
 
 
-def drained(queue: JobQueue):
-    """Return the ids of all that is handed out until nothing more is."""
+def poll_all_ids(queue: JobQueue):
+    """Lease as many jobs as the budget allows, and return their ids."""
     return [lease.job_id for lease in queue.poll_many("w", 60_000, 100)]
 
 
@@ -207,19 +203,19 @@ def drained(queue: JobQueue):
     ("firsts", "percent", "floor", "retries"),
     [(0, 20, 1, 1), (4, 20, 1, 1), (5, 20, 1, 2), (9, 20, 1, 2), (10, 20, 1, 3), (3, 50, 2, 3), (6, 0, 2, 2)],
 )
-def test_retries_run_up_to_floor_and_percent(make_budgeted, firsts, percent, floor, retries) -> None:
-    """Floor + running first attempts * percent // 100, and not one more."""
+def test_running_retries_are_capped_at_the_floor_plus_a_percentage_of_first_attempts(
+    make_budgeted, firsts, percent, floor, retries
+) -> None:
     queue = make_budgeted(percent, floor)
-    ids = failed_once(queue, 8)
+    ids = submit_and_fail_once(queue, 8)
     run_first_attempts(queue, firsts)
-    assert drained(queue) == ids[:retries]
+    assert poll_all_ids(queue) == ids[:retries]
     assert [queue.view(job_id).hold for job_id in ids] == [None] * retries + ["budget"] * (8 - retries)
 
 
-def test_a_job_held_by_the_budget_stays_pending(make_budgeted) -> None:
-    """It waits, attempts untouched, and goes when a retry ends."""
+def test_a_job_held_by_the_budget_stays_pending_until_a_retry_ends(make_budgeted) -> None:
     queue = make_budgeted()
-    failed_once(queue, 2)
+    submit_and_fail_once(queue, 2)
     running = polled(queue)
     held = queue.view("J2")
     assert (held.status, held.attempts, held.hold, queue.poll("w", 1000)) == ("PENDING", 1, "budget", None)
@@ -228,19 +224,18 @@ def test_a_job_held_by_the_budget_stays_pending(make_budgeted) -> None:
     assert polled(queue).job_id == "J2"
 
 
-def test_first_attempts_are_never_held(make_budgeted) -> None:
-    """The budget is for retries; new work passes those that wait."""
+def test_the_budget_never_holds_a_first_attempt(make_budgeted) -> None:
+    """J2 and J3 are retries that the budget holds back. The new job J4 overtakes them."""
     queue = make_budgeted()
-    failed_once(queue, 3)
-    assert drained(queue) == ["J1"]
+    submit_and_fail_once(queue, 3)
+    assert poll_all_ids(queue) == ["J1"]
     queue.submit("mail")
-    assert drained(queue) == ["J4"]
+    assert poll_all_ids(queue) == ["J4"]
 
 
-def test_a_crashed_workers_retry_counts_until_its_lease_ends(make_budgeted, clock: ManualClock) -> None:
-    """A worker that is gone without a word holds its part of the budget for as long as its lease."""
+def test_an_abandoned_retry_uses_the_budget_until_its_lease_expires(make_budgeted, clock: ManualClock) -> None:
     queue = make_budgeted()
-    failed_once(queue, 2)
+    submit_and_fail_once(queue, 2)
     polled(queue, lease_millis=1000)
     clock.advance_to(999)
     assert queue.poll("w", 1000) is None
@@ -249,48 +244,45 @@ def test_a_crashed_workers_retry_counts_until_its_lease_ends(make_budgeted, cloc
     assert queue.view("J1").hold == "budget"
 
 
-def test_an_expired_first_attempt_makes_its_next_one_a_retry(make_budgeted, clock: ManualClock) -> None:
-    """Also who crashed comes back as a retry."""
+def test_the_attempt_after_an_expiry_counts_as_a_retry(make_budgeted, clock: ManualClock) -> None:
     queue = make_budgeted()
     for _ in range(3):
         queue.submit("mail")
     queue.poll_many("w", 1000, 3)
     clock.advance_to(1000)
-    assert drained(queue) == ["J1"]
+    assert poll_all_ids(queue) == ["J1"]
     assert queue.view("J2").hold == "budget"
 
 
-def test_each_type_has_its_own_budget(make_budgeted) -> None:
-    """The storm of one type costs another one nothing."""
+def test_each_type_has_its_own_retry_budget(make_budgeted) -> None:
     queue = make_budgeted()
-    failed_once(queue, 2, "mail")
-    failed_once(queue, 2, "fax")
-    assert drained(queue) == ["J1", "J3"]
+    submit_and_fail_once(queue, 2, "mail")
+    submit_and_fail_once(queue, 2, "fax")
+    assert poll_all_ids(queue) == ["J1", "J3"]
 
 
-def test_the_first_attempt_of_a_new_era_is_no_retry(make_budgeted) -> None:
-    """A redriven job starts again, so the budget does not hold it."""
+def test_the_first_attempt_after_a_redrive_does_not_count_as_a_retry(make_budgeted) -> None:
     queue = make_budgeted(attempts=1)
     ids = [queue.submit("mail") for _ in range(3)]
     for lease in queue.poll_many("w", 1000, 3):
         queue.fail(lease.job_id, lease.token)
     for job_id in ids:
         queue.retry_dead(job_id)
-    assert drained(queue) == ids
+    assert poll_all_ids(queue) == ids
 
 
-def test_a_released_first_attempt_is_no_retry(make_budgeted) -> None:
-    """What was not started has not been tried."""
+def test_the_attempt_after_a_release_does_not_count_as_a_retry(make_budgeted) -> None:
     queue = make_budgeted()
     for _ in range(3):
         queue.submit("mail")
     for lease in queue.poll_many("w", 1000, 3):
         queue.release(lease.job_id, lease.token)
-    assert drained(queue) == ["J1", "J2", "J3"]
+    assert poll_all_ids(queue) == ["J1", "J2", "J3"]
 
 
-def test_a_deadline_applies_to_a_held_job(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """Waiting for the budget is waiting, and the deadline ends it."""
+def test_a_job_held_by_the_budget_still_dies_at_its_deadline(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     queue = make_queue(clock, RetryPolicy(5, 0, 0), retry_budget=RetryBudget())
     queue.submit("mail")
     queue.submit("mail", deadline_millis=4000)
@@ -302,21 +294,23 @@ def test_a_deadline_applies_to_a_held_job(make_queue: Callable[..., JobQueue], c
     assert (queue.view("J2").dead_reason, queue.view("J2").hold) == ("deadline", None)
 
 
-def test_a_retry_that_is_not_due_is_not_held(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """Until its run_at it waits for that."""
+def test_a_retry_is_not_marked_as_held_until_it_is_due(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     queue = make_queue(clock, RetryPolicy(5, 500, 500), retry_budget=RetryBudget())
-    failed_once(queue, 2)
+    submit_and_fail_once(queue, 2)
     assert [queue.view(job_id).hold for job_id in ("J1", "J2")] == [None, None]
     clock.advance_to(500)
     polled(queue)
     assert queue.view("J2").hold == "budget"
 
 
-def test_without_a_budget_nothing_is_held(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """It is off until asked for."""
+def test_without_a_budget_all_retries_can_run_at_once(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     queue = make_queue(clock, RetryPolicy(5, 0, 0))
-    assert drained(queue) == []
-    assert failed_once(queue, 6) == drained(queue)
+    assert poll_all_ids(queue) == []
+    assert submit_and_fail_once(queue, 6) == poll_all_ids(queue)
 
 
 @pytest.mark.parametrize(
@@ -329,7 +323,7 @@ def test_without_a_budget_nothing_is_held(make_queue: Callable[..., JobQueue], c
         ((20, True), TypeError),
     ],
 )
-def test_a_budget_is_checked(arguments, error) -> None:
-    """A floor of 0 would let a retry wait for ever."""
+def test_an_invalid_retry_budget_is_refused(arguments, error) -> None:
+    """With a floor of 0, a retry could wait forever."""
     with pytest.raises(error):
         RetryBudget(*arguments)

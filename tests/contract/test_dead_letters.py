@@ -1,4 +1,4 @@
-"""Jobs that died, of what, and how they are redriven."""
+"""Dead letters: when a job dies, which reason is recorded, and how `retry_dead` redrives it."""
 
 from __future__ import annotations
 
@@ -13,8 +13,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def test_with_one_attempt_the_first_failure_is_the_last(one_try: JobQueue, clock: ManualClock) -> None:
-    """A limit of 1 means one hand-out and no retry."""
+def test_with_one_attempt_the_first_failure_makes_a_dead_letter(one_try: JobQueue, clock: ManualClock) -> None:
     one_try.submit("mail")
     clock.advance_to(40)
     one_try.fail("J1", polled(one_try).token, "x")
@@ -25,8 +24,9 @@ def test_with_one_attempt_the_first_failure_is_the_last(one_try: JobQueue, clock
     assert one_try.poll("w", 1000) is None
 
 
-def test_a_job_that_dies_of_an_expiry_fails_at_the_leases_end(one_try: JobQueue, clock: ManualClock) -> None:
-    """failed_at is the end of the lease, not the instant of the sweep."""
+def test_failed_at_is_the_end_of_the_lease_if_an_expiry_kills_the_job(
+    one_try: JobQueue, clock: ManualClock
+) -> None:
     one_try.submit("mail")
     polled(one_try, lease_millis=5000)
     clock.advance_to(60_000)
@@ -35,8 +35,7 @@ def test_a_job_that_dies_of_an_expiry_fails_at_the_leases_end(one_try: JobQueue,
     assert (view.failed_at, view.dead_reason, view.last_error) == (5000, "attempts_exhausted", "lease expired")
 
 
-def test_a_few_dead_letters_among_many_jobs_come_in_submission_order(one_try: JobQueue) -> None:
-    """The order is that of the numbers, however far apart they are and whoever died first."""
+def test_dead_letters_with_scattered_ids_are_listed_in_submission_order(one_try: JobQueue) -> None:
     for _ in range(64):
         one_try.submit("mail")
     leases = {lease.job_id: lease for lease in (polled(one_try) for _ in range(64))}
@@ -46,21 +45,18 @@ def test_a_few_dead_letters_among_many_jobs_come_in_submission_order(one_try: Jo
 
 
 def test_dead_letters_lists_only_dead_jobs(one_try: JobQueue) -> None:
-    """Jobs in any other state are not listed."""
     for status in ("DEAD", "SUCCEEDED", "CANCELLED", "RUNNING", "PENDING"):
         submit_as(one_try, status)
     assert [view.id for view in one_try.dead_letters()] == ["J1"]
 
 
-def test_the_list_of_dead_letters_belongs_to_the_caller(one_try: JobQueue) -> None:
-    """Emptying the returned list does not empty the queue."""
+def test_changing_the_returned_dead_letter_list_does_not_affect_the_queue(one_try: JobQueue) -> None:
     submit_dead(one_try, 1)
     one_try.dead_letters().clear()
     assert [view.id for view in one_try.dead_letters()] == ["J1"]
 
 
-def test_there_are_no_dead_letters_at_first(queue: JobQueue) -> None:
-    """A new queue has none, and a job that waits for its retry is none."""
+def test_a_job_that_waits_for_its_retry_is_not_a_dead_letter(queue: JobQueue) -> None:
     assert queue.dead_letters() == []
     queue.submit("mail")
     queue.fail("J1", polled(queue).token)
@@ -68,8 +64,7 @@ def test_there_are_no_dead_letters_at_first(queue: JobQueue) -> None:
 
 
 @pytest.mark.parametrize("status", ["PENDING", "RUNNING", "SUCCEEDED", "CANCELLED"])
-def test_only_a_dead_job_can_be_retried(one_try: JobQueue, status: str) -> None:
-    """From any other state retry_dead is refused, says what it found, and changes nothing."""
+def test_retry_dead_refuses_a_job_that_is_not_dead(one_try: JobQueue, status: str) -> None:
     submit_as(one_try, status)
     before = everything(one_try, submitted=1)
     with pytest.raises(IllegalStateError) as refusal:
@@ -79,8 +74,7 @@ def test_only_a_dead_job_can_be_retried(one_try: JobQueue, status: str) -> None:
     assert everything(one_try, submitted=1) == before
 
 
-def test_redrives_bring_back_the_same_jobs_in_submission_order(one_try: JobQueue) -> None:
-    """A redrive moves the job itself: no copy, no new id, and its place in submission order."""
+def test_redriven_jobs_keep_their_ids_and_their_submission_order(one_try: JobQueue) -> None:
     submit_dead(one_try, 5)
     for job_id in ("J4", "J2", "J5", "J1", "J3"):
         one_try.retry_dead(job_id)
@@ -90,10 +84,10 @@ def test_redrives_bring_back_the_same_jobs_in_submission_order(one_try: JobQueue
     assert one_try.submit("mail") == "J6"
 
 
-def test_a_redriven_job_has_its_full_number_of_attempts(
+def test_a_redrive_resets_the_attempts_and_the_backoff(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Attempts and backoff start again; the history tells the eras apart."""
+    """An attempt's era is the number of redrives before it."""
     queue = make_queue(clock, RetryPolicy(2, 1000, 60_000))
     queue.submit("mail")
     queue.fail("J1", polled(queue).token)
@@ -110,8 +104,7 @@ def test_a_redriven_job_has_its_full_number_of_attempts(
     assert rows == [(1, 1, 0), (2, 2, 0), (1, 3, 1)]
 
 
-def test_a_job_can_die_and_come_back_again_and_again(one_try: JobQueue, clock: ManualClock) -> None:
-    """Each death has its own failed_at; each redrive counts one era more."""
+def test_a_job_can_die_and_be_redriven_repeatedly(one_try: JobQueue, clock: ManualClock) -> None:
     one_try.submit("mail")
     for era in range(4):
         clock.advance_to(era * 100)
@@ -125,8 +118,9 @@ def test_a_job_can_die_and_come_back_again_and_again(one_try: JobQueue, clock: M
     assert [row.era for row in one_try.history("J1")] == [0, 1, 2, 3]
 
 
-def test_a_lease_that_ends_now_can_be_redriven_now(one_try: JobQueue, clock: ManualClock) -> None:
-    """The call sweeps first, so at lease_until the job is dead and may come back."""
+def test_a_job_can_be_redriven_the_instant_its_last_lease_expires(
+    one_try: JobQueue, clock: ManualClock
+) -> None:
     one_try.submit("mail")
     polled(one_try, lease_millis=1000)
     clock.advance_to(999)
@@ -138,7 +132,6 @@ def test_a_lease_that_ends_now_can_be_redriven_now(one_try: JobQueue, clock: Man
 
 
 def test_a_dead_job_stays_dead(one_try: JobQueue, clock: ManualClock) -> None:
-    """No sweep, poll or time revives it, and its clock of death does not move."""
     submit_dead(one_try, 1)
     before = one_try.view("J1")
     for instant in (1000, 10**6, 10**12):
@@ -147,8 +140,9 @@ def test_a_dead_job_stays_dead(one_try: JobQueue, clock: ManualClock) -> None:
     assert one_try.view("J1") == before
 
 
-def test_a_permanent_failure_is_the_last(queue: JobQueue, clock: ManualClock) -> None:
-    """DEAD at once, with attempts left, and the error that was reported."""
+def test_a_permanent_failure_makes_a_dead_letter_despite_attempts_left(
+    queue: JobQueue, clock: ManualClock
+) -> None:
     queue.submit("mail")
     clock.advance_to(70)
     queue.fail("J1", polled(queue).token, "no such address", permanent=True)
@@ -169,7 +163,7 @@ def test_a_permanent_failure_is_the_last(queue: JobQueue, clock: ManualClock) ->
         (2, 500, False, "deadline"),
     ],
 )
-def test_the_first_reason_that_fits_is_reported(
+def test_dead_reason_prefers_permanent_then_attempts_exhausted_then_deadline(
     make_queue: Callable[..., JobQueue],
     clock: ManualClock,
     *,
@@ -178,15 +172,13 @@ def test_the_first_reason_that_fits_is_reported(
     permanent,
     reason,
 ) -> None:
-    """Permanent before attempts exhausted, and that before the deadline."""
     queue = make_queue(clock, RetryPolicy(attempts, 1000, 60_000))
     queue.submit("mail", deadline_millis=deadline)
     queue.fail("J1", polled(queue).token, "x", permanent=permanent)
     assert (queue.view("J1").status, queue.view("J1").dead_reason) == ("DEAD", reason)
 
 
-def test_the_reason_is_there_only_while_the_job_is_dead(one_try: JobQueue) -> None:
-    """Brought back, the job has neither a reason nor a time of death; its last error stays."""
+def test_a_redrive_clears_dead_reason_and_failed_at_but_keeps_last_error(one_try: JobQueue) -> None:
     one_try.submit("mail")
     one_try.fail("J1", polled(one_try).token, "x")
     one_try.retry_dead("J1")
@@ -196,8 +188,8 @@ def test_the_reason_is_there_only_while_the_job_is_dead(one_try: JobQueue) -> No
     assert one_try.view("J1").dead_reason is None
 
 
-def test_a_permanent_failure_can_not_simply_be_tried_again(queue: JobQueue) -> None:
-    """Without a correction it would fail again: retry_dead is refused and changes nothing."""
+def test_retry_dead_refuses_a_job_that_failed_permanently(queue: JobQueue) -> None:
+    """Without a correction, the job would only fail again."""
     queue.submit("mail")
     queue.fail("J1", polled(queue).token, permanent=True)
     with pytest.raises(IllegalStateError, match="permanent"):

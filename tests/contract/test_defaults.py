@@ -1,4 +1,4 @@
-"""What a queue does with the arguments that you leave out, and with likely slips."""
+"""The defaults of `JobQueue` and `RetryPolicy`, and the errors for common constructor mistakes."""
 
 from typing import Any
 
@@ -14,7 +14,7 @@ def test_each_field_of_a_policy_has_its_own_default() -> None:
     assert RetryPolicy(max_backoff_millis=2000) == RetryPolicy(5, 1000, 2000)
 
 
-def test_a_bare_queue_has_the_system_clock_the_default_policy_and_strict_order(
+def test_a_queue_defaults_to_the_system_clock_five_attempts_and_strict_priority(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(SystemClock, "now", lambda _: 777)
@@ -37,12 +37,14 @@ def test_a_bare_queue_has_the_system_clock_the_default_policy_and_strict_order(
         ((ManualClock(), RetryPolicy), "policy: expected a RetryPolicy, found RetryPolicy itself"),
     ],
 )
-def test_a_slip_in_the_arguments_gets_a_sentence(arguments: tuple[Any, ...], advice: str) -> None:
+def test_a_wrong_constructor_argument_gets_a_helpful_type_error(
+    arguments: tuple[Any, ...], advice: str
+) -> None:
     with pytest.raises(TypeError, match=advice):
         JobQueue(*arguments)
 
 
-def test_a_class_with_a_static_now_is_a_clock() -> None:
+def test_a_class_with_a_static_now_method_works_as_a_clock() -> None:
     class Noon:
         @staticmethod
         def now() -> int:

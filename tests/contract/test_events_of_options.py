@@ -1,4 +1,4 @@
-"""What the events of releases, redrives, pauses, deadlines and refused submits carry."""
+"""The events of releases, redrives, pauses, deadlines and refused submits."""
 
 from __future__ import annotations
 
@@ -14,14 +14,13 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def kinds_since(log: EventLog, since):
+def events_since(log: EventLog, since):
     """Return (at, kind, worker, attempt, generation) of the events after the first `since`."""
     details = list(log.events)[since:]
     return [(event.at, event.kind, event.worker_id, event.attempt, event.generation) for event in details]
 
 
-def test_submitted_carries_the_newer_arguments_too(queue: JobQueue, log: EventLog) -> None:
-    """Deadline, request key, cost: from this event alone the submit could be repeated."""
+def test_the_submitted_event_carries_the_deadline_and_the_request_key(queue: JobQueue, log: EventLog) -> None:
     queue.submit_once("k", "mail", "p", 2, 50, tenant="acme", deadline_millis=900, cost=7)
     assert dict(log.events[0].detail) == {
         "type": "mail",
@@ -35,32 +34,29 @@ def test_submitted_carries_the_newer_arguments_too(queue: JobQueue, log: EventLo
     }
 
 
-def test_a_replayed_request_is_no_event(queue: JobQueue, log: EventLog) -> None:
-    """Nothing happened that had not happened before."""
+def test_a_repeated_submit_once_emits_no_event(queue: JobQueue, log: EventLog) -> None:
     queue.submit_once("k", "mail")
     queue.submit_once("k", "mail")
     assert [event.kind for event in log.events] == ["submitted"]
 
 
-def test_a_release_is_recorded_with_the_attempt_that_was_given_back(
+def test_the_released_event_names_the_worker_and_the_attempt(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """One event: the worker's, with the number that its lease had."""
     queue.submit("mail")
     clock.advance_to(5)
     queue.release("J1", polled(queue, "a").token)
-    assert kinds_since(log, 1) == [(5, "leased", "a", 1, 1), (5, "released", "a", 1, 1)]
+    assert events_since(log, 1) == [(5, "leased", "a", 1, 1), (5, "released", "a", 1, 1)]
 
 
-def test_a_release_past_the_deadline_is_recorded_in_two_events(
+def test_a_release_after_the_deadline_emits_released_then_dead_lettered(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """First that the job came back, then that it was too late, both of that attempt."""
     queue.submit("mail", deadline_millis=100)
     token = polled(queue, "a").token
     clock.advance_to(200)
     queue.release("J1", token)
-    assert kinds_since(log, 2) == [(200, "released", "a", 1, 1), (200, "dead_lettered", "a", 1, 1)]
+    assert events_since(log, 2) == [(200, "released", "a", 1, 1), (200, "dead_lettered", "a", 1, 1)]
     assert log.events[-1].detail["reason"] == "deadline"
 
 
@@ -68,7 +64,6 @@ def test_a_release_past_the_deadline_is_recorded_in_two_events(
 def test_a_dead_letter_is_recorded_with_its_reason(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, permanent, reason
 ) -> None:
-    """Apart from the error, which belongs to the attempt."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), log=log)
     queue.submit("mail")
     queue.fail("J1", polled(queue).token, "boom", permanent=permanent)
@@ -77,8 +72,9 @@ def test_a_dead_letter_is_recorded_with_its_reason(
     assert (dead.kind, dead.detail["reason"]) == ("dead_lettered", reason)
 
 
-def test_a_checkpoint_is_recorded_with_its_renewal(queue: JobQueue, log: EventLog) -> None:
-    """A replay hands it out as the queue does."""
+def test_the_renewed_event_carries_the_checkpoint_and_a_replay_restores_it(
+    queue: JobQueue, log: EventLog
+) -> None:
     queue.submit("mail")
     token = polled(queue).token
     queue.renew("J1", token, 2000, "page 7")
@@ -89,10 +85,9 @@ def test_a_checkpoint_is_recorded_with_its_renewal(queue: JobQueue, log: EventLo
     assert polled(copy).checkpoint == polled(queue).checkpoint == "page 7"
 
 
-def test_a_submit_that_is_turned_away_is_recorded_as_refused(
+def test_a_submit_over_the_limit_emits_a_refused_event_without_a_job_id(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog
 ) -> None:
-    """Of no job and nobody, with what was found."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), limits=Limits(max_queued=0), log=log)
     refusal = outcome(queue.submit, "mail")
     event = log.events[-1]
@@ -106,15 +101,15 @@ def test_a_submit_that_is_turned_away_is_recorded_as_refused(
     assert (event.detail["operation"], event.detail["message"]) == ("submit", str(refusal))
 
 
-def test_an_invalid_deadline_records_no_event(queue: JobQueue, log: EventLog) -> None:
-    """As other ValueErrors."""
+def test_an_invalid_deadline_emits_no_event(queue: JobQueue, log: EventLog) -> None:
     outcome(queue.submit, "mail", deadline_millis=0)
     assert list(log.events) == []
 
 
 @pytest.mark.parametrize("operation", ["release", "redrive"])
-def test_refusals_of_the_newer_operations_are_recorded(queue: JobQueue, log: EventLog, operation: str) -> None:
-    """With the operation's name, whoever it came from."""
+def test_a_refused_release_or_redrive_emits_a_refused_event(
+    queue: JobQueue, log: EventLog, operation: str
+) -> None:
     queue.submit("mail")
     arguments = ["J1:1"] if operation == "release" else []
     details = {"actor": "ann", "note": ""} if operation == "redrive" else {}
@@ -127,10 +122,9 @@ def test_refusals_of_the_newer_operations_are_recorded(queue: JobQueue, log: Eve
     )
 
 
-def test_the_newer_details_are_json(
+def test_the_details_of_release_redrive_pause_and_drop_events_are_json(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog
 ) -> None:
-    """Also those of pauses, redrives, releases, results and drops."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), keep_finished=0, log=log)
     queue.submit_once("k", "mail", deadline_millis=10**6)
     queue.release("J1", polled(queue).token)

@@ -1,4 +1,4 @@
-"""Wherever Ctrl-C strikes a call of the queue in memory, other threads go on, and their events arrive."""
+"""After Ctrl-C at any point of a call, the in-memory queue still serves other threads and delivers events."""
 
 import dis
 import multiprocessing
@@ -20,7 +20,7 @@ from tests.cases import one_in
 from tests.contract.observations import outcome
 from tests.contract.together import is_struck, run_together
 
-pytestmark = pytest.mark.one_store("the lock of the queue in memory")
+pytestmark = pytest.mark.one_store("tests the lock of the in-memory queue")
 
 Call = Callable[[JobQueue], object]
 
@@ -66,12 +66,12 @@ OTHER_CALLS: dict[str, Call] = {
     "advance_to": lambda queue: queue._time.advance_to(10),
 }
 ALL_CALLS = CALLS | OTHER_CALLS
-APART = 29
-"""Every 29th step is struck each time, all of them in the heavy runs."""
+STRIDE = 29
+"""A normal run interrupts at every 29th bytecode instruction. The `long` tests cover the others."""
 
 
 @contextmanager
-def queue_that_must_go_on() -> Iterator[JobQueue]:
+def queue_that_must_stay_usable() -> Iterator[JobQueue]:
     """Yield a queue with J1 dead, J2 running, J3 overdue and J4 ready; then let another thread use it."""
     clock = ManualClock()
     queue = JobQueue(clock, RetryPolicy(max_attempts=1))
@@ -83,14 +83,14 @@ def queue_that_must_go_on() -> Iterator[JobQueue]:
     events: list[Event] = []
     queue.subscribe(events.append)
 
-    def go_on(_number: int) -> str:
+    def use_the_queue(_number: int) -> str:
         clock.advance(1)
         queue.subscribe(id)
         return queue.submit("later")
 
     with queue.listening():  # as an idle worker does
         yield queue
-        (job_id,) = run_together(1, go_on)
+        (job_id,) = run_together(1, use_the_queue)
 
     assert (events[-1].kind, events[-1].job_id) == ("submitted", job_id)
     assert set(queue.next_up(1000)) == {view.id for view in queue.list_jobs(status="PENDING", limit=1000)}
@@ -112,8 +112,11 @@ def test_every_call_holds_the_lock() -> None:
         assert holds == [True], name
 
 
-def test_no_loop_can_skip_the_end_of_the_with() -> None:
-    """Signals are handled where a loop jumps back. Python 3.12 to 3.14 give some such jumps no handler."""
+def test_ctrl_c_in_a_loop_cannot_skip_releasing_the_lock() -> None:
+    """Python handles signals where a loop jumps back, so the `with` block's cleanup must cover each jump.
+
+    Python 3.12 to 3.14 compile some of these jumps without an exception handler.
+    """
     for name, method in getmembers(JobQueue, isfunction):
         if "_queue_lock" not in method.__code__.co_names:
             continue
@@ -126,22 +129,23 @@ def test_no_loop_can_skip_the_end_of_the_with() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", one_in(APART, range(1, APART + 1)))
+@pytest.mark.parametrize("first", one_in(STRIDE, range(1, STRIDE + 1)))
 @pytest.mark.parametrize("name", ALL_CALLS)
-def test_other_threads_go_on_after_ctrl_c_at_any_step(name: str, first: int) -> None:
-    def strike(_number: int) -> None:
-        for step in count(first, APART):
-            with queue_that_must_go_on() as queue:
+def test_other_threads_can_use_the_queue_after_ctrl_c_at_any_step(name: str, first: int) -> None:
+    def interrupt_at_each_step(_number: int) -> None:
+        for step in count(first, STRIDE):
+            with queue_that_must_stay_usable() as queue:
                 if not is_struck(step, partial(ALL_CALLS[name], queue)):
                     return
 
-    run_together(1, strike)  # a strike at the end of an `except` leaves its error in the thread's `exc_info`
+    # In its own thread: an interrupt at the end of an `except` leaves its error in the thread's `exc_info`.
+    run_together(1, interrupt_at_each_step)
 
 
 def interrupt_each_call(times: int) -> None:
-    """Send real signals. The timer only chooses where they strike, and every place has to pass."""
+    """Interrupt each call with a real signal after a random delay. The test must pass wherever it arrives."""
     signal.signal(signal.SIGALRM, signal.default_int_handler)
-    sys.unraisablehook = lambda _: None  # a signal can strike in a finalizer
+    sys.unraisablehook = lambda _: None  # a signal can arrive in a finalizer
     delays = random.Random(1)  # noqa: S311 - no secret
 
     def repeat(call: Call, queue: JobQueue) -> None:
@@ -151,7 +155,7 @@ def interrupt_each_call(times: int) -> None:
         signal.setitimer(signal.ITIMER_REAL, 0)
 
     for call in [*ALL_CALLS.values()] * times:
-        with queue_that_must_go_on() as queue:
+        with queue_that_must_stay_usable() as queue:
             try:
                 repeat(call, queue)
             except KeyboardInterrupt as error:
@@ -160,8 +164,8 @@ def interrupt_each_call(times: int) -> None:
 
 @pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="there is no timer that sends signals")
 @pytest.mark.parametrize("times", [20, pytest.param(1000, marks=pytest.mark.long)])
-def test_other_threads_go_on_after_real_signals(times: int) -> None:
-    """Each Python handles signals at other places. It needs its own process, since pytest uses the timer."""
+def test_other_threads_can_use_the_queue_after_real_signals(times: int) -> None:
+    """Python versions handle signals at different places. This runs in a child, since pytest uses the timer."""
     child = multiprocessing.get_context("spawn").Process(target=interrupt_each_call, args=(times,), daemon=True)
     child.start()
     try:

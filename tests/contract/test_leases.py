@@ -1,4 +1,4 @@
-"""How long a job belongs to a worker, and what happens when that time is over."""
+"""Leases (visibility timeouts): how they are renewed, and when they expire."""
 
 from __future__ import annotations
 
@@ -31,24 +31,23 @@ OPERATIONS = {
 
 @pytest.mark.each_over_stores
 @pytest.mark.parametrize("name", OPERATIONS)
-@pytest.mark.not_over_http("events stay where the queue is")
-def test_every_operation_first_expires_what_is_due(
+@pytest.mark.not_over_http("the HTTP client has no events")
+def test_every_operation_first_expires_overdue_leases(
     queue: JobQueue, clock: ManualClock, log: EventLog, name: str
 ) -> None:
-    """The first call after the end of a lease expires it, even if the call is refused."""
+    """This holds even if the call is then refused."""
     queue.submit("mail")
     queue.submit("mail", run_at_millis=500_000)
     polled(queue, lease_millis=1000)
     clock.advance_to(1000)
-    expired_before = len(log.events)
+    events_before = len(log.events)
     outcome(OPERATIONS[name], queue)
-    events = [(event.kind, event.job_id, event.at) for event in log.events[expired_before:]]
+    events = [(event.kind, event.job_id, event.at) for event in log.events[events_before:]]
     assert events[:2] == [("lease_expired", "J1", 1000), ("retry_scheduled", "J1", 1000)]
 
 
 @pytest.mark.parametrize("name", [name for name in OPERATIONS if name != "poll"])
-def test_no_operation_expires_a_lease_that_still_runs(queue: JobQueue, clock: ManualClock, name: str) -> None:
-    """One millisecond before its end the lease is untouched by whatever others do."""
+def test_no_operation_expires_a_lease_early(queue: JobQueue, clock: ManualClock, name: str) -> None:
     queue.submit("mail")
     queue.submit("mail", run_at_millis=500_000)
     polled(queue, lease_millis=1000)
@@ -57,8 +56,7 @@ def test_no_operation_expires_a_lease_that_still_runs(queue: JobQueue, clock: Ma
     assert (queue.view("J1").status, queue.view("J1").lease_until) == ("RUNNING", 1000)
 
 
-def test_sweep_does_nothing_else(queue: JobQueue, clock: ManualClock) -> None:
-    """A job that came due is no business of sweep: it is neither counted nor handed out."""
+def test_sweep_neither_counts_nor_changes_ready_jobs(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail", run_at_millis=100)
     queue.submit("mail")
     clock.advance_to(5000)
@@ -68,8 +66,7 @@ def test_sweep_does_nothing_else(queue: JobQueue, clock: ManualClock) -> None:
     assert polled_ids(queue) == ["J2", "J1"]
 
 
-def test_the_renewed_end_is_the_one_that_counts(queue: JobQueue, clock: ManualClock) -> None:
-    """After a renewal the old end passes without effect, and the new end is as sharp as the old one was."""
+def test_a_renewed_lease_expires_at_its_new_end(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail")
     token = polled(queue, lease_millis=2000).token
     clock.advance_to(1500)
@@ -83,8 +80,7 @@ def test_the_renewed_end_is_the_one_that_counts(queue: JobQueue, clock: ManualCl
     assert queue.view("J1").next_run_at == 4500
 
 
-def test_a_job_completed_in_its_renewed_time_is_done(queue: JobQueue, clock: ManualClock) -> None:
-    """The check looks at the end as renewed, not at the end as first promised."""
+def test_a_job_can_be_completed_until_its_renewed_lease_ends(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail")
     token = polled(queue, lease_millis=2000).token
     clock.advance_to(1500)
@@ -94,8 +90,7 @@ def test_a_job_completed_in_its_renewed_time_is_done(queue: JobQueue, clock: Man
     assert queue.view("J1").status == "SUCCEEDED"
 
 
-def test_nothing_happens_at_the_end_of_a_lease_that_was_completed(queue: JobQueue, clock: ManualClock) -> None:
-    """A success is final: no clean-up finds the old lease later."""
+def test_the_lease_of_a_completed_job_never_expires(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail")
     token = polled(queue, lease_millis=1000).token
     clock.advance_to(900)
@@ -107,8 +102,10 @@ def test_nothing_happens_at_the_end_of_a_lease_that_was_completed(queue: JobQueu
     assert [row.outcome for row in queue.history("J1")] == ["succeeded"]
 
 
-def test_the_end_of_an_earlier_lease_does_not_touch_a_later_one(queue: JobQueue, clock: ManualClock) -> None:
-    """The long lease of a failed attempt ends in the middle of the next attempt, without effect."""
+def test_the_end_of_an_earlier_lease_does_not_expire_the_current_one(
+    queue: JobQueue, clock: ManualClock
+) -> None:
+    """The first attempt fails early. Its lease would have ended at 10,000, during the second attempt."""
     queue.submit("mail")
     queue.fail("J1", polled(queue, lease_millis=10_000).token)
     clock.advance_to(1000)
@@ -118,8 +115,7 @@ def test_the_end_of_an_earlier_lease_does_not_touch_a_later_one(queue: JobQueue,
     assert (queue.view("J1").status, queue.view("J1").lease_until) == ("RUNNING", 21_000)
 
 
-def test_a_lease_that_was_renewed_twice_expires_once(queue: JobQueue, clock: ManualClock) -> None:
-    """However often a lease was renewed, its end is one failure and no more."""
+def test_a_lease_renewed_several_times_expires_only_once(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail")
     token = polled(queue, lease_millis=100).token
     for instant in (50, 60, 70):
@@ -132,26 +128,28 @@ def test_a_lease_that_was_renewed_twice_expires_once(queue: JobQueue, clock: Man
 
 
 @pytest.mark.parametrize("max_attempts", [1, 3])
-def test_an_expiry_is_like_a_failure_reported_at_that_instant(make_queue, clock, max_attempts) -> None:
-    """Only the outcome in the history tells a lease that ran out from a failure reported at its end."""
+def test_an_expiry_acts_like_a_failure_reported_at_the_end_of_the_lease(
+    make_queue, clock, max_attempts
+) -> None:
+    """Only the outcome in the history differs."""
     policy = RetryPolicy(max_attempts, 1000, 60_000)
-    silent, honest = make_queue(clock, policy), make_queue(clock, policy)
-    for queue in (silent, honest):
+    expiring, failing = make_queue(clock, policy), make_queue(clock, policy)
+    for queue in (expiring, failing):
         queue.submit("mail")
-    polled(silent, "a", 1000)
-    token = polled(honest, "a", 9000).token
+    polled(expiring, "a", 1000)
+    token = polled(failing, "a", 9000).token
     clock.advance_to(1000)
-    honest.fail("J1", token, "lease expired")
+    failing.fail("J1", token, "lease expired")
     clock.advance_to(5000)
-    assert silent.view("J1") == honest.view("J1")
-    assert silent.dead_letters() == honest.dead_letters()
-    (ran_out,), (reported,) = silent.history("J1"), honest.history("J1")
-    assert (ran_out.outcome, reported.outcome) == ("expired", "failed")
-    assert replace(ran_out, outcome="failed") == reported
+    assert expiring.view("J1") == failing.view("J1")
+    assert expiring.dead_letters() == failing.dead_letters()
+    (expired,), (reported,) = expiring.history("J1"), failing.history("J1")
+    assert (expired.outcome, reported.outcome) == ("expired", "failed")
+    assert replace(expired, outcome="failed") == reported
 
 
-def test_a_lease_that_ends_at_the_instant_zero_ends_there(make_queue, log) -> None:
-    """Zero is an instant like any other: a renewal of another job expires it first."""
+def test_a_lease_that_ends_at_time_zero_expires_like_any_other(make_queue, log) -> None:
+    """A lease_until of 0 is falsy, and must not be mistaken for no lease."""
     clock = ManualClock(-10)
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), log=log)
     for lease_millis in (10, 50):
@@ -159,8 +157,8 @@ def test_a_lease_that_ends_at_the_instant_zero_ends_there(make_queue, log) -> No
         lease = queue.poll("w", lease_millis)
     clock.advance_to(10)
     queue.renew("J2", lease.token, 1000)
-    details = [(event.kind, event.job_id, event.at) for event in log.events[-3:]]
-    assert details == [("lease_expired", "J1", 0), ("retry_scheduled", "J1", 0), ("renewed", "J2", 10)]
+    events = [(event.kind, event.job_id, event.at) for event in log.events[-3:]]
+    assert events == [("lease_expired", "J1", 0), ("retry_scheduled", "J1", 0), ("renewed", "J2", 10)]
 
 
 def test_a_lease_needs_only_its_first_six_fields():

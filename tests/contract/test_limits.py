@@ -1,4 +1,4 @@
-"""How much may wait, and how much may run."""
+"""Limits on queued jobs (admission control) and on running jobs (concurrency), per tenant and per band."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from jobqueue import (
     WeightedBands,
 )
 from tests.contract.observations import (
-    banded,
     bands_served,
-    fill,
+    fill_bands,
     fill_tenants,
     outcome,
     polled,
+    queue_with_bands,
     tenants_served,
 )
 from tests.contract.together import run_together
@@ -36,17 +36,16 @@ def make_limited(request: pytest.FixtureRequest, make_queue: Callable[..., JobQu
     """Return the constructor of a queue with limits, under each scheduler."""
 
     def make(log=None, **limits):
-        return banded(make_queue, clock, request.param(), limits=Limits(**limits), log=log)
+        return queue_with_bands(make_queue, clock, request.param(), limits=Limits(**limits), log=log)
 
     return make
 
 
-# -- what may wait -----------------------------------------------------------------------------------------
+# -- queued jobs -------------------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("limit", ["max_queued", "max_queued_per_tenant"])
 def test_a_submit_beyond_the_limit_is_refused(make_limited, log: EventLog, limit) -> None:
-    """It says when to try again, uses up no id, and is recorded as a refusal."""
     queue = make_limited(**{limit: 2}, log=log)
     fill_tenants(queue, a=2)
     with pytest.raises(AdmissionError, match=r"2.*2") as refusal:
@@ -57,7 +56,7 @@ def test_a_submit_beyond_the_limit_is_refused(make_limited, log: EventLog, limit
     assert queue.submit("mail", tenant="a") == "J3"
 
 
-def test_a_flood_of_low_jobs_gets_no_urgent_one_refused(make_limited):
+def test_a_band_limit_keeps_room_for_urgent_jobs_during_a_flood_of_low_ones(make_limited):
     queue = make_limited(max_queued=4, max_queued_per_band={"L": 2})
     low_jobs = [{"type": "mail", "priority": -n, "tenant": f"shop {n}"} for n in (1, 2, 3)]
     first, second, refusal = queue.submit_many(low_jobs)
@@ -71,9 +70,9 @@ def test_a_flood_of_low_jobs_gets_no_urgent_one_refused(make_limited):
     assert queue.submit("password reset", priority=100) == "J4"
 
 
-def test_an_aged_job_is_queued_in_the_band_of_its_own_priority(make_queue, clock):
+def test_an_aged_job_counts_against_max_queued_of_its_original_band(make_queue, clock):
     limits = Limits(max_queued_per_band={"L": 1, "H": 1})
-    queue = banded(make_queue, clock, WeightedBands(aging_millis=10), limits=limits)
+    queue = queue_with_bands(make_queue, clock, WeightedBands(aging_millis=10), limits=limits)
     queue.submit("mail", priority=-1)
     clock.advance(20)
     assert queue.submit("mail", priority=1) == "J2"
@@ -81,16 +80,14 @@ def test_an_aged_job_is_queued_in_the_band_of_its_own_priority(make_queue, clock
         queue.submit("mail", priority=-1)
 
 
-def test_a_limit_per_tenant_is_for_each_of_them(make_limited) -> None:
-    """One tenant's flood closes the door to nobody else; the whole queue's limit closes it to all."""
+def test_a_full_queue_refuses_even_tenants_below_their_own_limit(make_limited) -> None:
     queue = make_limited(max_queued_per_tenant=2, max_queued=3)
     fill_tenants(queue, a=2, b=1)
     for tenant in "abc":
         assert isinstance(outcome(queue.submit, "mail", tenant=tenant), AdmissionError)
 
 
-def test_delayed_jobs_count_as_queued(make_limited) -> None:
-    """Queued means PENDING, whatever it waits for; running jobs are not queued."""
+def test_delayed_jobs_count_as_queued_and_running_jobs_do_not(make_limited) -> None:
     queue = make_limited(max_queued=2)
     queue.submit("mail", run_at_millis=9000)
     queue.submit("mail")
@@ -99,8 +96,7 @@ def test_delayed_jobs_count_as_queued(make_limited) -> None:
     assert queue.submit("mail") == "J3"
 
 
-def test_only_submits_are_refused(make_limited) -> None:
-    """Retries, releases and redrives come back into a full queue."""
+def test_a_full_queue_still_accepts_retries_and_releases(make_limited) -> None:
     queue = make_limited(max_queued=1, max_queued_per_tenant=1)
     queue.submit("mail")
     retried = polled(queue)
@@ -112,18 +108,16 @@ def test_only_submits_are_refused(make_limited) -> None:
 
 
 @pytest.mark.parametrize("limit", ["max_queued", "max_queued_per_tenant"])
-def test_the_waiting_limit_is_exact_for_threads(make_limited, limit) -> None:
-    """Twenty threads at ten places: ten are accepted."""
+def test_the_queued_limit_is_exact_under_concurrent_submits(make_limited, limit) -> None:
     queue = make_limited(**{limit: 10})
     answers = run_together(20, lambda _number: outcome(queue.submit, "mail"))
     assert sorted(type(answer).__name__ for answer in answers) == ["AdmissionError"] * 10 + ["str"] * 10
 
 
-# -- what may run ------------------------------------------------------------------------------------------
+# -- running jobs ------------------------------------------------------------------------------------------
 
 
-def test_a_tenant_at_its_limit_is_passed_over(make_limited) -> None:
-    """Its backlog waits; others are served, and it again when one of its leases ends."""
+def test_a_tenant_at_its_running_limit_is_skipped_until_a_job_ends(make_limited) -> None:
     queue = make_limited(max_running_per_tenant=2)
     fill_tenants(queue, a=5, b=1)
     assert sorted(tenants_served(queue, 9).split()) == ["a", "a", "b"]
@@ -132,16 +126,14 @@ def test_a_tenant_at_its_limit_is_passed_over(make_limited) -> None:
     assert tenants_served(queue, 9) == "a"
 
 
-def test_the_limit_counts_over_all_types_and_bands(make_limited) -> None:
-    """Ten types and three bands are still one tenant."""
+def test_max_running_per_tenant_spans_all_types_and_bands(make_limited) -> None:
     queue = make_limited(max_running_per_tenant=5)
     for number in range(30):
         queue.submit(f"type {number % 10}", priority=number % 3 - 1, tenant="a")
     assert len(queue.poll_many("w", 1000, 30)) == 5
 
 
-def test_running_means_a_live_lease(make_limited, clock: ManualClock) -> None:
-    """A crashed worker's place comes back at lease_until, not before and not later."""
+def test_an_abandoned_job_counts_as_running_until_its_lease_expires(make_limited, clock: ManualClock) -> None:
     queue = make_limited(max_running_per_tenant=1)
     fill_tenants(queue, a=2)
     polled(queue, lease_millis=1000)
@@ -153,8 +145,7 @@ def test_running_means_a_live_lease(make_limited, clock: ManualClock) -> None:
 
 
 @pytest.mark.parametrize("end", ["complete", "fail", "release"])
-def test_each_end_of_a_lease_frees_its_place(make_limited, end) -> None:
-    """However the attempt ended."""
+def test_complete_fail_and_release_each_make_room_under_the_running_limit(make_limited, end) -> None:
     queue = make_limited(max_running_per_tenant=1)
     fill_tenants(queue, a=2)
     getattr(queue, end)("J1", polled(queue).token)
@@ -162,7 +153,9 @@ def test_each_end_of_a_lease_frees_its_place(make_limited, end) -> None:
     assert queue.poll("w", 1000) is None
 
 
-def test_a_delayed_job_of_a_serial_tenant_keeps_nobody_waiting(make_limited, clock: ManualClock) -> None:
+def test_a_delayed_job_does_not_block_a_tenant_with_a_running_limit_of_one(
+    make_limited, clock: ManualClock
+) -> None:
     """J1 is due in an hour, so J2 runs; when J1 is due it waits until J2 is done."""
     queue = make_limited(max_running_per_tenant=1)
     queue.submit("mail", run_at_millis=3_600_000)
@@ -175,10 +168,11 @@ def test_a_delayed_job_of_a_serial_tenant_keeps_nobody_waiting(make_limited, clo
     assert polled(queue).job_id == "J1"
 
 
-def test_a_band_at_its_limit_lends_its_slots(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """Two H may run: the third H slot goes on to N; at the limit H is skipped until one ends."""
-    queue = banded(make_queue, clock, limits=Limits(max_running_per_band={"H": 2}))
-    fill(queue, H=9, N=9, L=9)
+def test_a_band_at_its_running_limit_is_skipped_until_a_job_ends(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
+    queue = queue_with_bands(make_queue, clock, limits=Limits(max_running_per_band={"H": 2}))
+    fill_bands(queue, H=9, N=9, L=9)
     assert bands_served(queue, 6) == "HHNNLN"
     queue.complete("J1", "J1:1")
     assert bands_served(queue, 3) == "NLH"
@@ -188,30 +182,29 @@ def test_a_band_at_its_limit_lends_its_slots(make_queue: Callable[..., JobQueue]
 def test_a_band_limit_holds_under_strict_priority(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Limits decide what is eligible under every scheduler."""
-    queue = banded(make_queue, clock, StrictPriority(), limits=Limits(max_running_per_band={"H": 1, "N": 1}))
-    fill(queue, L=1, N=2, H=2)
+    queue = queue_with_bands(
+        make_queue, clock, StrictPriority(), limits=Limits(max_running_per_band={"H": 1, "N": 1})
+    )
+    fill_bands(queue, L=1, N=2, H=2)
     assert bands_served(queue, 9) == "HNL"
 
 
-def test_an_aged_job_counts_against_the_band_that_it_came_to(
+def test_an_aged_job_counts_against_the_running_limit_of_its_new_band(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Served as N, it takes one of N's places, and none of L's."""
     limits = Limits(max_running_per_band={"N": 1, "L": 1})
-    queue = banded(make_queue, clock, WeightedBands(aging_millis=1000), limits=limits)
-    fill(queue, L=1)
+    queue = queue_with_bands(make_queue, clock, WeightedBands(aging_millis=1000), limits=limits)
+    fill_bands(queue, L=1)
     clock.advance_to(1000)
     polled(queue, lease_millis=9000)
-    fill(queue, N=1, L=1)
+    fill_bands(queue, N=1, L=1)
     assert bands_served(queue, 3) == "L"
 
 
-def test_a_tenant_that_was_passed_over_gets_its_turn_back(
+def test_a_skipped_tenant_is_served_again_once_it_is_below_its_limit(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """While A may not, B and C take turns; then A is next by name after the last one served."""
-    queue = banded(make_queue, clock, limits=Limits(max_running_per_tenant=1))
+    queue = queue_with_bands(make_queue, clock, limits=Limits(max_running_per_tenant=1))
     fill_tenants(queue, A=3, B=3, C=3)
     leases = queue.poll_many("w", 1000, 9)
     assert [lease.tenant for lease in leases] == ["A", "B", "C"]
@@ -222,8 +215,7 @@ def test_a_tenant_that_was_passed_over_gets_its_turn_back(
     assert tenants_served(queue, 3) == "A"
 
 
-def test_the_running_limit_is_exact_for_threads(make_limited) -> None:
-    """Sixteen threads poll, two tenants may run three each: six leases, three and three."""
+def test_the_running_limit_is_exact_under_concurrent_polls(make_limited) -> None:
     queue = make_limited(max_running_per_tenant=3)
     fill_tenants(queue, a=20, b=20)
     leases = [lease for lease in run_together(16, lambda _n: queue.poll("w", 60_000)) if lease]
@@ -231,12 +223,11 @@ def test_the_running_limit_is_exact_for_threads(make_limited) -> None:
 
 
 @pytest.mark.long_over_stores
-def test_a_limit_is_never_exceeded_whatever_happens(
+def test_running_limits_hold_through_a_random_sequence_of_calls(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Two thousand calls in a fixed disorder, and never more than the limit runs."""
     limits = Limits(max_running_per_tenant=1, max_running_per_band={"N": 2})
-    queue = banded(make_queue, clock, limits=limits, retry_budget=None)
+    queue = queue_with_bands(make_queue, clock, limits=limits, retry_budget=None)
     fill_tenants(queue, a=10, b=10, c=10)
     held, number, most = [], 1, 0
     for _ in range(2000):
@@ -269,14 +260,12 @@ def test_a_limit_is_never_exceeded_whatever_happens(
         ({"max_running_per_band": {"H": -1}}, ValueError),
     ],
 )
-def test_limits_are_checked(limits, error) -> None:
-    """Numbers of at least zero, for bands that exist."""
+def test_invalid_limits_are_refused(limits, error) -> None:
     with pytest.raises(error):
         Limits(**limits)
 
 
 def test_a_limit_of_zero_admits_nothing(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """Nobody runs and nobody waits, which is a way to switch something off."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), limits=Limits(max_running_per_tenant=0))
     queue.submit("mail")
     assert queue.poll("w", 1000) is None

@@ -1,4 +1,4 @@
-"""What operators read: pages of jobs that match, and the figures of one instant."""
+"""`list_jobs` with its filters and pages, and the metrics of `stats`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy, WeightedBands, store
-from tests.contract.observations import banded, fill, outcome, polled, submit_as
+from tests.contract.observations import fill_bands, outcome, polled, queue_with_bands, submit_as
 from tests.contract.together import run_together
 
 if TYPE_CHECKING:
@@ -15,13 +15,12 @@ if TYPE_CHECKING:
 
 
 def ids(views):
-    """Return the ids of the jobs of a page."""
     return [view.id for view in views]
 
 
 @pytest.fixture
-def mixed(one_try: JobQueue):
-    """Return a queue with a job in each state, and some more with names of their own."""
+def mixed_queue(one_try: JobQueue):
+    """Return a queue with J1 succeeded, J2 dead, J3 cancelled, J4 running, and J5 and J6 pending."""
     for status in ("SUCCEEDED", "DEAD", "CANCELLED", "RUNNING"):
         submit_as(one_try, status)
     one_try.submit_once("Order-7", "Fax", tenant="acme", priority=3)
@@ -29,15 +28,13 @@ def mixed(one_try: JobQueue):
     return one_try
 
 
-def test_a_page_is_newest_first_and_shows_views(mixed) -> None:
-    """The same records that `view` returns."""
-    page = mixed.list_jobs()
+def test_list_jobs_returns_views_newest_first(mixed_queue) -> None:
+    page = mixed_queue.list_jobs()
     assert ids(page) == ["J6", "J5", "J4", "J3", "J2", "J1"]
-    assert page == [mixed.view(view.id) for view in page]
+    assert page == [mixed_queue.view(view.id) for view in page]
 
 
-def test_pages_go_on_after_a_job(one_try: JobQueue) -> None:
-    """Each job is on one page, also if jobs are added meanwhile, and the last page's end is empty."""
+def test_paging_lists_each_job_once_while_new_jobs_arrive(one_try: JobQueue) -> None:
     for _ in range(23):
         one_try.submit("mail")
     found, after = [], None
@@ -49,7 +46,6 @@ def test_pages_go_on_after_a_job(one_try: JobQueue) -> None:
 
 
 def test_a_page_can_start_after_a_deleted_job(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """A job may be dropped between two pages."""
     queue = make_queue(clock, RetryPolicy(1, 0, 0), keep_finished=0)
     for _ in range(3):
         queue.submit("mail")
@@ -59,7 +55,7 @@ def test_a_page_can_start_after_a_deleted_job(make_queue: Callable[..., JobQueue
 
 @pytest.mark.each_over_stores
 @pytest.mark.parametrize(
-    ("fits", "expected"),
+    ("filters", "expected"),
     [
         ({"status": "PENDING"}, ["J6", "J5"]),
         ({"status": "DEAD"}, ["J2"]),
@@ -77,20 +73,22 @@ def test_a_page_can_start_after_a_deleted_job(make_queue: Callable[..., JobQueue
         ({"q": "acm", "status": "RUNNING"}, []),
     ],
 )
-def test_list_jobs_applies_its_filters(mixed, fits, expected) -> None:
-    """By state, type, tenant, and text in id, names and error; payloads are never looked at."""
-    assert ids(mixed.list_jobs(**fits)) == expected
+def test_list_jobs_applies_its_filters(mixed_queue, filters, expected) -> None:
+    """`q` searches the id, type, tenant, request key and last error, but never the payload."""
+    assert ids(mixed_queue.list_jobs(**filters)) == expected
 
 
-def test_an_id_finds_that_job_alone(one_try: JobQueue) -> None:
-    """Not those whose ids begin with it."""
+def test_a_search_for_an_id_finds_only_that_job(one_try: JobQueue) -> None:
+    """J10, J11 and J12 also start with "J1"."""
     for _ in range(12):
         one_try.submit("mail")
     assert ids(one_try.list_jobs(q="J1")) == ["J1"]
 
 
-def test_a_text_is_looked_for_in_the_newest_jobs(one_try: JobQueue, monkeypatch: pytest.MonkeyPatch) -> None:
-    """So many of those that fit otherwise; an id is found however old it is."""
+def test_a_text_search_scans_only_the_newest_jobs_that_pass_the_other_filters(
+    one_try: JobQueue, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A search for an id still finds a job of any age."""
     monkeypatch.setattr(store, "SEARCHED_JOBS", 3)
     for type_ in ("fax", "mail", "fax", "mail", "fax", "mail"):
         one_try.submit(type_)
@@ -100,8 +98,7 @@ def test_a_text_is_looked_for_in_the_newest_jobs(one_try: JobQueue, monkeypatch:
     assert ids(one_try.list_jobs(q="J1")) == ["J1"]
 
 
-def test_only_the_beginning_of_an_error_is_searched(one_try: JobQueue) -> None:
-    """The first 1,000 characters."""
+def test_a_search_reads_only_the_first_1000_characters_of_an_error(one_try: JobQueue) -> None:
     for text in ("x" * 994 + "needle", "x" * 995 + "needle"):
         one_try.submit("mail")
         lease = polled(one_try)
@@ -110,14 +107,13 @@ def test_only_the_beginning_of_an_error_is_searched(one_try: JobQueue) -> None:
 
 
 def test_a_search_ignores_case_only_for_ascii(one_try: JobQueue) -> None:
-    """In every store alike, whatever its language."""
+    """That way every store gives the same result, whatever its locale."""
     for name in ("\xc4pfel", "\xe4pfel"):
         one_try.submit(name)
     assert ids(one_try.list_jobs(q="\xe4PFEL")) == ["J2"]
 
 
-def test_a_list_expires_what_is_due(one_try: JobQueue, clock: ManualClock) -> None:
-    """Like every other look: nobody sees a RUNNING job whose lease is over."""
+def test_list_jobs_first_expires_overdue_leases(one_try: JobQueue, clock: ManualClock) -> None:
     one_try.submit("mail")
     polled(one_try, lease_millis=1000)
     clock.advance_to(1000)
@@ -141,13 +137,11 @@ def test_a_list_expires_what_is_due(one_try: JobQueue, clock: ManualClock) -> No
     ],
 )
 def test_list_jobs_checks_its_arguments(queue: JobQueue, argument, error) -> None:
-    """The message names the argument."""
     with pytest.raises(error, match=next(iter(argument))):
         queue.list_jobs(**argument)
 
 
-def test_an_empty_queue_has_stats(queue: JobQueue) -> None:
-    """Every status is named, and nothing is divided by zero."""
+def test_the_stats_of_an_empty_queue_have_zero_counts(queue: JobQueue) -> None:
     stats = queue.stats()
     assert stats.by_status == dict.fromkeys(["PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"], 0)
     assert (stats.running, stats.attempts_started, stats.attempt_amplification) == (0, 0, None)
@@ -155,7 +149,7 @@ def test_an_empty_queue_has_stats(queue: JobQueue) -> None:
 
 
 def test_jobs_are_counted_by_status_band_tenant_and_type(one_try: JobQueue) -> None:
-    """The last three count what is yet to be done: what waits and what runs."""
+    """The counts by band, tenant and type include only pending and running jobs."""
     for priority, tenant, type_ in ((2, "a", "mail"), (1, "a", "fax"), (0, "b", "mail"), (-1, "b", "mail")):
         one_try.submit(type_, priority=priority, tenant=tenant)
     one_try.complete("J1", polled(one_try).token)
@@ -173,8 +167,9 @@ def test_jobs_are_counted_by_status_band_tenant_and_type(one_try: JobQueue) -> N
     assert stats.running == 1
 
 
-def test_the_oldest_ready_age_counts_from_being_ready(queue: JobQueue, clock: ManualClock) -> None:
-    """By band and tenant; what is not due yet, or runs, is not ready."""
+def test_the_oldest_ready_age_counts_from_when_the_job_became_ready(
+    queue: JobQueue, clock: ManualClock
+) -> None:
     queue.submit("mail", priority=1, tenant="a", run_at_millis=-500)
     clock.advance_to(100)
     queue.submit("mail", priority=1, tenant="b", run_at_millis=300)
@@ -188,7 +183,7 @@ def test_the_oldest_ready_age_counts_from_being_ready(queue: JobQueue, clock: Ma
 
 
 def test_attempts_are_counted_by_outcome(queue: JobQueue, clock: ManualClock) -> None:
-    """Two succeed at once, a third fails twice first: five started, three succeeded, two failed."""
+    """Attempt amplification is the number of attempts started per success: here, five for three."""
     for _ in range(3):
         queue.submit("mail")
     for job_id in ("J1", "J2"):
@@ -206,7 +201,7 @@ def test_attempts_are_counted_by_outcome(queue: JobQueue, clock: ManualClock) ->
 
 
 def test_expiries_are_counted(queue: JobQueue, clock: ManualClock) -> None:
-    """Three jobs expire twice and one completes: seven attempts, six expiries."""
+    """All three jobs expire twice, and then J1 succeeds."""
     for _ in range(3):
         queue.submit("mail")
     for instant in (0, 2000):
@@ -218,8 +213,7 @@ def test_expiries_are_counted(queue: JobQueue, clock: ManualClock) -> None:
     assert (stats.attempts_started, stats.attempts_expired, stats.attempts_succeeded) == (7, 6, 1)
 
 
-def test_dead_jobs_have_an_age(one_try: JobQueue, clock: ManualClock) -> None:
-    """The longest dead first."""
+def test_stats_list_the_ages_of_dead_jobs_oldest_first(one_try: JobQueue, clock: ManualClock) -> None:
     for instant in (0, 300):
         clock.advance_to(instant)
         one_try.submit("mail")
@@ -230,7 +224,6 @@ def test_dead_jobs_have_an_age(one_try: JobQueue, clock: ManualClock) -> None:
 
 
 def test_refused_tokens_are_counted_and_other_refusals_are_not(queue: JobQueue, clock: ManualClock) -> None:
-    """A zombie's report is one, a cancel of a running job is none; a replay counts the same."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     outcome(queue.cancel, "J1")
@@ -240,8 +233,7 @@ def test_refused_tokens_are_counted_and_other_refusals_are_not(queue: JobQueue, 
     assert queue.stats().refused_tokens == 2
 
 
-def test_a_replay_has_the_same_figures(queue: JobQueue, clock: ManualClock, log: EventLog) -> None:
-    """Also those that no job shows any more."""
+def test_a_replayed_queue_has_the_same_stats(queue: JobQueue, clock: ManualClock, log: EventLog) -> None:
     queue.submit("mail")
     queue.renew("J1", polled(queue, lease_millis=1000).token, 1500)
     clock.advance_to(2500)
@@ -250,12 +242,12 @@ def test_a_replay_has_the_same_figures(queue: JobQueue, clock: ManualClock, log:
     assert log.replay().stats() == queue.stats()
 
 
-def test_promised_and_actual_shares_stand_side_by_side(
+def test_stats_show_the_promised_and_the_actual_share_of_each_band(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """The cycle promises 3, 2 and 1 of 6; with the high band empty, normal and low share what there is."""
-    queue = banded(make_queue, clock)
-    fill(queue, N=6, L=6)
+    """Band H is empty, so N and L get more than the cycle promises them."""
+    queue = queue_with_bands(make_queue, clock)
+    fill_bands(queue, N=6, L=6)
     assert queue.stats().actual_share == {}
     queue.poll_many("w", 1000, 6)
     stats = queue.stats()
@@ -264,25 +256,23 @@ def test_promised_and_actual_shares_stand_side_by_side(
 
 
 def test_strict_priority_promises_no_share(queue: JobQueue) -> None:
-    """It gives everything to the best, and says so."""
     queue.submit("mail", priority=4)
     polled(queue)
     assert (queue.stats().promised_share, queue.stats().actual_share) == ({}, {"H": 1, "N": 0, "L": 0})
 
 
-def test_an_aged_job_counts_in_the_share_of_the_band_that_it_was_served_in(
+def test_an_aged_job_counts_in_the_share_of_its_new_band(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """It took that band's slot."""
-    queue = banded(make_queue, clock, WeightedBands(aging_millis=1000))
-    fill(queue, L=1)
+    queue = queue_with_bands(make_queue, clock, WeightedBands(aging_millis=1000))
+    fill_bands(queue, L=1)
     clock.advance_to(1000)
     polled(queue)
     assert queue.stats().actual_share == {"H": 0, "N": 1, "L": 0}
 
 
-def test_a_snapshot_is_of_one_instant(make_queue, clock) -> None:
-    """While others work, the jobs in it always add up."""
+def test_stats_are_consistent_while_other_threads_work(make_queue, clock) -> None:
+    """Three threads run jobs while a fourth reads the stats."""
     queue = make_queue(clock, RetryPolicy(3, 0, 0))
 
     def work(number):

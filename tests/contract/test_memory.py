@@ -1,4 +1,4 @@
-"""What stays of finished jobs, and that nothing else stays."""
+"""Retention of finished jobs with `keep_finished`, and checks for memory leaks."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, UnknownJobError
-from tests.contract.observations import polled, seen
+from tests.contract.observations import job_state, polled
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-NOT_OURS = (type, ModuleType, FunctionType, BuiltinFunctionType)
+SHARED_TYPES = (type, ModuleType, FunctionType, BuiltinFunctionType)
 FOREVER = 10**12
 
 
@@ -25,57 +25,53 @@ def objects_held_by(queue: JobQueue):
         neighbours = gc.get_referents(*frontier)
         frontier = []
         for item in neighbours:
-            if id(item) not in found and not isinstance(item, NOT_OURS):
+            if id(item) not in found and not isinstance(item, SHARED_TYPES):
                 found.add(id(item))
                 frontier.append(item)
     return len(found)
 
 
-def run_through(queue: JobQueue, jobs, **options) -> None:
-    """Submit, poll and complete so many jobs, one after the other."""
+def run_jobs(queue: JobQueue, jobs, **options) -> None:
+    """Submit, poll and complete `jobs` jobs, one after the other."""
     for _ in range(jobs):
         job_id = queue.submit("mail", **options)
         queue.complete(job_id, polled(queue, lease_millis=FOREVER).token)
 
 
 @pytest.fixture
-def keeping(make_queue: Callable[..., JobQueue], clock: ManualClock):
+def queue_keeping(make_queue: Callable[..., JobQueue], clock: ManualClock):
     """Return a function that makes a queue which keeps the newest n finished jobs."""
     return lambda n, attempts=3: make_queue(clock, RetryPolicy(attempts, 1000, 60_000), keep_finished=n)
 
 
 def test_by_default_every_finished_job_is_kept(queue: JobQueue) -> None:
-    """Without keep_finished nothing is forgotten, history included."""
-    run_through(queue, 200)
+    run_jobs(queue, 200)
     assert [queue.view(f"J{n}").status for n in range(1, 201)] == ["SUCCEEDED"] * 200
     assert len(queue.history("J1")) == 1
 
 
-def test_newest_means_finished_last(keeping) -> None:
-    """A job that was submitted early but finished late is a new one."""
-    queue = keeping(1)
+def test_keep_finished_keeps_the_jobs_that_finished_last(queue_keeping) -> None:
+    queue = queue_keeping(1)
     queue.submit("mail")
     queue.submit("mail")
     first, second = polled(queue, lease_millis=FOREVER), polled(queue, lease_millis=FOREVER)
     queue.complete("J2", second.token)
     queue.complete("J1", first.token)
-    assert (queue.view("J1").status, seen(queue, "J2")) == ("SUCCEEDED", None)
+    assert (queue.view("J1").status, job_state(queue, "J2")) == ("SUCCEEDED", None)
 
 
-def test_cancelled_jobs_are_finished_too(keeping) -> None:
-    """A cancel counts like a success."""
-    queue = keeping(1)
+def test_keep_finished_counts_cancelled_jobs_too(queue_keeping) -> None:
+    queue = queue_keeping(1)
     queue.cancel(queue.submit("mail"))
-    run_through(queue, 1)
-    assert (seen(queue, "J1"), queue.view("J2").status) == (None, "SUCCEEDED")
+    run_jobs(queue, 1)
+    assert (job_state(queue, "J1"), queue.view("J2").status) == (None, "SUCCEEDED")
     queue.cancel(queue.submit("mail"))
-    assert (seen(queue, "J2"), queue.view("J3").status) == (None, "CANCELLED")
+    assert (job_state(queue, "J2"), queue.view("J3").status) == (None, "CANCELLED")
 
 
-def test_keep_finished_zero_deletes_a_finished_job_at_once(keeping) -> None:
-    """keep_finished=0 keeps no finished job; its id is unknown and never given again."""
-    queue = keeping(0)
-    run_through(queue, 1)
+def test_keep_finished_zero_deletes_a_finished_job_at_once(queue_keeping) -> None:
+    queue = queue_keeping(0)
+    run_jobs(queue, 1)
     for call in (queue.view, queue.payload, queue.history, queue.cancel, queue.retry_dead):
         with pytest.raises(UnknownJobError, match="J1"):
             call("J1")
@@ -84,9 +80,8 @@ def test_keep_finished_zero_deletes_a_finished_job_at_once(keeping) -> None:
     assert queue.submit("mail") == "J2"
 
 
-def test_an_unknown_id_is_told_how_many_were_submitted(keeping) -> None:
-    """Those that were dropped count, too, in the same words on every store."""
-    queue = keeping(0)
+def test_the_unknown_job_error_counts_all_submitted_jobs_even_deleted_ones(queue_keeping) -> None:
+    queue = queue_keeping(0)
     with pytest.raises(UnknownJobError, match=r"^no job has the id 'J1': 0 submitted so far"):
         queue.view("J1")
     for _ in range(11):
@@ -96,21 +91,20 @@ def test_an_unknown_id_is_told_how_many_were_submitted(keeping) -> None:
         queue.view("J11")
 
 
-def test_a_redriven_job_that_succeeds_is_finished_at_last(keeping) -> None:
-    """Once back from the dead and done, it counts among the finished by the instant of its success."""
-    queue = keeping(1, attempts=1)
+def test_keep_finished_orders_a_redriven_job_by_when_it_succeeded(queue_keeping) -> None:
+    queue = queue_keeping(1, attempts=1)
     queue.submit("mail")
     queue.fail("J1", polled(queue).token)
-    run_through(queue, 1)
+    run_jobs(queue, 1)
     queue.retry_dead("J1")
     queue.complete("J1", polled(queue).token)
-    assert (queue.view("J1").status, seen(queue, "J2")) == ("SUCCEEDED", None)
+    assert (queue.view("J1").status, job_state(queue, "J2")) == ("SUCCEEDED", None)
 
 
 def churn_by_completing(queue: JobQueue, clock: ManualClock, rounds) -> None:
-    """End long leases early: nothing must wait for their far ends."""
+    """Complete jobs long before their leases end."""
     del clock
-    run_through(queue, rounds)
+    run_jobs(queue, rounds)
 
 
 def churn_by_cancelling(queue: JobQueue, clock: ManualClock, rounds) -> None:
@@ -169,7 +163,7 @@ def churn_by_many_names(queue, clock, rounds) -> None:
 
 
 def churn_by_refusals(queue: JobQueue, clock: ManualClock, rounds) -> None:
-    """Call for jobs and with tokens that do not exist, and poll in vain for types that nobody uses."""
+    """Report on unknown jobs, and poll for types that have no jobs."""
     del clock
     for n in range(rounds):
         with pytest.raises(UnknownJobError):
@@ -189,63 +183,65 @@ CHURNS = [
 ]
 
 
-@pytest.mark.one_store("what is held in this process")
+@pytest.mark.one_store("measures this process's memory")
 @pytest.mark.parametrize("churn", CHURNS, ids=lambda churn: churn.__name__.removeprefix("churn_by_"))
 @pytest.mark.slow
-def test_ended_work_leaks_no_memory(keeping, clock: ManualClock, churn) -> None:
-    """An ended lease, a retry or a cancel leaves nothing in any structure that grows without bound."""
-    queue = keeping(5)
+def test_repeated_operations_leak_no_memory(queue_keeping, clock: ManualClock, churn) -> None:
+    queue = queue_keeping(5)
     churn(queue, clock, 500)
-    after_few = objects_held_by(queue)
+    baseline = objects_held_by(queue)
     churn(queue, clock, 3000)
-    assert objects_held_by(queue) < after_few + 600, "3,000 more rounds may not leave even 600 objects"
+    assert objects_held_by(queue) < baseline + 600, "3,000 more rounds may not leave even 600 objects"
 
 
-@pytest.mark.one_store("what is held in this process")
-def test_the_count_of_held_objects_sees_what_a_queue_keeps(queue: JobQueue) -> None:
-    """The measure used here does grow with jobs that are kept; otherwise its tests would prove nothing."""
-    run_through(queue, 10)
-    after_few = objects_held_by(queue)
-    run_through(queue, 600)
-    assert objects_held_by(queue) > after_few + 600
+@pytest.mark.one_store("measures this process's memory")
+def test_the_object_count_grows_when_jobs_are_kept(queue: JobQueue) -> None:
+    """This checks `objects_held_by` itself. If it never grew, the leak tests would prove nothing."""
+    run_jobs(queue, 10)
+    baseline = objects_held_by(queue)
+    run_jobs(queue, 600)
+    assert objects_held_by(queue) > baseline + 600
 
 
-@pytest.mark.one_store("what is held in this process")
-def test_a_lease_that_outlives_many_others_does_not_hold_them(keeping) -> None:
-    """One long-running job at the head of the timers does not keep the ends of thousands of others alive."""
-    queue = keeping(5)
+@pytest.mark.one_store("measures this process's memory")
+def test_a_long_running_job_does_not_keep_finished_leases_in_memory(queue_keeping) -> None:
+    """J1's lease stays first among the timers while thousands of other leases start and end behind it."""
+    queue = queue_keeping(5)
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     queue.submit("mail", run_at_millis=1000, priority=9)
-    run_through(queue, 500)
-    after_few = objects_held_by(queue)
-    run_through(queue, 3000)
-    assert objects_held_by(queue) < after_few + 600
+    run_jobs(queue, 500)
+    baseline = objects_held_by(queue)
+    run_jobs(queue, 3000)
+    assert objects_held_by(queue) < baseline + 600
 
 
 def size_after(queue: JobQueue, jobs, begun=0):
-    """Run jobs through, each of its own tenant and type, and count what the queue holds."""
+    """Run the jobs numbered from `begun` to `jobs`, for many tenants, and count the queue's objects."""
     for n in range(begun, jobs):
-        run_through(queue, 1, tenant=f"tenant-{n % 100_000}")
+        run_jobs(queue, 1, tenant=f"tenant-{n % 100_000}")
     return objects_held_by(queue)
 
 
-@pytest.mark.one_store("what is held in this process")
+@pytest.mark.one_store("measures this process's memory")
 @pytest.mark.slow
-def test_twenty_thousand_jobs_take_no_more_room_than_five_thousand(keeping) -> None:
-    """With a retention, size depends on what is kept, not on what has passed through."""
-    queue = keeping(1000)
+def test_keep_finished_keeps_memory_flat_over_twenty_thousand_jobs(queue_keeping) -> None:
+    queue = queue_keeping(1000)
     early = size_after(queue, 5000)
     late = size_after(queue, 20_000, begun=5000)
     assert late < early * 1.1
-    assert [seen(queue, f"J{n}") is None for n in (1, 19_000, 19_001, 20_000)] == [True, True, False, False]
+    assert [job_state(queue, f"J{n}") is None for n in (1, 19_000, 19_001, 20_000)] == [
+        True,
+        True,
+        False,
+        False,
+    ]
 
 
 @pytest.mark.long
-@pytest.mark.one_store("what is held in this process")
-def test_a_million_jobs_take_no_more_room_than_two_hundred_thousand(keeping) -> None:
-    """The same over the life of a busy queue."""
-    queue = keeping(1000)
+@pytest.mark.one_store("measures this process's memory")
+def test_keep_finished_keeps_memory_flat_over_a_million_jobs(queue_keeping) -> None:
+    queue = queue_keeping(1000)
     early = size_after(queue, 200_000)
     late = size_after(queue, 1_000_000, begun=200_000)
     assert early * 0.9 < late < early * 1.1

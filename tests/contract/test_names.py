@@ -1,4 +1,4 @@
-"""The names that `jobqueue` offers, and the shapes of its records and errors."""
+"""The public API of `jobqueue`: its names, record fields, error hierarchy and signatures."""
 
 from __future__ import annotations
 
@@ -29,21 +29,18 @@ FIELDS = {
         *("RequestKeyConflictError", "AdmissionError", "StoreError"),
     ],
 )
-def test_every_name_is_importable_from_the_package(name: str) -> None:
-    """A user needs one import, and never the name of an inner module."""
+def test_the_core_classes_are_importable_from_the_package(name: str) -> None:
     assert isinstance(getattr(jobqueue, name), type)
 
 
 @pytest.mark.parametrize("name", FIELDS)
 def test_a_record_has_exactly_its_fields_and_is_frozen(name: str) -> None:
-    """Records have the promised fields in the promised order, and cannot be changed."""
     record = getattr(jobqueue, name)
     assert " ".join(field.name for field in dataclasses.fields(record)) == FIELDS[name]
     assert record.__dataclass_params__.frozen
 
 
 def test_the_five_statuses_equal_their_names() -> None:
-    """A status reads as its own name, in Python as in JSON."""
     names = ["PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"]
     assert [status.name for status in JobStatus] == names
     assert [status.value for status in JobStatus] == names
@@ -61,7 +58,7 @@ def test_the_five_statuses_equal_their_names() -> None:
     ],
 )
 def test_every_error_is_a_job_queue_error_and_a_builtin_one(name: str, base) -> None:
-    """One except clause catches whatever the queue refuses; the builtin base says what kind it is."""
+    """One `except JobQueueError` catches them all, and the builtin base tells the kind of error."""
     error = getattr(jobqueue, name)
     assert issubclass(error, jobqueue.JobQueueError)
     assert base in {ancestor.__name__ for ancestor in error.__mro__}
@@ -69,12 +66,10 @@ def test_every_error_is_a_job_queue_error_and_a_builtin_one(name: str, base) -> 
 
 @pytest.mark.parametrize("name", ["StaleTokenError", "RequestKeyConflictError"])
 def test_a_stale_token_and_a_key_conflict_are_illegal_states(name: str) -> None:
-    """A stale token and a conflicting key are special cases of asking at the wrong moment."""
     assert issubclass(getattr(jobqueue, name), jobqueue.IllegalStateError)
 
 
-def test_unknown_and_illegal_are_told_apart() -> None:
-    """An unknown id is no illegal state, and an illegal state is no failed look-up."""
+def test_unknown_job_illegal_state_and_admission_errors_can_be_caught_separately() -> None:
     assert not issubclass(jobqueue.UnknownJobError, RuntimeError)
     assert not issubclass(jobqueue.IllegalStateError, LookupError)
     assert not issubclass(jobqueue.AdmissionError, jobqueue.IllegalStateError)
@@ -98,17 +93,15 @@ def test_unknown_and_illegal_are_told_apart() -> None:
         ("sweep", [], {}),
     ],
 )
-def test_arguments_have_their_names_and_defaults(method, by_position, by_name) -> None:
-    """What is given by position comes in this order; every option is given by name and may be left out."""
+def test_methods_have_the_documented_parameters_and_defaults(method, by_position, by_name) -> None:
     parameters = list(inspect.signature(getattr(jobqueue.JobQueue, method)).parameters.values())[1:]
-    assert [each.name for each in parameters if each.kind is each.POSITIONAL_OR_KEYWORD] == by_position
-    options = {each.name: each.default for each in parameters if each.kind is each.KEYWORD_ONLY}
+    assert [param.name for param in parameters if param.kind is param.POSITIONAL_OR_KEYWORD] == by_position
+    options = {param.name: param.default for param in parameters if param.kind is param.KEYWORD_ONLY}
     assert options == options | by_name
     assert inspect.Parameter.empty not in options.values()
 
 
-def test_a_submit_has_its_defaults() -> None:
-    """An empty payload, priority 0, and now."""
+def test_submit_defaults_to_an_empty_payload_priority_zero_and_no_run_at() -> None:
     parameters = inspect.signature(jobqueue.JobQueue.submit).parameters
     defaults = [parameters[name].default for name in ("payload", "priority", "run_at_millis")]
     assert defaults == ["", 0, None]

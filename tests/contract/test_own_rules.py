@@ -12,12 +12,12 @@ POLICY = RetryPolicy(3, 0, 0)
 
 
 @pytest.mark.parametrize("status", [JobStatus.SUCCEEDED, JobStatus.DEAD, JobStatus.CANCELLED])
-def test_a_job_that_has_ended_is_never_due(status):
+def test_a_finished_or_dead_job_has_no_due_time(status):
     job = Job(1, "mail", "", 0, "default", 1, 0, 0, status, deadline=9)
     assert Lifecycle(RetryRule(POLICY)).due_at(job, None, is_ready=False) is None
 
 
-def test_a_lease_that_is_never_due_never_expires(clock):
+def test_a_lease_never_expires_if_due_at_returns_none(clock):
     class NoTimers(Lifecycle):
         def due_at(self, *_, **__):
             return None
@@ -28,7 +28,7 @@ def test_a_lease_that_is_never_due_never_expires(clock):
     assert queue.view("J1").status == "RUNNING"
 
 
-def test_a_change_to_a_finished_job_keeps_its_place_among_the_finished(clock):
+def test_updating_a_finished_job_does_not_change_the_prune_order(clock):
     class CancelsAnything(Lifecycle):
         def cancelled(self, _job, now):
             return {"status": JobStatus.CANCELLED, "finished_at": now}

@@ -1,4 +1,4 @@
-"""What the next polls will hand out, and one sentence on why a job is not handed out."""
+"""Previews: `next_up` predicts the next polls, and `why_not` explains why a job isn't handed out."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ from jobqueue import (
     WeightedBands,
 )
 from tests.contract.observations import (
-    banded,
     bands_served,
     everything,
-    fill,
+    fill_bands,
     fill_tenants,
     polled,
     polled_ids,
+    queue_with_bands,
     submit_as,
 )
 
@@ -51,8 +51,8 @@ OPTIONS: dict[str, Any] = {
 }
 
 
-def in_full_swing(queue: JobQueue, clock: ManualClock) -> None:
-    """Let a queue have jobs of all bands, tenants, types, costs and ages, some running, some retried."""
+def add_mixed_workload(queue: JobQueue, clock: ManualClock) -> None:
+    """Submit 30 jobs of mixed bands, tenants, types, costs and ages. Start some, and fail some of those."""
     for number in range(30):
         clock.advance_to(number * 40)
         queue.submit(
@@ -69,32 +69,30 @@ def in_full_swing(queue: JobQueue, clock: ManualClock) -> None:
 
 @pytest.fixture(params=OPTIONS.values(), ids=OPTIONS.keys())  # type: ignore[call-overload, untyped-decorator]
 def busy(request, make_queue, clock):
-    """Return a queue in full swing, with each kind of option."""
+    """Return a queue with a mixed workload, once for each entry of OPTIONS."""
     queue = make_queue(clock, RetryPolicy(9, 0, 0), **request.param)
-    in_full_swing(queue, clock)
+    add_mixed_workload(queue, clock)
     return queue
 
 
-def test_next_up_names_what_the_next_polls_hand_out(busy: JobQueue) -> None:
-    """The same ids in the same order, for as many as there are, and as many as limits allow."""
+def test_next_up_predicts_what_the_next_polls_hand_out(busy: JobQueue) -> None:
     for polls in (1, 3, 20):
-        coming = busy.next_up(polls)
-        assert [lease.job_id for lease in busy.poll_many("w", 100_000, polls)] == coming
-        assert coming or not busy.next_up(1)
+        predicted = busy.next_up(polls)
+        assert [lease.job_id for lease in busy.poll_many("w", 100_000, polls)] == predicted
+        assert predicted or not busy.next_up(1)
 
 
 def test_next_up_counts_each_job_against_the_limits(busy: JobQueue) -> None:
-    """Asking for more than may run names no more than a batch would hand out."""
-    coming = busy.next_up(1000)
-    assert 0 < len(coming) < 30
-    assert [lease.job_id for lease in busy.poll_many("w", 100_000, 1000)] == coming
+    predicted = busy.next_up(1000)
+    assert 0 < len(predicted) < 30
+    assert [lease.job_id for lease in busy.poll_many("w", 100_000, 1000)] == predicted
     assert busy.next_up(1000) == []
 
 
 def test_a_preview_changes_nothing(
     busy: JobQueue, request: pytest.FixtureRequest, make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Views, turns, slots and credits are as in a twin that nobody asked."""
+    """Afterwards, the queue hands out jobs in the same order as a twin that was never previewed."""
     option = request.node.callspec.params["busy"]
     before = everything(busy, submitted=30)
     for n in (1, 7, 0, 1000):
@@ -103,12 +101,11 @@ def test_a_preview_changes_nothing(
     assert everything(busy, submitted=30) == before
     twin_clock = type(clock)()
     twin = make_queue(twin_clock, RetryPolicy(9, 0, 0), **option)
-    in_full_swing(twin, twin_clock)
+    add_mixed_workload(twin, twin_clock)
     assert polled_ids(busy) == polled_ids(twin)
 
 
-def test_a_preview_records_no_event(queue: JobQueue, log: EventLog) -> None:
-    """Nobody did anything."""
+def test_next_up_emits_no_event(queue: JobQueue, log: EventLog) -> None:
     queue.submit("mail")
     assert queue.next_up(3) == ["J1"]
     assert [event.kind for event in log.events] == ["submitted"]
@@ -117,7 +114,7 @@ def test_a_preview_records_no_event(queue: JobQueue, log: EventLog) -> None:
 def test_next_up_leaves_out_delayed_paused_and_held_jobs(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Polls of this instant would not hand it out."""
+    """J1 is delayed and J2 is paused. J3 and J4 are retries, and the budget has room for only one."""
     queue = make_queue(clock, RetryPolicy(5, 0, 0), retry_budget=RetryBudget())
     queue.submit("mail", run_at_millis=1)
     queue.submit("fax")
@@ -131,8 +128,7 @@ def test_next_up_leaves_out_delayed_paused_and_held_jobs(
     assert queue.next_up(9) == ["J1", "J3"] or queue.next_up(9) == ["J3", "J1"]
 
 
-def test_a_preview_first_expires_what_is_due(queue: JobQueue, clock: ManualClock) -> None:
-    """A lease that is over and a job that is due are seen like by a poll."""
+def test_next_up_first_expires_overdue_leases(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     queue.submit("mail", run_at_millis=2500)
@@ -140,10 +136,9 @@ def test_a_preview_first_expires_what_is_due(queue: JobQueue, clock: ManualClock
     assert queue.next_up(9) == ["J1", "J2"]
 
 
-def test_the_cycle_goes_on_after_a_look(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """A look far ahead is not twelve hand-outs."""
-    queue = banded(make_queue, clock)
-    fill(queue, H=9, N=9, L=9)
+def test_next_up_does_not_advance_the_cycle(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+    queue = queue_with_bands(make_queue, clock)
+    fill_bands(queue, H=9, N=9, L=9)
     assert len(queue.next_up(13)) == 13
     assert bands_served(queue, 12) == "HHHNNLHHHNNL"
 
@@ -151,8 +146,7 @@ def test_the_cycle_goes_on_after_a_look(make_queue: Callable[..., JobQueue], clo
 @pytest.mark.parametrize(
     ("n", "error"), [(-1, ValueError), (True, TypeError), (None, TypeError), ("3", TypeError)]
 )
-def test_the_number_of_jobs_is_checked(queue: JobQueue, n, error) -> None:
-    """None, or as many as one likes."""
+def test_next_up_accepts_zero_and_refuses_an_invalid_count(queue: JobQueue, n, error) -> None:
     assert queue.next_up(0) == []
     with pytest.raises(error):
         queue.next_up(n)
@@ -168,15 +162,13 @@ def test_the_number_of_jobs_is_checked(queue: JobQueue, n, error) -> None:
     ],
 )
 def test_why_not_gives_the_state_of_a_job_that_is_not_pending(one_try: JobQueue, status: str, parts) -> None:
-    """With what is most worth knowing of it."""
     submit_as(one_try, status)
     answer = one_try.why_not("J1")
     assert answer.startswith(parts[0])
     assert [part for part in parts if part not in answer] == []
 
 
-def test_the_next_job_is_reported(queue: JobQueue) -> None:
-    """And only that one."""
+def test_why_not_says_that_a_job_is_next_or_how_many_are_ahead(queue: JobQueue) -> None:
     queue.submit("mail")
     queue.submit("mail")
     assert queue.why_not("J1") == "it is next"
@@ -184,8 +176,7 @@ def test_the_next_job_is_reported(queue: JobQueue) -> None:
     assert "1 job" in queue.why_not("J2")
 
 
-def test_a_delayed_job_is_due_in_so_many_milliseconds(queue: JobQueue, clock: ManualClock) -> None:
-    """Counted from now."""
+def test_why_not_gives_the_time_until_a_delayed_job_is_due(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail", run_at_millis=5000)
     clock.advance_to(2000)
     assert queue.why_not("J1") == "due in 3000 ms"
@@ -195,22 +186,21 @@ def test_a_delayed_job_is_due_in_so_many_milliseconds(queue: JobQueue, clock: Ma
     assert queue.why_not("J1") == "it is next"
 
 
-def test_a_tenant_at_its_limit_is_named_with_the_figures(
+def test_why_not_names_a_tenant_at_its_running_limit(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """How many run, of how many."""
-    queue = banded(make_queue, clock, limits=Limits(max_running_per_tenant=5))
+    queue = queue_with_bands(make_queue, clock, limits=Limits(max_running_per_tenant=5))
     fill_tenants(queue, acme=6)
     assert len(queue.poll_many("w", 1000, 9)) == 5
     assert queue.why_not("J6") == "tenant acme is at its limit, 5 of 5 running"
 
 
-def test_a_band_that_has_to_wait_says_how_many_slots(
+def test_why_not_counts_the_slots_until_a_band_is_served(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """After one of six hand-outs, the low band's slot is four away."""
-    queue = banded(make_queue, clock)
-    fill(queue, H=9, N=9, L=9)
+    """The cycle is HHHNNL, and J19 is the first job of band L."""
+    queue = queue_with_bands(make_queue, clock)
+    fill_bands(queue, H=9, N=9, L=9)
     polled(queue)
     assert queue.why_not("J19") == "band L: 4 slots away"
     queue.poll_many("w", 1000, 3)
@@ -219,31 +209,29 @@ def test_a_band_that_has_to_wait_says_how_many_slots(
     assert queue.why_not("J19") == "it is next"
 
 
-def test_slots_that_would_be_skipped_are_not_counted(
+def test_why_not_does_not_count_the_slots_of_empty_bands(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """With the high band empty, only the two normal ones come before."""
-    queue = banded(make_queue, clock)
-    fill(queue, N=9, L=9)
+    queue = queue_with_bands(make_queue, clock)
+    fill_bands(queue, N=9, L=9)
     assert queue.why_not("J10") == "band L: 2 slots away"
 
 
-def test_a_band_without_a_slot_is_reported(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """It waits for the others to have nothing, which no number of slots tells."""
-    queue = banded(make_queue, clock, WeightedBands("HN"))
-    fill(queue, H=3, L=1)
+def test_why_not_names_a_band_without_a_slot(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+    queue = queue_with_bands(make_queue, clock, WeightedBands("HN"))
+    fill_bands(queue, H=3, L=1)
     assert queue.why_not("J4") == "band L has no slot, and others have work"
 
 
-def test_a_paused_type_is_named(queue: JobQueue) -> None:
-    """Whatever else holds."""
+def test_why_not_names_a_paused_type(queue: JobQueue) -> None:
     queue.submit("mail")
     queue.pause("mail")
     assert queue.why_not("J1") == "type mail is paused"
 
 
-def test_a_job_held_by_the_budget_is_reported(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """With the type and the figures."""
+def test_why_not_names_the_retry_budget_that_holds_a_job(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     queue = make_queue(clock, RetryPolicy(5, 0, 0), retry_budget=RetryBudget())
     for _ in range(2):
         queue.submit("mail")
@@ -254,10 +242,11 @@ def test_a_job_held_by_the_budget_is_reported(make_queue: Callable[..., JobQueue
     assert "mail" in queue.why_not("J2")
 
 
-def test_a_band_at_its_limit_is_named(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """With the figures."""
-    queue = banded(make_queue, clock, limits=Limits(max_running_per_band={"L": 1}))
-    fill(queue, L=2)
+def test_why_not_names_a_band_at_its_running_limit(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
+    queue = queue_with_bands(make_queue, clock, limits=Limits(max_running_per_band={"L": 1}))
+    fill_bands(queue, L=2)
     polled(queue)
     assert queue.why_not("J2") == "band L is at its limit, 1 of 1 running"
 
@@ -265,16 +254,14 @@ def test_a_band_at_its_limit_is_named(make_queue: Callable[..., JobQueue], clock
 def test_why_not_names_other_tenants_turns_and_jobs_ahead(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Other tenants first, or other jobs of the same tenant first."""
-    queue = banded(make_queue, clock)
+    queue = queue_with_bands(make_queue, clock)
     fill_tenants(queue, a=2, b=2)
     assert "turn" in queue.why_not("J3")
     assert "1 job of tenant b" in queue.why_not("J4")
 
 
-def test_why_not_is_always_one_sentence(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """One line of text, for any job in any state."""
-    queue = banded(
+def test_why_not_always_returns_one_short_line(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
+    queue = queue_with_bands(
         make_queue, clock, WeightedBands("NH", aging_millis=1000), limits=Limits(max_running_per_tenant=2)
     )
     for number in range(12):
@@ -286,13 +273,11 @@ def test_why_not_is_always_one_sentence(make_queue: Callable[..., JobQueue], clo
 
 
 def test_why_not_refuses_an_unknown_job(queue: JobQueue) -> None:
-    """There is nothing to say of it."""
     with pytest.raises(UnknownJobError):
         queue.why_not("J1")
 
 
-def test_the_instants_at_which_waiting_jobs_become_ready(busy: JobQueue) -> None:
-    """Delayed ones and those that back off, earliest first; no lease's end, no ready job's deadline."""
+def test_waiting_until_lists_the_future_run_at_times_earliest_first(busy: JobQueue) -> None:
     now = busy.stats().at
     busy.submit("late", run_at_millis=now + 777)
     pending = busy.list_jobs(status="PENDING", limit=1000)

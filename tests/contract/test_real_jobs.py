@@ -22,7 +22,8 @@ def test_a_dict_or_list_is_stored_as_json_text(one_try):
     assert (one_try.view("J1").result, one_try.view("J2").result) == (text, "[]")
 
 
-def test_what_json_cannot_hold_is_refused(queue):
+def test_a_payload_or_result_that_cannot_be_stored_as_json_is_refused(queue):
+    """The bad values are a set, infinity, a NUL, a lone surrogate, and two keys that collide in JSON."""
     queue.submit("mail")
     token = queue.poll("w", 1000).token
     wrong = [[float("inf")], {"a": "\\\0"}, {"\ud800": 1}, {1: 1, "1": 2}]
@@ -34,7 +35,8 @@ def test_what_json_cannot_hold_is_refused(queue):
     assert queue.submit("mail") == "J2"
 
 
-def test_retry_after_replaces_backoff_and_jitter_and_nothing_else(make_queue, clock):
+def test_retry_after_overrides_the_backoff_but_not_the_dead_letter_rules(make_queue, clock):
+    """J1 still runs out of attempts, J3's retry would miss its deadline, and J4's failure is permanent."""
     queue = make_queue(clock, RetryPolicy(2, 1000, 2000), jitter=Jitter.full())
     queue.submit_many(["mail", "mail", {"type": "mail", "deadline_millis": 105}, "mail"])
     one, two, three, four = queue.poll_many("w", 1000, 4)
@@ -51,7 +53,7 @@ def test_retry_after_replaces_backoff_and_jitter_and_nothing_else(make_queue, cl
     ]
 
 
-def test_fail_many_takes_a_wait_for_the_items_that_have_none(queue):
+def test_the_retry_after_of_fail_many_is_the_default_for_its_items(queue):
     queue.submit_many(["mail"] * 2)
     one, two = queue.poll_many("w", 1000, 2)
     items = [("J1", one.token, "429"), ("J2", two.token, "429", False, 0)]

@@ -1,4 +1,4 @@
-"""Giving a job back that was not started, and cancelling one that nobody has started."""
+"""`release` returns a leased job to the queue without using an attempt. `cancel` withdraws a pending job."""
 
 from __future__ import annotations
 
@@ -23,8 +23,7 @@ if TYPE_CHECKING:
 pytestmark = pytest.mark.over_http
 
 
-def test_a_released_job_has_lost_nothing_but_a_token(queue, clock) -> None:
-    """PENDING with the attempt and the run_at that it had; the generation stays used, and history tells it."""
+def test_a_release_restores_the_attempt_count_but_not_the_generation(queue, clock) -> None:
     queue.submit("mail", run_at_millis=-700)
     lease = polled(queue, "a")
     clock.advance_to(300)
@@ -39,15 +38,15 @@ def test_a_released_job_has_lost_nothing_but_a_token(queue, clock) -> None:
 
 
 def test_a_released_job_keeps_its_place_in_line(queue: JobQueue) -> None:
-    """Given back, it is again before those that came after it."""
     for _ in range(4):
         queue.submit("mail")
     queue.release("J1", polled(queue).token)
     assert polled_ids(queue) == ["J1", "J2", "J3", "J4"]
 
 
-def test_a_released_retry_is_the_same_retry(queue: JobQueue, clock: ManualClock) -> None:
-    """The second attempt, given back, is again the second, with its run_at and the last error."""
+def test_a_released_retry_keeps_its_attempt_number_run_at_and_last_error(
+    queue: JobQueue, clock: ManualClock
+) -> None:
     queue.submit("mail")
     queue.fail("J1", polled(queue).token, "boom")
     clock.advance_to(1500)
@@ -59,7 +58,6 @@ def test_a_released_retry_is_the_same_retry(queue: JobQueue, clock: ManualClock)
 
 
 def test_releases_never_use_up_attempts(one_try: JobQueue) -> None:
-    """However often a job is given back, its one attempt is still before it."""
     one_try.submit("mail")
     for _ in range(20):
         one_try.release("J1", polled(one_try).token)
@@ -70,7 +68,6 @@ def test_releases_never_use_up_attempts(one_try: JobQueue) -> None:
 
 
 def test_a_released_token_is_refused(queue: JobQueue) -> None:
-    """Who gave the job back cannot report on it any more."""
     queue.submit("mail")
     token = polled(queue).token
     queue.release("J1", token)
@@ -83,8 +80,7 @@ def test_a_released_token_is_refused(queue: JobQueue) -> None:
     assert refusal.value.reason == "stale_generation"
 
 
-def test_only_the_holder_can_release(queue: JobQueue, clock: ManualClock) -> None:
-    """At the lease's end it is too late: the attempt has failed, and counts."""
+def test_an_expired_lease_cannot_be_released(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail")
     token = polled(queue, lease_millis=1000).token
     clock.advance_to(1000)
@@ -94,8 +90,10 @@ def test_only_the_holder_can_release(queue: JobQueue, clock: ManualClock) -> Non
     assert (queue.view("J1").attempts, queue.view("J1").next_run_at) == (1, 2000)
 
 
-def test_a_release_does_not_give_the_slot_back(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """The cycle goes on after the slot that was used: H H H, and the fourth slot is N's."""
+def test_a_released_job_still_uses_up_a_slot_of_the_cycle(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
+    """Three hand-outs of J1 use all three H slots, so the next poll serves band N."""
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), scheduler=WeightedBands())
     for priority in (1, 1, 1, 0):
         queue.submit("mail", priority=priority)
@@ -104,8 +102,9 @@ def test_a_release_does_not_give_the_slot_back(make_queue: Callable[..., JobQueu
     assert polled(queue).job_id == "J4"
 
 
-def test_a_release_does_not_give_the_turn_back(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """After A's turn it is B's, also if A gave its job back."""
+def test_a_tenant_uses_up_its_turn_even_if_the_job_is_released(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), scheduler=WeightedBands())
     queue.submit("mail", tenant="A")
     queue.submit("mail", tenant="B")
@@ -113,10 +112,7 @@ def test_a_release_does_not_give_the_turn_back(make_queue: Callable[..., JobQueu
     assert polled_ids(queue) == ["J2", "J1"]
 
 
-def test_a_release_goes_on_ageing_from_where_it_was(
-    make_queue: Callable[..., JobQueue], clock: ManualClock
-) -> None:
-    """The time of being ready is the same as before, so the job gains its band at the old instant."""
+def test_a_release_does_not_restart_aging(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     bands = WeightedBands(aging_millis=60_000)
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), scheduler=bands)
     queue.submit("mail", priority=-1)
@@ -128,10 +124,7 @@ def test_a_release_goes_on_ageing_from_where_it_was(
     assert queue.why_not("J1") == "it is next"
 
 
-def test_a_released_job_is_never_refused_by_limits(
-    make_queue: Callable[..., JobQueue], clock: ManualClock
-) -> None:
-    """Limits refuse submits only: a queue that is full takes its own job back."""
+def test_a_full_queue_still_accepts_a_release(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), limits=Limits(max_queued=1))
     queue.submit("mail")
     token = polled(queue).token
@@ -140,9 +133,10 @@ def test_a_released_job_is_never_refused_by_limits(
     assert queue.stats().by_status["PENDING"] == 2
 
 
-@pytest.mark.not_over_http("over HTTP the exact repeat of a completion is answered once more")
-def test_a_double_release_frees_one_place_only(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """At a limit of one, whatever is reported twice, one job runs."""
+@pytest.mark.not_over_http("over HTTP an exact repeat of a completion succeeds")
+def test_a_duplicate_report_makes_no_extra_room_under_the_running_limit(
+    make_queue: Callable[..., JobQueue], clock: ManualClock
+) -> None:
     queue = make_queue(clock, RetryPolicy(3, 0, 0), limits=Limits(max_running_per_tenant=1))
     queue.submit("mail")
     token = polled(queue).token
@@ -162,7 +156,6 @@ def test_a_double_release_frees_one_place_only(make_queue: Callable[..., JobQueu
 
 
 def test_a_delayed_job_can_be_cancelled_before_and_when_it_is_due(queue: JobQueue, clock: ManualClock) -> None:
-    """PENDING is all that counts, ready or not."""
     queue.submit("mail", run_at_millis=1000)
     queue.submit("mail", run_at_millis=1000)
     queue.cancel("J1")
@@ -172,7 +165,6 @@ def test_a_delayed_job_can_be_cancelled_before_and_when_it_is_due(queue: JobQueu
 
 
 def test_a_job_that_waits_for_its_retry_can_be_cancelled(queue: JobQueue, clock: ManualClock) -> None:
-    """The attempts that it had stay in its history; no retry follows."""
     queue.submit("mail")
     queue.fail("J1", polled(queue).token, "x")
     queue.cancel("J1")
@@ -184,15 +176,13 @@ def test_a_job_that_waits_for_its_retry_can_be_cancelled(queue: JobQueue, clock:
 
 
 def test_a_redriven_job_can_be_cancelled(one_try: JobQueue) -> None:
-    """Back from the dead it is PENDING like any other."""
     submit_as(one_try, "DEAD")
     one_try.retry_dead("J1")
     one_try.cancel("J1")
     assert (one_try.view("J1").status, one_try.poll("w", 1000)) == ("CANCELLED", None)
 
 
-def test_a_lease_that_ends_now_can_be_cancelled_now(queue: JobQueue, clock: ManualClock) -> None:
-    """At lease_until the lease expires first, so the job is PENDING; just before, it still runs."""
+def test_a_job_can_be_cancelled_the_instant_its_lease_expires(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(999)
@@ -203,8 +193,7 @@ def test_a_lease_that_ends_now_can_be_cancelled_now(queue: JobQueue, clock: Manu
     assert (queue.view("J1").status, queue.view("J1").last_error) == ("CANCELLED", "lease expired")
 
 
-def test_a_job_whose_last_lease_ends_now_cannot_be_cancelled(one_try: JobQueue, clock: ManualClock) -> None:
-    """The expiry has made it DEAD."""
+def test_a_job_cannot_be_cancelled_once_its_last_lease_expires(one_try: JobQueue, clock: ManualClock) -> None:
     one_try.submit("mail")
     polled(one_try, lease_millis=1000)
     clock.advance_to(1000)

@@ -1,4 +1,4 @@
-"""A log alone rebuilds the whole queue, with all options on, and what it will do next."""
+"""`EventLog.replay` rebuilds a queue from its events alone, including the order of its next hand-outs."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def live(queue: JobQueue, clock: ManualClock) -> None:
-    """Lead jobs through every state and several refusals, with up to three attempts; end at 20000."""
+def run_workload(queue: JobQueue, clock: ManualClock) -> None:
+    """Take jobs through every state and several refusals. The clock ends at 20,000."""
     for priority in (0, 1, 2, 3):
         queue.submit("mail", f"letter {priority}", priority, tenant="acme", cost=priority + 1)
     queue.complete("J4", polled(queue, "a", 1000).token)
@@ -56,19 +56,17 @@ def test_a_log_rebuilds_the_whole_state(
     max_attempts,
     keep_finished,
 ) -> None:
-    """A replay is equal in views, payloads, histories, dead letters, next id and next token."""
     queue = make_queue(clock, RetryPolicy(max_attempts, 1000, 60_000), keep_finished=keep_finished, log=log)
-    live(queue, clock)
+    run_workload(queue, clock)
     copy = log.replay(20_000)
     assert everything(copy, submitted=6) == everything(queue, submitted=6)
     assert copy.submit("mail", priority=9) == queue.submit("mail", priority=9)
     assert copy.poll("w", 1000) == queue.poll("w", 1000)
 
 
-def test_a_replay_stands_at_the_instant_of_the_last_event(
+def test_a_replay_defaults_to_the_time_of_the_last_event(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """Without an instant, the copy knows nothing of what time did after the last event."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(700)
@@ -79,10 +77,9 @@ def test_a_replay_stands_at_the_instant_of_the_last_event(
     assert copy.view(copy.submit("mail")).submitted_at == 700
 
 
-def test_a_replay_at_a_later_instant_finds_what_is_due_by_then(
+def test_a_replay_to_a_later_time_expires_overdue_leases(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """The copy's clock stands at the instant asked for, and leases expire as in any queue."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     copy = log.replay(5000)
@@ -92,7 +89,6 @@ def test_a_replay_at_a_later_instant_finds_what_is_due_by_then(
 
 
 def test_a_replay_is_independent_of_its_queue(queue: JobQueue, log: EventLog) -> None:
-    """What happens to the copy does not happen to the queue, nor to its log."""
     queue.submit("mail")
     copy = log.replay()
     copy.cancel("J1")
@@ -100,15 +96,13 @@ def test_a_replay_is_independent_of_its_queue(queue: JobQueue, log: EventLog) ->
     assert [event.kind for event in log.events] == ["submitted"]
 
 
-def test_a_replay_of_nothing_is_an_empty_queue(queue: JobQueue, log: EventLog) -> None:
-    """A log without events rebuilds a queue without jobs."""
+def test_a_replay_of_an_empty_log_is_an_empty_queue(queue: JobQueue, log: EventLog) -> None:
     copy = log.replay()
     assert (copy.dead_letters(), copy.poll("w", 1000)) == ([], None)
     assert copy.submit("mail") == queue.submit("mail") == "J1"
 
 
 def test_a_replayed_lease_can_be_completed_with_its_token(queue: JobQueue, log: EventLog) -> None:
-    """Tokens live on: the holder in the log is the holder in the copy."""
     queue.submit("mail", "hello")
     token = polled(queue, "a").token
     copy = log.replay()
@@ -116,10 +110,9 @@ def test_a_replayed_lease_can_be_completed_with_its_token(queue: JobQueue, log: 
     assert copy.view("J1").status == "SUCCEEDED"
 
 
-def test_a_replay_keeps_the_policy(
+def test_a_replay_keeps_the_retry_policy(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog
 ) -> None:
-    """Retries in the copy follow the limits of the queue that wrote the log."""
     queue = make_queue(clock, RetryPolicy(2, 70, 100), log=log)
     queue.submit("mail")
     queue.fail("J1", polled(queue).token)
@@ -143,23 +136,23 @@ OPTIONS: dict[str, dict[str, Any]] = {
 OPTIONS["everything"] = {name: value for options in OPTIONS.values() for name, value in options.items()}
 
 
-def live_with_options(queue: JobQueue, clock: ManualClock) -> None:
-    """Lead thirty jobs through all operations, with delays, so that time alone moves jobs between the calls."""
+def run_large_workload(queue: JobQueue, clock: ManualClock) -> None:
+    """Take 30 jobs through a mix of operations. Delays and deadlines also change jobs between the calls."""
     for number in range(30):
         clock.advance_to(number * 130)
-        details = {"priority": number % 3 - 1, "tenant": "abc"[number % 3], "cost": number % 9 + 1}
-        details |= {"run_at_millis": number * 130 + number % 4 * 200}
-        details |= {"deadline_millis": number * 130 + 2000} if number % 5 == 0 else {}
-        outcome(queue.submit_once, f"key {number}", "fax" if number % 4 else "mail", **details)
+        arguments = {"priority": number % 3 - 1, "tenant": "abc"[number % 3], "cost": number % 9 + 1}
+        arguments |= {"run_at_millis": number * 130 + number % 4 * 200}
+        arguments |= {"deadline_millis": number * 130 + 2000} if number % 5 == 0 else {}
+        outcome(queue.submit_once, f"key {number}", "fax" if number % 4 else "mail", **arguments)
         leases = outcome(queue.poll_many, "w", 1000, 2, types=["fax"] if number % 3 else None)
         for lease in leases[: number % 3]:
-            ends = [
+            reports = [
                 lambda lease: queue.complete(lease.job_id, lease.token, "done"),
                 lambda lease: queue.fail(lease.job_id, lease.token, "x", permanent=lease.generation > 1),
                 lambda lease: queue.release(lease.job_id, lease.token),
                 lambda lease: queue.renew(lease.job_id, lease.token, 2000, "half"),
             ]
-            ends[number % 4](lease)  # type: ignore[no-untyped-call]
+            reports[number % 4](lease)  # type: ignore[no-untyped-call]
         if number % 7 == 6:
             queue.redrive_many(
                 [view.id for view in queue.dead_letters()], actor="ann", note="", spread_millis=50
@@ -169,12 +162,11 @@ def live_with_options(queue: JobQueue, clock: ManualClock) -> None:
 
 @pytest.mark.parametrize("options", OPTIONS.values(), ids=OPTIONS.keys())
 @pytest.mark.parametrize("tail", one_in(2, [0, 1, 800, 100_000]))
-def test_a_replay_has_the_same_state_and_the_same_order(
+def test_a_replay_has_the_same_state_and_poll_order_with_each_option(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, options, tail
 ) -> None:
-    """Views, histories, figures and audits are equal, and so is whatever the next polls hand out."""
     queue = make_queue(clock, RetryPolicy(4, 200, 1000), log=log, **options)
-    live_with_options(queue, clock)
+    run_large_workload(queue, clock)
     now = clock.now() + tail
     copy = log.replay(now)
     clock.advance_to(now)
@@ -194,15 +186,14 @@ def test_a_replay_has_the_same_state_and_the_same_order(
 
 @pytest.mark.parametrize("options", OPTIONS.values(), ids=OPTIONS.keys())
 @pytest.mark.long_over_stores
-def test_a_log_shows_the_queue_as_it_was(
+def test_a_replay_to_an_earlier_time_restores_the_state_of_that_time(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog, options
 ) -> None:
-    """Replayed at an earlier instant, it is the queue of that instant."""
     queue = make_queue(clock, RetryPolicy(4, 200, 1000), log=log, **options)
     twin_clock = type(clock)()
     twin = make_queue(twin_clock, RetryPolicy(4, 200, 1000), **options)
-    live_with_options(twin, twin_clock)
-    live_with_options(queue, clock)
+    run_large_workload(twin, twin_clock)
+    run_large_workload(queue, clock)
     past = twin_clock.now()
     for _ in range(3):
         clock.advance(500)

@@ -1,4 +1,4 @@
-"""The same request twice makes one job."""
+"""Request keys (idempotency keys): repeating a `submit_once` returns the first job, marked `replayed`."""
 
 from __future__ import annotations
 
@@ -18,8 +18,7 @@ pytestmark = pytest.mark.over_http
 CONTENT = {"payload": "p", "priority": 1, "cost": 2, "run_at_millis": 50, "deadline_millis": 900}
 
 
-def test_the_same_request_again_finds_the_same_job(queue: JobQueue) -> None:
-    """The first creates, each later one is a replay; there is one job."""
+def test_a_repeated_request_returns_the_same_job(queue: JobQueue) -> None:
     assert queue.submit_once("k", "mail", "p") == Submission("J1", replayed=False)
     assert queue.submit_once("k", "mail", "p") == Submission("J1", replayed=True)
     assert queue.view("J1").request_key == "k"
@@ -38,8 +37,7 @@ def test_the_same_request_again_finds_the_same_job(queue: JobQueue) -> None:
         ("deadline_millis", 901),
     ],
 )
-def test_other_content_under_the_same_key_is_a_conflict(queue, name, other) -> None:
-    """The key is bound to each argument; the job that is there is left alone."""
+def test_different_content_under_the_same_key_is_a_conflict(queue, name, other) -> None:
     content = {"type": "mail", **CONTENT}
     queue.submit_once("k", **content)
     before = everything(queue, submitted=1)
@@ -50,7 +48,7 @@ def test_other_content_under_the_same_key_is_a_conflict(queue, name, other) -> N
 
 
 def test_a_conflict_names_the_key_and_both_hashes_and_no_payload(queue: JobQueue) -> None:
-    """Whoever made the mistake can compare; a payload may be a secret and stays out of it."""
+    """A payload can contain secrets, so the message shows only hashes."""
     queue.submit_once("order-7", "mail", "first secret")
     texts = [
         str(outcome(queue.submit_once, "order-7", "mail", text)) for text in ("second secret", "third secret")
@@ -61,14 +59,13 @@ def test_a_conflict_names_the_key_and_both_hashes_and_no_payload(queue: JobQueue
     assert ([len(found) for found in hashes], len(hashes[0] & hashes[1])) == ([2, 2], 1)
 
 
-def test_an_explicit_run_at_conflicts_with_none(queue: JobQueue) -> None:
-    """What counts is what the caller gave: None stays None, whatever it came to mean."""
+def test_an_explicit_run_at_conflicts_with_an_omitted_one(queue: JobQueue) -> None:
+    """Both mean time 0 here, but the queue compares the arguments as the caller gave them."""
     queue.submit_once("k", "mail")
     assert isinstance(outcome(queue.submit_once, "k", "mail", run_at_millis=0), RequestKeyConflictError)
 
 
-def test_a_late_repeat_of_a_request_for_now_is_a_replay(queue: JobQueue, clock: ManualClock) -> None:
-    """Its run_at was given as None both times, although now is another instant."""
+def test_a_later_repeat_without_a_run_at_is_still_the_same_request(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit_once("k", "mail")
     clock.advance_to(70_000)
     assert queue.submit_once("k", "mail") == Submission("J1", replayed=True)
@@ -76,7 +73,6 @@ def test_a_late_repeat_of_a_request_for_now_is_a_replay(queue: JobQueue, clock: 
 
 
 def test_each_tenant_has_its_own_keys(queue: JobQueue) -> None:
-    """One tenant's key says nothing of another's."""
     first = queue.submit_once("k", "mail", tenant="a")
     second = queue.submit_once("k", "fax", tenant="b")
     assert (first, second) == (Submission("J1", replayed=False), Submission("J2", replayed=False))
@@ -84,8 +80,7 @@ def test_each_tenant_has_its_own_keys(queue: JobQueue) -> None:
 
 
 @pytest.mark.parametrize("status", ["RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"])
-def test_a_replay_finds_the_job_whatever_its_state(make_queue, clock, status) -> None:
-    """Finished or dead, it is still the job of this request."""
+def test_a_repeated_request_returns_the_job_in_any_state(make_queue, clock, status) -> None:
     queue = make_queue(clock, RetryPolicy(1, 0, 0))
     submit = queue.submit
     queue.submit = lambda type_: queue.submit_once("k", type_).job_id
@@ -95,10 +90,9 @@ def test_a_replay_finds_the_job_whatever_its_state(make_queue, clock, status) ->
     assert queue.view("J1").status == status
 
 
-def test_a_replay_is_refused_neither_by_a_deadline_nor_by_limits(
+def test_a_repeated_request_succeeds_despite_a_full_queue_or_a_passed_deadline(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """The request was accepted once; the job itself says that its time is over now."""
     queue = make_queue(
         clock, RetryPolicy(3, 1000, 60_000), limits=Limits(max_queued=1, max_queued_per_tenant=1)
     )
@@ -109,10 +103,9 @@ def test_a_replay_is_refused_neither_by_a_deadline_nor_by_limits(
     assert queue.view("J1").dead_reason == "deadline"
 
 
-def test_a_conflict_is_reported_before_a_deadline_or_a_limit(
+def test_submit_once_checks_the_key_then_the_deadline_then_the_limits(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """The key is looked at first, then the deadline, then the limits."""
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), limits=Limits(max_queued=1))
     queue.submit_once("k", "mail")
     clock.advance_to(10)
@@ -120,9 +113,9 @@ def test_a_conflict_is_reported_before_a_deadline_or_a_limit(
     assert type(outcome(queue.submit_once, "l", "fax", deadline_millis=5)) is ValueError
 
 
-@pytest.mark.not_over_http("the actor is the token's")
-def test_a_redriven_job_keeps_its_key_and_the_content_it_was_asked_for(one_try: JobQueue) -> None:
-    """A corrected payload is the operator's; the producer's repeat is still the same request."""
+@pytest.mark.not_over_http("over HTTP the actor comes from the bearer token")
+def test_a_key_still_matches_the_original_payload_after_a_redrive_replaces_it(one_try: JobQueue) -> None:
+    """The producer doesn't know about the operator's correction, and repeats its original request."""
     one_try.submit_once("k", "mail", "p")
     one_try.fail("J1", polled(one_try).token, permanent=True)
     one_try.redrive("J1", actor="ann", note="", payload="better")
@@ -130,10 +123,9 @@ def test_a_redriven_job_keeps_its_key_and_the_content_it_was_asked_for(one_try: 
     assert isinstance(outcome(one_try.submit_once, "k", "mail", "better"), RequestKeyConflictError)
 
 
-def test_a_refused_request_does_not_take_the_key(
+def test_a_refused_request_does_not_use_up_its_key(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """No job, no key."""
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), limits=Limits(max_queued=1))
     first = queue.submit("mail")
     outcome(queue.submit_once, "k", "mail")
@@ -141,10 +133,9 @@ def test_a_refused_request_does_not_take_the_key(
     assert queue.submit_once("k", "fax") == Submission("J2", replayed=False)
 
 
-def test_retention_passes_over_jobs_with_a_young_key(
+def test_keep_finished_keeps_a_job_with_a_request_key_for_key_life_millis(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """At 1000 the key is old enough; until then the job stays, and so do the newest beside it."""
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), keep_finished=1, key_life_millis=1000)
     for key in "abc":
         queue.cancel(queue.submit_once(key, "mail").job_id)
@@ -164,7 +155,7 @@ def test_retention_passes_over_jobs_with_a_young_key(
 def test_a_key_lives_as_long_as_its_job_is_kept(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """Its life is what it has at least: nobody takes a key from a job that is remembered."""
+    """key_life_millis is only a minimum."""
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), key_life_millis=1000)
     queue.cancel(queue.submit_once("k", "mail").job_id)
     clock.advance_to(50_000)
@@ -173,20 +164,18 @@ def test_a_key_lives_as_long_as_its_job_is_kept(
     assert queue.submit_once("k", "mail") == Submission("J2", replayed=False)
 
 
-def test_twenty_threads_with_one_request_make_one_job(
+def test_concurrent_identical_requests_create_one_job(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """One creates, nineteen replay."""
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000))
     answers = run_together(20, lambda _number: queue.submit_once("k", "mail", "p"))
     assert sorted(answer.replayed for answer in answers) == [False] + [True] * 19
     assert {answer.job_id for answer in answers} == {"J1"}
 
 
-def test_twenty_threads_with_twenty_contents_make_one_job(
+def test_concurrent_different_requests_with_one_key_create_one_job_and_conflicts(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """One creates, nineteen conflict."""
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000))
     answers = run_together(20, lambda number: outcome(queue.submit_once, "k", "mail", str(number)))
     kinds = sorted(type(answer).__name__ for answer in answers)
@@ -198,16 +187,14 @@ def test_twenty_threads_with_twenty_contents_make_one_job(
     ("key", "error"),
     [("", ValueError), (" ", ValueError), ("k" * 201, ValueError), ("k\0", ValueError), (7, TypeError)],
 )
-def test_a_request_key_is_checked_like_a_name(queue: JobQueue, key, error) -> None:
-    """One to 200 characters, not blank, storable."""
+def test_an_invalid_request_key_is_refused(queue: JobQueue, key, error) -> None:
     with pytest.raises(error, match="request_key"):
         queue.submit_once(key, "mail")
     assert queue.submit_once("k" * 200, "mail").job_id == "J1"
 
 
-@pytest.mark.not_over_http("events stay where the queue is")
-def test_a_conflict_is_reported_as_refused(queue: JobQueue, log: EventLog) -> None:
-    """It is an event like every refusal, about the job that has the key."""
+@pytest.mark.not_over_http("the HTTP client has no events")
+def test_a_key_conflict_emits_a_refused_event(queue: JobQueue, log: EventLog) -> None:
     queue.submit_once("k", "mail")
     refusal = outcome(queue.submit_once, "k", "fax")
     event = log.events[-1]

@@ -1,4 +1,4 @@
-"""What a failed attempt leads to: another one later, or the end."""
+"""After a failed attempt: when the job is retried, when it dies, and which error is recorded."""
 
 from __future__ import annotations
 
@@ -21,7 +21,6 @@ LONGEST_ERROR = 65_536
 def test_a_failed_job_is_ready_at_the_end_of_its_backoff_and_not_before(
     queue: JobQueue, clock: ManualClock
 ) -> None:
-    """A retry is due at failure time + backoff exactly."""
     queue.submit("mail")
     queue.fail("J1", polled(queue).token)
     clock.advance_to(999)
@@ -30,10 +29,8 @@ def test_a_failed_job_is_ready_at_the_end_of_its_backoff_and_not_before(
     assert polled(queue).attempt == 2
 
 
-def test_the_second_backoff_is_the_second_also_when_expiries_are_noticed_late(
-    queue: JobQueue, clock: ManualClock
-) -> None:
-    """The backoff goes by the number of the attempt, whatever ended it."""
+def test_the_backoff_doubles_after_expiries_that_are_noticed_late(queue: JobQueue, clock: ManualClock) -> None:
+    """The second lease ends at 51,000, and the second backoff is 2000."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(50_000)
@@ -43,10 +40,9 @@ def test_the_second_backoff_is_the_second_also_when_expiries_are_noticed_late(
 
 
 @pytest.mark.parametrize("endings", list(product(["failed", "expired"], repeat=3)))
-def test_any_mix_of_three_failures_ends_a_job_with_three_attempts(
+def test_failures_and_expiries_both_count_toward_max_attempts(
     queue: JobQueue, clock: ManualClock, endings
 ) -> None:
-    """Every kind of failure counts against the limit, in whatever order they come."""
     queue.submit("mail")
     for number, ending in enumerate(endings, start=1):
         lease = polled(queue, lease_millis=1000)
@@ -60,12 +56,11 @@ def test_any_mix_of_three_failures_ends_a_job_with_three_attempts(
     assert queue.poll("w", 1000) is None
 
 
-@pytest.mark.not_over_http("the same a thousand times")
+@pytest.mark.not_over_http("it only repeats the same calls a thousand times")
 @pytest.mark.long_over_stores
 def test_the_backoff_stays_at_its_cap_over_many_attempts(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """After a thousand failures the gap is still exactly the cap, and nothing overflows."""
     queue = make_queue(clock, RetryPolicy(10**6, 1, 60_000))
     queue.submit("mail")
     failed_at = []
@@ -79,8 +74,7 @@ def test_the_backoff_stays_at_its_cap_over_many_attempts(
     assert queue.view("J1").attempts == 1100
 
 
-def test_a_success_on_the_last_attempt_is_a_success(queue: JobQueue, clock: ManualClock) -> None:
-    """The limit counts hand-outs; it does not spoil the last one."""
+def test_a_job_can_succeed_on_its_last_attempt(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail")
     for instant in (0, 1000, 3000):
         clock.advance_to(instant)
@@ -93,33 +87,27 @@ def test_a_success_on_the_last_attempt_is_a_success(queue: JobQueue, clock: Manu
 
 
 class BrokenError(Exception):
-    """An exception that cannot even say what it is."""
-
     def __str__(self) -> str:
         raise RuntimeError("no text")
 
 
-def test_a_failure_without_error_text_counts(queue: JobQueue) -> None:
-    """The error may be left out."""
+def test_the_error_text_defaults_to_failed(queue: JobQueue) -> None:
     queue.submit("mail")
     queue.fail("J1", polled(queue).token)
     assert queue.view("J1").last_error == "failed"
 
 
-def test_an_error_of_the_largest_length_is_kept_whole(queue: JobQueue) -> None:
-    """65,536 characters fit."""
+def test_an_error_of_the_maximum_length_is_not_truncated(queue: JobQueue) -> None:
     assert last_error_after(queue, "x" * LONGEST_ERROR) == "x" * LONGEST_ERROR
 
 
-def test_an_exception_that_cannot_be_read_is_reported_by_its_type(queue: JobQueue) -> None:
-    """Reporting a failure never fails, not even when the exception's own text does."""
+def test_an_exception_whose_str_raises_is_recorded_by_its_type(queue: JobQueue) -> None:
     assert last_error_after(queue, BrokenError()).startswith("BrokenError")
 
 
-def test_an_expired_only_attempt_makes_a_dead_letter(
+def test_with_one_attempt_an_expiry_makes_a_dead_letter(
     make_queue: Callable[..., JobQueue], clock: ManualClock
 ) -> None:
-    """The limit of attempts is a setting, not a counter that rescues change."""
     policy = RetryPolicy(1, 1000, 60_000)
     queue = make_queue(clock, policy)
     queue.submit("mail")
@@ -133,10 +121,10 @@ def test_an_expired_only_attempt_makes_a_dead_letter(
 
 
 @pytest.mark.not_over_http("a policy belongs to the queue, and no request changes it")
-def test_a_job_with_no_attempt_left_dies_where_it_would_be_handed_out(
+def test_a_job_at_a_lowered_max_attempts_dies_when_a_poll_reaches_it(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """The maximum was lowered while it waited: there is no attempt 3 of 2, and the poll goes on to the next."""
+    """J1 has failed twice when max_attempts drops from 3 to 2. The poll hands out J2 in its place."""
     queue.submit("mail")
     for instant in (0, 1000):
         clock.advance_to(instant)
@@ -153,8 +141,8 @@ def test_a_job_with_no_attempt_left_dies_where_it_would_be_handed_out(
     dead = queue.view("J1")
     assert (dead.status, dead.dead_reason, dead.failed_at) == ("DEAD", "attempts_exhausted", 4000)
     assert (dead.attempts, dead.last_error, len(queue.history("J1"))) == (2, "no route", 2)
-    (details,) = [event for event in log.events if event.kind == "dead_lettered"]
-    assert (details.at, details.worker_id, dict(details.detail)) == (
+    (dead_lettered,) = [event for event in log.events if event.kind == "dead_lettered"]
+    assert (dead_lettered.at, dead_lettered.worker_id, dict(dead_lettered.detail)) == (
         4000,
         None,
         {"reason": "attempts_exhausted"},
@@ -164,7 +152,7 @@ def test_a_job_with_no_attempt_left_dies_where_it_would_be_handed_out(
     assert polled(queue).attempt == 1
 
 
-IN_TURNS = ["J3", "J2", "J6", "J4", "J7", "J5"]
+FAIR_ORDER = ["J3", "J2", "J6", "J4", "J7", "J5"]
 
 
 @pytest.mark.not_over_http("a policy belongs to the queue, and no request changes it")
@@ -173,15 +161,15 @@ IN_TURNS = ["J3", "J2", "J6", "J4", "J7", "J5"]
     [
         ({}, ["J2", "J4", "J5", "J3", "J6", "J7"]),
         ({"retry_budget": RetryBudget()}, ["J2", "J4", "J5", "J3", "J6", "J7"]),
-        ({"scheduler": WeightedBands("HN")}, IN_TURNS),
-        ({"scheduler": WeightedBands("HN", tenants=DeficitRoundRobin(10))}, IN_TURNS),
+        ({"scheduler": WeightedBands("HN")}, FAIR_ORDER),
+        ({"scheduler": WeightedBands("HN", tenants=DeficitRoundRobin(10))}, FAIR_ORDER),
     ],
     ids=["strict", "budget", "bands", "credit"],
 )
-def test_a_job_with_no_attempt_left_takes_no_turn(
+def test_a_job_at_a_lowered_max_attempts_dies_without_using_a_turn(
     make_queue: Callable[..., JobQueue], clock: ManualClock, options, expected
 ) -> None:
-    """J1 dies in the fourth poll: that poll's slot, turn and credit are for J4, and J7 and J5 come after it."""
+    """J1 dies when a poll reaches it. With bands, that poll's slot, turn and credit go to J4."""
     queue = make_queue(clock, RetryPolicy(3, 0, 0), **options)
     queue.submit("mail", priority=1, tenant="a", cost=7)
     for _ in range(2):

@@ -18,18 +18,18 @@ from tests.contract.observations import (
     REPORTS,
     assert_refused,
     attempt_row,
-    banded,
     bands_served,
-    by_cost,
     everything,
     expected_view,
-    fill,
+    fill_bands,
     fill_tenants,
+    job_state,
     last_error_after,
     outcome,
     polled,
     polled_ids,
-    seen,
+    queue_with_bands,
+    queue_with_costs,
     submit_as,
     submit_costs,
     submit_dead,
@@ -599,7 +599,7 @@ def test_the_newest_finished_jobs_are_kept_with_their_history(make_queue, clock)
     submit_as(queue, "SUCCEEDED")
     assert queue.view("J1").status == "SUCCEEDED"
     submit_as(queue, "SUCCEEDED")
-    assert seen(queue, "J1") is None
+    assert job_state(queue, "J1") is None
     assert [row.outcome for n in (2, 3) for row in queue.history(f"J{n}")] == ["succeeded", "succeeded"]
 
 
@@ -624,8 +624,8 @@ def test_jobs_that_are_not_finished_stay_however_many_there_are(make_queue, cloc
 
 def test_each_band_gets_its_slots(make_queue, clock):
     """All bands full, twelve polls: six H, four N, two L, in the order of the cycle."""
-    queue = banded(make_queue, clock)
-    fill(queue, H=20, N=20, L=20)
+    queue = queue_with_bands(make_queue, clock)
+    fill_bands(queue, H=20, N=20, L=20)
     assert bands_served(queue, 12) == "HHHNNLHHHNNL"
 
 
@@ -642,8 +642,8 @@ def test_each_band_gets_its_slots(make_queue, clock):
 )
 def test_a_slot_without_work_is_skipped_and_the_cycle_goes_on(make_queue, clock, jobs, polls, served):
     """The next slot that has work is served, whatever its band; not always the highest band."""
-    queue = banded(make_queue, clock)
-    fill(queue, **jobs)
+    queue = queue_with_bands(make_queue, clock)
+    fill_bands(queue, **jobs)
     assert bands_served(queue, polls) == served
 
 
@@ -666,21 +666,21 @@ def test_weights_make_a_cycle(weights, cycle):
 
 def test_a_flood_of_one_tenant_does_not_hold_up_another(make_queue, clock):
     """A has a thousand jobs and B has one: B's is the second hand-out."""
-    queue = banded(make_queue, clock)
+    queue = queue_with_bands(make_queue, clock)
     fill_tenants(queue, A=1000, B=1)
     assert tenants_served(queue, 5) == "A B A A A"
 
 
 def test_tenants_take_turns_by_name(make_queue, clock):
     """As long as each has work; who has none left is passed over."""
-    queue = banded(make_queue, clock)
+    queue = queue_with_bands(make_queue, clock)
     fill_tenants(queue, A=10, B=2, C=3)
     assert tenants_served(queue, 15) == "A B C A B C A C A A A A A A A"
 
 
 def test_costs_are_shared_evenly(make_queue, clock):
     """Quantum 10, A's jobs cost 10, B's 30: three of A for one of B."""
-    queue = by_cost(make_queue, clock)
+    queue = queue_with_costs(make_queue, clock)
     submit_costs(queue, "A", *[10] * 20)
     submit_costs(queue, "B", *[30] * 20)
     assert tenants_served(queue, 16) == "A A A B A A A B A A A B A A A B"
@@ -688,7 +688,7 @@ def test_costs_are_shared_evenly(make_queue, clock):
 
 def test_a_very_large_job_comes_when_it_is_paid_for(make_queue, clock):
     """B's job of 1000 is hand-out 101, after a hundred of A; not the second, and not never."""
-    queue = by_cost(make_queue, clock)
+    queue = queue_with_costs(make_queue, clock)
     submit_costs(queue, "A", *[10] * 150)
     submit_costs(queue, "B", 1000)
     served = tenants_served(queue, 120).split()
@@ -700,7 +700,7 @@ def test_a_very_large_job_comes_when_it_is_paid_for(make_queue, clock):
 )
 def test_a_job_gains_a_band_at_the_very_instant(make_queue, clock, priority, instant):
     """One millisecond before a full minute it has not; at the minute it has, without anybody's sweep."""
-    queue = banded(make_queue, clock, WeightedBands("H", aging_millis=60_000))
+    queue = queue_with_bands(make_queue, clock, WeightedBands("H", aging_millis=60_000))
     queue.submit("mail", priority=priority)
     clock.advance_to(instant - 1)
     queue.submit("mail", priority=1)

@@ -1,4 +1,4 @@
-"""Deadlines of jobs, and how long one attempt can take."""
+"""Deadlines, before which a job must start, and `max_run_millis`, which limits one attempt."""
 
 from __future__ import annotations
 
@@ -13,8 +13,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-def dead(queue: JobQueue, job_id: str = "J1"):
-    """Return what a dead letter says of its death."""
+def status_reason_and_time(queue: JobQueue, job_id: str = "J1"):
     view = queue.view(job_id)
     return view.status, view.dead_reason, view.failed_at
 
@@ -22,10 +21,9 @@ def dead(queue: JobQueue, job_id: str = "J1"):
 @pytest.mark.parametrize(
     ("now", "run_at", "deadline"), [(100, None, 100), (100, None, 99), (0, 500, 500), (0, 500, 1)]
 )
-def test_a_deadline_that_leaves_no_time_to_start_is_refused(
+def test_a_deadline_must_be_later_than_both_now_and_run_at(
     queue: JobQueue, clock: ManualClock, now, run_at, deadline
 ) -> None:
-    """It must be later than now and later than run_at; the refused submit uses up no id."""
     clock.advance_to(now)
     with pytest.raises(ValueError, match="deadline_millis"):
         queue.submit("mail", run_at_millis=run_at, deadline_millis=deadline)
@@ -33,36 +31,32 @@ def test_a_deadline_that_leaves_no_time_to_start_is_refused(
     assert queue.view("J1").deadline == 501
 
 
-def test_a_job_that_nobody_started_dies_at_its_deadline(queue: JobQueue, clock: ManualClock) -> None:
-    """At the very instant, not before, and without anybody's poll."""
+def test_a_pending_job_dies_at_its_deadline(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail", deadline_millis=4000)
     clock.advance_to(3999)
     assert queue.view("J1").status == "PENDING"
     clock.advance_to(4000)
     assert queue.sweep() == 1
-    assert dead(queue) == ("DEAD", "deadline", 4000)
+    assert status_reason_and_time(queue) == ("DEAD", "deadline", 4000)
     assert (queue.view("J1").attempts, queue.view("J1").last_error) == (0, None)
     assert queue.sweep() == 0
 
 
-def test_a_deadline_noticed_late_was_still_missed_on_time(queue: JobQueue, clock: ManualClock) -> None:
-    """failed_at is the deadline, whenever somebody looks; a poll hands the job to nobody."""
+def test_failed_at_is_the_deadline_even_if_it_is_noticed_late(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail", deadline_millis=4000)
     clock.advance_to(60_000)
     assert queue.poll("w", 1000) is None
-    assert dead(queue) == ("DEAD", "deadline", 4000)
+    assert status_reason_and_time(queue) == ("DEAD", "deadline", 4000)
     assert [view.id for view in queue.dead_letters()] == ["J1"]
 
 
-def test_a_poll_just_before_the_deadline_is_in_time(queue: JobQueue, clock: ManualClock) -> None:
-    """Intervals are half-open: at 3999 it can start, at 4000 it cannot."""
+def test_a_job_can_start_just_before_its_deadline(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail", deadline_millis=4000)
     clock.advance_to(3999)
     assert polled(queue).job_id == "J1"
 
 
-def test_nothing_happens_to_a_running_job_at_its_deadline(queue: JobQueue, clock: ManualClock) -> None:
-    """Who has started may finish: renewals and the completion go on."""
+def test_a_running_job_can_renew_and_complete_after_its_deadline(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail", deadline_millis=4000)
     token = polled(queue, lease_millis=3000).token
     clock.advance_to(2000)
@@ -76,99 +70,100 @@ def test_nothing_happens_to_a_running_job_at_its_deadline(queue: JobQueue, clock
 
 
 def test_a_deadline_survives_every_retry(queue: JobQueue, clock: ManualClock) -> None:
-    """After a failure it is the same; a failure whose retry would come too late is the last."""
+    """The second retry would be due at 6500, after the deadline, so the job dies when it fails at 4500."""
     queue.submit("mail", deadline_millis=5000)
     clock.advance_to(1000)
     queue.fail("J1", polled(queue).token, "first")
     assert (queue.view("J1").next_run_at, queue.view("J1").deadline) == (2000, 5000)
     clock.advance_to(4500)
     queue.fail("J1", polled(queue).token, "second")
-    assert dead(queue) == ("DEAD", "deadline", 4500)
+    assert status_reason_and_time(queue) == ("DEAD", "deadline", 4500)
     assert (queue.view("J1").attempts, queue.view("J1").last_error) == (2, "second")
 
 
 @pytest.mark.parametrize(("deadline", "status"), [(1001, "PENDING"), (1000, "DEAD"), (999, "DEAD")])
-def test_a_retry_that_could_only_start_at_the_deadline_is_too_late(
+def test_a_failed_job_dies_unless_its_retry_is_due_before_the_deadline(
     queue: JobQueue, deadline, status: str
 ) -> None:
-    """With a rest of 1000, a deadline of 1001 leaves one millisecond."""
+    """The retry would be due at 1000."""
     queue.submit("mail", deadline_millis=deadline)
     queue.fail("J1", polled(queue).token)
     assert queue.view("J1").status == status
 
 
-def test_an_expiry_is_a_failure_at_the_end_of_the_lease(queue: JobQueue, clock: ManualClock) -> None:
-    """The retry's start counts from there, and so does the death."""
+def test_a_job_dies_at_its_lease_end_if_the_retry_would_miss_the_deadline(
+    queue: JobQueue, clock: ManualClock
+) -> None:
     queue.submit("mail", deadline_millis=4000)
     polled(queue, lease_millis=3000)
     clock.advance_to(90_000)
-    assert dead(queue) == ("DEAD", "deadline", 3000)
+    assert status_reason_and_time(queue) == ("DEAD", "deadline", 3000)
     assert queue.view("J1").last_error == "lease expired"
 
 
-def test_a_retry_waits_for_its_start_and_then_for_its_deadline(queue: JobQueue, clock: ManualClock) -> None:
-    """Noticed very late, the retry was due at 2000 and dead at 2500."""
+def test_one_late_sweep_handles_both_an_expiry_and_the_missed_deadline_after_it(
+    queue: JobQueue, clock: ManualClock
+) -> None:
+    """The lease expires at 1000, the retry is due at 2000, and the deadline passes at 2500."""
     queue.submit("mail", deadline_millis=2500)
     polled(queue, lease_millis=1000)
     clock.advance_to(90_000)
     assert queue.sweep() == 2
-    assert dead(queue) == ("DEAD", "deadline", 2500)
+    assert status_reason_and_time(queue) == ("DEAD", "deadline", 2500)
 
 
 @pytest.mark.parametrize(("now", "expected"), [(3999, "PENDING"), (4000, "DEAD"), (4700, "DEAD")])
 def test_a_release_at_or_after_the_deadline_makes_a_dead_letter(
     queue: JobQueue, clock: ManualClock, now, expected
 ) -> None:
-    """There is nothing left to wait for; failed_at is then now, and the outcome is a release all the same."""
     queue.submit("mail", deadline_millis=4000)
     token = polled(queue, lease_millis=9000).token
     clock.advance_to(now)
     queue.release("J1", token)
     assert queue.view("J1").status == expected
     if expected == "DEAD":
-        assert dead(queue) == ("DEAD", "deadline", now)
+        assert status_reason_and_time(queue) == ("DEAD", "deadline", now)
     assert (queue.view("J1").attempts, queue.history("J1")[0].outcome) == (0, "released")
 
 
 def test_a_redrive_keeps_a_deadline_that_is_still_ahead(one_try: JobQueue, clock: ManualClock) -> None:
-    """And the job dies of it as before."""
     one_try.submit("mail", deadline_millis=4000)
     one_try.fail("J1", polled(one_try).token)
     clock.advance_to(3000)
     one_try.retry_dead("J1")
     assert one_try.view("J1").deadline == 4000
     clock.advance_to(4000)
-    assert dead(one_try) == ("DEAD", "deadline", 4000)
+    assert status_reason_and_time(one_try) == ("DEAD", "deadline", 4000)
 
 
 @pytest.mark.parametrize("call", ["retry_dead", "redrive"])
-def test_a_deadline_that_has_passed_must_be_replaced(one_try: JobQueue, clock: ManualClock, call) -> None:
-    """Without a new one the job could only die again."""
+def test_a_redrive_after_the_deadline_needs_a_new_deadline(one_try: JobQueue, clock: ManualClock, call) -> None:
+    """Without one, the job would die again at once."""
     one_try.submit("mail", deadline_millis=4000)
     clock.advance_to(4000)
     details = {} if call == "retry_dead" else {"actor": "ann", "note": "again"}
     with pytest.raises(IllegalStateError, match="deadline"):
         getattr(one_try, call)("J1", **details)
-    assert dead(one_try) == ("DEAD", "deadline", 4000)
+    assert status_reason_and_time(one_try) == ("DEAD", "deadline", 4000)
     one_try.redrive("J1", actor="ann", note="", deadline_millis=5000)
     assert (one_try.view("J1").status, one_try.view("J1").deadline) == ("PENDING", 5000)
     clock.advance_to(5000)
-    assert dead(one_try) == ("DEAD", "deadline", 5000)
+    assert status_reason_and_time(one_try) == ("DEAD", "deadline", 5000)
 
 
 @pytest.mark.parametrize("deadline", [4000, 3999])
-def test_the_new_deadline_must_be_later_than_now(one_try: JobQueue, clock: ManualClock, deadline) -> None:
-    """As with a submit."""
+def test_the_new_deadline_of_a_redrive_must_be_in_the_future(
+    one_try: JobQueue, clock: ManualClock, deadline
+) -> None:
     one_try.submit("mail", deadline_millis=4000)
     clock.advance_to(4000)
     with pytest.raises(ValueError, match="deadline_millis"):
         one_try.redrive("J1", actor="ann", note="", deadline_millis=deadline)
 
 
-def test_a_missed_deadline_is_reported_alone_and_as_nobodys_attempt(
+def test_a_missed_deadline_emits_only_dead_lettered_with_no_worker(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """One event at the deadline, without a worker, even if an earlier attempt had one."""
     queue.submit("mail", deadline_millis=2500)
     queue.fail("J1", polled(queue, "a").token)
     clock.advance_to(9000)
@@ -195,76 +190,70 @@ def test_expiries_and_deadlines_are_swept_by_instant_then_submission_order(
 
 
 @pytest.fixture
-def capped(make_queue: Callable[..., JobQueue], clock: ManualClock):
+def capped_queue(make_queue: Callable[..., JobQueue], clock: ManualClock):
     """Return a queue where no attempt runs for longer than 3000."""
     return make_queue(clock, RetryPolicy(3, 1000, 60_000), max_run_millis=3000)
 
 
-def test_no_lease_reaches_past_the_longest_run(capped, clock: ManualClock) -> None:
-    """The first lease is cut, and so is each renewal, at the attempt's start + the longest run."""
-    capped.submit("mail")
+def test_max_run_millis_caps_leases_and_renewals(capped_queue, clock: ManualClock) -> None:
+    capped_queue.submit("mail")
     clock.advance_to(100)
-    lease = polled(capped, lease_millis=10_000)
+    lease = polled(capped_queue, lease_millis=10_000)
     assert lease.lease_until == 3100
     clock.advance_to(2000)
-    assert capped.renew("J1", lease.token, 10_000).lease_until == 3100
+    assert capped_queue.renew("J1", lease.token, 10_000).lease_until == 3100
 
 
-def test_a_shorter_lease_is_not_touched(capped, clock: ManualClock) -> None:
-    """Up to the cap, leases and renewals are as they were asked for."""
-    capped.submit("mail")
-    lease = polled(capped, lease_millis=1000)
+def test_max_run_millis_does_not_shorten_a_lease_below_the_cap(capped_queue, clock: ManualClock) -> None:
+    capped_queue.submit("mail")
+    lease = polled(capped_queue, lease_millis=1000)
     assert lease.lease_until == 1000
     clock.advance_to(500)
-    assert capped.renew("J1", lease.token, 2499).lease_until == 2999
-    assert capped.renew("J1", lease.token, 2501).lease_until == 3000
+    assert capped_queue.renew("J1", lease.token, 2499).lease_until == 2999
+    assert capped_queue.renew("J1", lease.token, 2501).lease_until == 3000
 
 
-def test_a_hung_handler_with_a_live_heartbeat_expires_at_the_cap(capped, clock: ManualClock) -> None:
-    """However often it renews, at the cap its attempt has failed, and the job is tried again."""
-    capped.submit("mail")
-    token = polled(capped, lease_millis=1000).token
+def test_a_lease_expires_at_max_run_millis_despite_renewals(capped_queue, clock: ManualClock) -> None:
+    """This catches a hung handler whose heartbeat is still alive."""
+    capped_queue.submit("mail")
+    token = polled(capped_queue, lease_millis=1000).token
     for instant in (500, 1000, 1500, 2000, 2500, 2999):
         clock.advance_to(instant)
-        capped.renew("J1", token, 1000)
+        capped_queue.renew("J1", token, 1000)
     clock.advance_to(3000)
     with pytest.raises(StaleTokenError) as refusal:
-        capped.renew("J1", token, 1000)
+        capped_queue.renew("J1", token, 1000)
     assert refusal.value.reason == "lease_expired"
-    view = capped.view("J1")
+    view = capped_queue.view("J1")
     assert (view.status, view.next_run_at, view.last_error) == ("PENDING", 4000, "lease expired")
 
 
-def test_max_run_millis_starts_over_for_each_attempt(capped, clock: ManualClock) -> None:
-    """The cap counts from the attempt's own start, not from the job's first."""
-    capped.submit("mail")
-    polled(capped, lease_millis=3000)
+def test_max_run_millis_starts_over_for_each_attempt(capped_queue, clock: ManualClock) -> None:
+    capped_queue.submit("mail")
+    polled(capped_queue, lease_millis=3000)
     clock.advance_to(5000)
-    assert polled(capped, lease_millis=9000).lease_until == 8000
+    assert polled(capped_queue, lease_millis=9000).lease_until == 8000
 
 
-def test_completion_is_accepted_until_the_cap(capped, clock: ManualClock) -> None:
-    """One millisecond before it, the worker is in time."""
-    capped.submit("mail")
-    token = polled(capped, lease_millis=9000).token
+def test_a_job_can_be_completed_just_before_max_run_millis(capped_queue, clock: ManualClock) -> None:
+    capped_queue.submit("mail")
+    token = polled(capped_queue, lease_millis=9000).token
     clock.advance_to(2999)
-    capped.complete("J1", token)
-    assert capped.view("J1").status == "SUCCEEDED"
+    capped_queue.complete("J1", token)
+    assert capped_queue.view("J1").status == "SUCCEEDED"
 
 
 @pytest.mark.parametrize(
     ("value", "error"), [(0, ValueError), (-1, ValueError), (True, TypeError), (1.5, TypeError)]
 )
-def test_the_longest_run_is_checked(
+def test_max_run_millis_must_be_a_positive_integer(
     make_queue: Callable[..., JobQueue], clock: ManualClock, value, error
 ) -> None:
-    """A queue with a senseless cap cannot be made."""
     with pytest.raises(error, match="max_run_millis"):
         make_queue(clock, RetryPolicy(1, 0, 0), max_run_millis=value)
 
 
-def test_renewals_never_stack(queue: JobQueue, clock: ManualClock) -> None:
-    """Nine renewals leave a lease of one length from the last of them."""
+def test_repeated_renewals_do_not_add_up(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail")
     token = polled(queue, lease_millis=1000).token
     for instant in range(100, 1000, 100):

@@ -1,4 +1,4 @@
-"""Who may still speak for a job: only the holder of its current lease."""
+"""Fencing tokens: only the holder of a job's current lease can complete, fail or renew it."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.over_http
 
 pure_rule = pytest.mark.one_store("`check_token` looks at the job and the text alone, in every store")
 
-RESEMBLING = [
+NEAR_MISS_TOKENS = [
     *("", " ", "x", "1", ":1", "J1", "J1:", "J1-1", "j1:1", "J01:1"),
     *("J1:1x", "J1:1 ", " J1:1", "J1:1\n", "J1:1\0", "J1:1:1", "J1:1.0"),
     *("J1:0", "J1:-1", "J1:2", "J1:01", "J1:+1", "J1:\uff11", "J1:\ud800", "J1:" + "9" * 5000),
@@ -26,7 +26,6 @@ every_call = pytest.mark.parametrize("call", REPORTS.values(), ids=REPORTS.keys(
 
 
 def test_no_token_is_ever_repeated(one_try: JobQueue) -> None:
-    """Failures, redrives and other jobs in between never bring an old token back."""
     tokens = []
     one_try.submit("mail")
     one_try.submit("mail")
@@ -39,8 +38,9 @@ def test_no_token_is_ever_repeated(one_try: JobQueue) -> None:
 
 
 @every_call
-def test_the_worker_name_is_no_proof(queue: JobQueue, clock: ManualClock, call) -> None:
-    """A worker that polls its own job again holds a new token; its old one is as stale as anybody's."""
+def test_an_old_token_is_stale_even_if_the_same_worker_holds_the_new_lease(
+    queue: JobQueue, clock: ManualClock, call
+) -> None:
     queue.submit("mail")
     queue.submit("mail", run_at_millis=10**9)
     old = polled(queue, "a", 1000)
@@ -52,11 +52,10 @@ def test_the_worker_name_is_no_proof(queue: JobQueue, clock: ManualClock, call) 
 @pure_rule
 @every_call
 def test_only_the_exact_token_works(queue, call) -> None:
-    """Whatever merely resembles the token is refused while the job runs, and the lease goes on."""
     queue.submit("mail")
     queue.submit("mail")
     lease = polled(queue)
-    for token in RESEMBLING:
+    for token in NEAR_MISS_TOKENS:
         assert_refused(queue, call, "J1", token, "stale_generation")
     assert queue.complete("J1", lease.token) is None
 
@@ -64,8 +63,7 @@ def test_only_the_exact_token_works(queue, call) -> None:
 @pure_rule
 @every_call
 @pytest.mark.parametrize("status", ["PENDING", "SUCCEEDED", "DEAD", "CANCELLED"])
-def test_a_made_up_token_is_refused_as_wrong_state(one_try, call, status) -> None:
-    """On a job that does not run, a token that was never its own is refused because of the state."""
+def test_a_made_up_token_for_a_job_that_is_not_running_is_refused_as_wrong_state(one_try, call, status) -> None:
     submit_as(one_try, status)
     for token in ("J1:7", "J2:1", "junk", ""):
         assert_refused(one_try, call, "J1", token, "wrong_state", submitted=1)
@@ -73,18 +71,16 @@ def test_a_made_up_token_is_refused_as_wrong_state(one_try, call, status) -> Non
 
 @every_call
 @pytest.mark.parametrize("status", ["SUCCEEDED", "DEAD"])
-@pytest.mark.not_over_http("over HTTP the exact repeat of a completion is answered once more")
+@pytest.mark.not_over_http("over HTTP an exact repeat of a completion succeeds")
 def test_the_token_of_an_ended_attempt_is_refused_as_wrong_state(one_try: JobQueue, call, status: str) -> None:
-    """A worker that has reported cannot report again."""
     submit_as(one_try, status)
     assert_refused(one_try, call, "J1", "J1:1", "wrong_state", submitted=1)
 
 
 @every_call
-def test_after_a_failure_the_token_of_a_job_that_waits_for_its_retry_is_over(
+def test_the_token_of_a_failed_attempt_is_refused_as_wrong_state_until_the_next_poll(
     queue: JobQueue, clock: ManualClock, call
 ) -> None:
-    """The reported attempt is over, before and after the retry is due, as long as nobody polls."""
     queue.submit("mail")
     queue.fail("J1", polled(queue).token, "x")
     assert_refused(queue, call, "J1", "J1:1", "wrong_state", submitted=1)
@@ -95,10 +91,9 @@ def test_after_a_failure_the_token_of_a_job_that_waits_for_its_retry_is_over(
 
 
 @every_call
-def test_after_an_expiry_the_reason_says_so_until_somebody_polls(
+def test_an_expired_token_is_refused_as_lease_expired_until_the_next_poll(
     queue: JobQueue, clock: ManualClock, call
 ) -> None:
-    """The holder of the latest lease learns that it was too slow; then, that it has a successor."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(5000)
@@ -111,8 +106,9 @@ def test_after_an_expiry_the_reason_says_so_until_somebody_polls(
 
 
 @every_call
-def test_an_expired_last_attempt_is_refused_as_expired(one_try: JobQueue, clock: ManualClock, call) -> None:
-    """Dead or redriven, the job still knows that its latest lease ran out."""
+def test_an_expired_token_is_still_refused_as_lease_expired_after_a_redrive_or_cancel(
+    one_try: JobQueue, clock: ManualClock, call
+) -> None:
     one_try.submit("mail")
     polled(one_try, lease_millis=1000)
     clock.advance_to(1000)
@@ -124,11 +120,10 @@ def test_an_expired_last_attempt_is_refused_as_expired(one_try: JobQueue, clock:
 
 
 @every_call
-@pytest.mark.not_over_http("over HTTP the exact repeat of a completion is answered once more")
-def test_an_old_token_stays_stale_when_its_successor_has_finished(
+@pytest.mark.not_over_http("over HTTP an exact repeat of a completion succeeds")
+def test_an_old_token_stays_stale_after_a_later_attempt_succeeds(
     queue: JobQueue, clock: ManualClock, call
 ) -> None:
-    """After a success the zombie of an earlier attempt learns that there was a later lease."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(2000)
@@ -138,8 +133,7 @@ def test_an_old_token_stays_stale_when_its_successor_has_finished(
 
 
 @every_call
-def test_an_unknown_job_is_unknown_whatever_the_token(queue: JobQueue, call) -> None:
-    """The id is looked up before the token is."""
+def test_the_job_id_is_checked_before_the_token(queue: JobQueue, call) -> None:
     queue.submit("mail")
     token = polled(queue).token
     with pytest.raises(UnknownJobError):
@@ -147,8 +141,9 @@ def test_an_unknown_job_is_unknown_whatever_the_token(queue: JobQueue, call) -> 
 
 
 @pytest.mark.parametrize("name", REPORTS)
-def test_a_refusal_says_what_was_asked_found_and_right(queue: JobQueue, clock: ManualClock, name: str) -> None:
-    """The message names the call, the job, the stale token, the current lease, its holder and its end."""
+def test_a_stale_token_error_names_the_call_the_token_and_the_current_lease(
+    queue: JobQueue, clock: ManualClock, name: str
+) -> None:
     queue.submit("mail")
     polled(queue, "worker-a", 1000)
     clock.advance_to(2000)
@@ -160,16 +155,14 @@ def test_a_refusal_says_what_was_asked_found_and_right(queue: JobQueue, clock: M
 
 
 @pytest.mark.parametrize("status", ["PENDING", "SUCCEEDED", "DEAD", "CANCELLED"])
-@pytest.mark.not_over_http("over HTTP the exact repeat of a completion is answered once more")
-def test_a_refusal_on_a_job_that_does_not_run_names_its_state(one_try: JobQueue, status: str) -> None:
-    """The message says in which state the job was found."""
+@pytest.mark.not_over_http("over HTTP an exact repeat of a completion succeeds")
+def test_a_refused_report_names_the_state_of_a_job_that_is_not_running(one_try: JobQueue, status: str) -> None:
     submit_as(one_try, status)
     with pytest.raises(IllegalStateError, match=status):
         one_try.complete("J1", "J1:1")
 
 
 def test_a_refused_call_uses_up_no_generation(make_queue: Callable[..., JobQueue], clock: ManualClock) -> None:
-    """The next token after any number of refusals is the next number."""
     queue = make_queue(clock, RetryPolicy(3, 0, 0))
     queue.submit("mail")
     lease = polled(queue)

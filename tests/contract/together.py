@@ -1,4 +1,4 @@
-"""Threads that start at one moment, and threads that meet at an exact step."""
+"""Helpers that start threads at the same time, or interrupt a call at an exact step."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 def run_together(threads: int, work: Callable[[int], Any], timeout: float = PATIENCE) -> list[Any]:
     """Run `work(0)`, `work(1)`, ... in threads that meet at a barrier first, and return their results.
 
-    The threads are daemons and are waited for with a limit, so that a deadlock fails the test, not the run.
+    The threads are daemons and are joined with a timeout, so that a deadlock fails the test, not the run.
 
     Raises:
         AssertionError: a thread is still running after `timeout` seconds.
@@ -53,18 +53,18 @@ def run_interrupted(
     since: Callable[[], Any] = lambda: True,
     patience: float = 0.01,
 ) -> list[Any] | None:
-    """Run `work`, and when it is at its n-th step, `intruder` in another thread; return what both returned.
+    """Pause `work` at the given step, run `intruder` in another thread, and return both results.
 
-    Trying step 1, 2, 3, ... until None is returned meets every place where a thread switch could matter, which
-    luck would not. If the intruder has to wait for `work` (that is what a lock is for), work goes on meanwhile.
+    Trying step 1, 2, 3, ... until None is returned forces a thread switch at every step, which a stress
+    test can't promise. If the intruder blocks on a lock that `work` holds, `work` continues.
 
     Args:
         step: which step, counted from 1.
         work: what this thread does.
         intruder: what the other thread does.
-        by: "line" counts lines, "opcode" the smaller steps that a line consists of.
+        by: "line" counts lines, "opcode" bytecode instructions.
         since: steps count once this is true.
-        patience: for how many seconds an intruder may run before it is taken to wait.
+        patience: seconds after which the intruder is assumed to be blocked.
 
     Returns:
         The two results, or None if `work` has fewer steps; then the intruder has not run.
@@ -98,7 +98,10 @@ def run_interrupted(
 
 
 def is_struck(step: int, work: Callable[[], Any]) -> bool:
-    """Run `work`, and let Ctrl-C strike at its n-th step within the kit; return False if it has fewer steps."""
+    """Run `work`, and raise KeyboardInterrupt at bytecode instruction number `step` inside `jobqueue`.
+
+    Return whether it was interrupted, which is False if it has fewer instructions.
+    """
     steps_left = step
 
     def trace(frame, what: str, _arg: object):
