@@ -108,7 +108,7 @@ def pytest_report_collectionfinish(config: pytest.Config, items: list[pytest.Ite
     if config.getoption("markexpr") != "long":
         return []
     cases = Counter((item.nodeid.partition("[")[0], _rule(item)) for item in items)
-    return [f"{count} x {test}: {rule}" for (test, rule), count in cases.items()]
+    return [f"{count} x {test}: {rule}".removesuffix(": ") for (test, rule), count in cases.items()]
 
 
 def _rule(item: pytest.Item) -> str:

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from exercises.grader.judging import runner
+from exercises.grader.judging.copies import is_copy
 from exercises.grader.judging.misconceptions import edited
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
 
@@ -46,7 +47,9 @@ def test_a_trace_says_that_a_global_survives_from_other_runs():
 
 
 def test_a_returned_error_is_shown_as_the_learner_wrote_it():
-    assert "StaleTokenError('late')" in report_on(("return job_id", "return StaleTokenError('late')"))
+    report = report_on(("return job_id", "return StaleTokenError('late')"))
+    assert "StaleTokenError('late')" in report
+    assert "write raise" in report
 
 
 @pytest.mark.parametrize("statement", ["raise MemoryError", "return job_idd", "return 7"])
@@ -55,3 +58,19 @@ def test_a_failure_without_a_diagnosis_has_its_rule_its_line_and_the_debugger(st
     assert f"In the check: {EXERCISE.checks[0].promise}" in report
     assert statement in report
     assert DEBUGGER in report
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_same"),
+    [
+        ("guard", "lock", True),
+        ("first", "best", True),
+        ("jobs", "rows", True),
+        ("RLock", "Lock", False),
+        ("min", "max", False),
+        ("popleft", "pop", False),
+    ],
+)
+def test_a_copy_can_rename_its_own_names_but_not_pythons(old, new, is_same):
+    original = "def first(self, jobs):\n    self.guard = threading.RLock()\n    return min(jobs.popleft())"
+    assert is_copy(original.replace(old, new), [original]) is is_same

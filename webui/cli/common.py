@@ -63,13 +63,24 @@ def warn(text: str | None) -> None:
 def named_or_last(name: str | None) -> Exercise:
     """Return the exercise of this name; without a name, the one that the learner worked on last."""
     if name is not None:
-        exercise = find(name)
+        exercise = _find_by_name_or_file(name)
         _refuse_another_file(name, exercise)
         return exercise
     last = Progress.read(workplace()).last
     if last is None:
         raise ExerciseError("Which exercise? `jobkit list` shows all, `jobkit start` begins the first.")
     return find(last)
+
+
+def _find_by_name_or_file(name: str) -> Exercise:
+    try:
+        return find(name)
+    except ExerciseError as error:
+        if Path(name).suffix == ".py" and Path(name).is_file():
+            raise ExerciseError(
+                f"{error}\nOnly the file that `jobkit start` wrote counts as your answer."
+            ) from error
+        raise
 
 
 def _refuse_another_file(name: str, exercise: Exercise) -> None:

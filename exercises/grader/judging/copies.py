@@ -1,11 +1,12 @@
 """Recognises a copy of some Python code, even with other names, comments, docstrings and type hints.
 
-Code is reduced to its *shape*: a dump of its syntax tree, in which names are numbered in order of appearance.
+Code is reduced to its *shape*: a dump of its syntax tree, in which its own names are numbered in order of
+appearance. Python's names stay, since `max` is no other name for `min`.
 Two texts with the same shape are copies of each other.
 """
 
 import ast
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from exercises.grader.judging.syntax import UNREADABLE, parse
 
@@ -34,20 +35,36 @@ def shape_of(source: str) -> str | None:
     False
     """
     try:
-        return ast.dump(_Normaliser().visit(parse(source)))
+        tree = parse(source)
+        return ast.dump(_Normaliser(set(_own_names(tree))).visit(tree))
     except UNREADABLE:
         return None
+
+
+def _own_names(tree: ast.Module) -> Iterator[str]:
+    """Yield each name that the code defines or assigns, and that its author could therefore choose."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.Name(id=name, ctx=ast.Store()) | ast.Attribute(attr=name, ctx=ast.Store()):
+                yield name
+            case ast.arg(arg=name) | ast.alias(asname=str(name)):
+                yield name
+            case ast.alias():
+                continue
+            case _ if isinstance(defined := getattr(node, "name", None), str):  # def, class, `except ... as`
+                yield defined
 
 
 class _Normaliser(ast.NodeTransformer):
     """Replaces names with numbers, and removes docstrings and type hints."""
 
-    def __init__(self) -> None:
+    def __init__(self, own_names: set[str]) -> None:
+        self._own_names = own_names
         self._numbered: dict[str, str] = {}
 
     def generic_visit(self, node: ast.AST) -> ast.AST:
         for field, value in ast.iter_fields(node):
-            if field in NAME_FIELDS and isinstance(value, str):
+            if field in NAME_FIELDS and isinstance(value, str) and value in self._own_names:
                 setattr(node, field, self._numbered.setdefault(value, f"n{len(self._numbered)}"))
             elif field in TYPE_HINT_FIELDS:
                 # An annotated assignment can't be without an annotation.

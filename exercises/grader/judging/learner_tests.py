@@ -124,6 +124,7 @@ class Trials:
         self._case.retell(_trace_of(shown.test, shown.queue.asked))
         if shown.end is End.STOPPED:
             raise _stop_for(shown)
+        self._case.here = len(self._case.trace) - 1  # the test has raised at its line, and not returned
         others = sorted({outcome.test for outcome in not_passed} - {shown.test})
         also = f"; so does {', '.join(others)}" if others else ""
         expected = f"{shown.test} passes, because this queue keeps every rule"

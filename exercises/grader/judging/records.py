@@ -114,6 +114,13 @@ class CheckResult:
         return self.hidden and not self.expected
 
     @property
+    def purpose(self) -> str:
+        """What a failed check is about. A script can fail before it gets to that, or for another reason."""
+        if self.here is None and self.trace and not self.schedule:
+            return f"{self.about} But a slip in any of its calls can fail it too."
+        return self.about
+
+    @property
     def has_returned(self) -> bool:
         """Whether `line` is only where the last call returned, so that the mistake can be anywhere."""
         is_plain_script = bool(self.trace) and self.here is None and not self.schedule
@@ -215,6 +222,8 @@ class Result:
             found.append(f"In the check: {check.promise}")
         if check.expected:
             found.append(f"expected {check.expected}, got {check.got}")
+        if check.note and not check.schedule:
+            found.append(check.note)
         if self.diagnosis and self.diagnosis.is_proved:
             line = self.diagnosis.repaired[0].line
             found.append(f"your line {self.path}:{line.number}: {line.text}")
@@ -222,7 +231,7 @@ class Result:
             label = "returned at" if check.has_returned else "your line"
             found.append(f"{label} {self.path}:{check.line.number}: {check.line.text}")
         if check.expected and check.how != How.CRASHED:
-            found.append(f"What the check is about: {check.about}")
+            found.append(f"What the check is about: {check.purpose}")
         return tuple(found)
 
     def named(self, verdict: Verdict) -> list[str]:

@@ -4,6 +4,7 @@ A diagnosis is *proved* if repairing the answer made the check pass, and only th
 other comes from a likeness of failed checks, which many slips share, and is offered as a common cause.
 """
 
+import re
 from dataclasses import dataclass, replace
 from textwrap import shorten
 
@@ -26,6 +27,7 @@ _ADVICE: dict[str, str] = {
     "nothing imported": "Does your job insert the rows, and commit?",
     "not committed": "What isn't committed is rolled back. Does your job insert the rows, and commit?",
 }
+_RETURNED_ERROR = "That line returns an error as an ordinary value. To refuse a call, write raise."
 _NO_INPUT = "Nobody can answer input() during a check, so remove that call."
 
 
@@ -70,7 +72,7 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
     if not _breaks_its_promise(check):
         return explanation
     lead = "This matches no single known mistake. What the check is about:"
-    return replace(explanation, lead=lead, details=(check.about,))
+    return replace(explanation, lead=lead, details=(check.purpose,))
 
 
 def way_on(result: Result, exercise: Exercise) -> list[str]:
@@ -152,6 +154,8 @@ def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanati
 def _advice_on(check: CheckResult) -> str:
     if EOFError.__name__ in check.got + check.reason:
         return _NO_INPUT
+    if check.has_returned and check.line and re.match(r"return \w+Error\b", check.line.text):
+        return _RETURNED_ERROR
     kind, _, _circumstance = check.how.partition(", ")
     return _ADVICE.get(kind, "")
 
