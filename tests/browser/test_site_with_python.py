@@ -253,6 +253,11 @@ def test_a_student_with_only_the_link_passes_ex01(visitor, top, width, height):
         output.get_by_role("link", name="Course map").click()
     expect(opened.value.locator("a.item.done")).to_have_attribute("href", "exercises/ex01.html")
 
+    page = opened.value
+    page.goto(f"{top}/exercises/ex18.html")
+    tabs = open_notebook(page).locator("#jp-main-dock-panel .lm-TabBar-tabLabel")
+    expect(tabs).to_have_text(["ex18_your_own_queue.ipynb"])
+
 
 def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(visitor, top):
     page = visitor

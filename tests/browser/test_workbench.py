@@ -26,6 +26,7 @@ def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own
     page.goto(f"{own_site}/build")
     page.get_by_role("button", name="Create my file").click()
     expect(caption).to_contain_text("Your submit is still to write")
+    expect(caption).to_contain_text("Open answers/ex18_your_own_queue.py in your editor")
 
     answer.write_text(after_task(1), encoding="utf-8")
     page.get_by_role("link", name="Next task").click()

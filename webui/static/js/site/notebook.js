@@ -4,6 +4,14 @@ import "./visitor.js";
 
 const NARROW = matchMedia("(max-width: 760px)");
 
+// Each link gets a workspace of its own. The default one would reopen every earlier notebook over this one, each with a kernel.
+const address = new URL(location.href);
+const linked = address.searchParams.get("path");
+if (linked && !address.searchParams.has("workspace")) {
+  address.searchParams.set("workspace", linked.replace(/\W/g, "_"));
+  history.replaceState(null, "", address);
+}
+
 function fitSides(shell) {
   for (const side of ["left", "right"]) {
     if (shell.isSideTabBarVisible(side) === NARROW.matches) shell.toggleSideTabBarVisibility(side);
@@ -20,4 +28,5 @@ new MutationObserver(async (_, observer) => {
   app.shell.layoutModified.connect(() => NARROW.matches && !app.shell.leftCollapsed && app.shell.collapseLeft());
   NARROW.addEventListener("change", () => fitSides(app.shell));
   fitSides(app.shell);
+  if (linked) app.commands.execute("docmanager:open", { path: linked }); // in front of those that were opened from it
 }).observe(document.body, { childList: true, subtree: true });

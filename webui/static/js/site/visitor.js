@@ -114,7 +114,7 @@ function keepWorld({ elements }) {
 function show() {
   showMarks();
   if (find("#passed") && isDone(location.href)) showPassed(find("#passed"));
-  if (find(".listed") && isDone(find("#begin a").href)) showNextInList(find("#begin a"));
+  if (find(".listed .done")) showNextInList(find("#begin a"));
   if (find("#paths") && find(".onward, .continue")) showContinue(JSON.parse(find("#paths").textContent));
 }
 
