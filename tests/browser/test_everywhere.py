@@ -311,7 +311,8 @@ def test_the_board_is_whole_without_scripts(plain: Page, site: str) -> None:
     plain.get_by_label("Type", exact=True).fill("fax")
     plain.get_by_role("button", name="Submit").click()
     expect(plain.locator("#narrator")).to_contain_text("(fax)")
-    expect(plain.locator("button:visible")).to_have_count(0)
+    plain.locator("button:visible").click()  # only More is left, which needs no script
+    expect(plain.get_by_role("link", name="Load lab")).to_be_visible()
 
 
 def test_a_board_behind_a_proxy_plays(page: Page) -> None:

@@ -35,7 +35,7 @@ def server() -> dict[str, Any]:
         # Forward the whole path. A proxy that strips the prefix adds it to each redirect, and ours have it
         # already.
         "absolute_url": True,
-        "timeout": 20,
+        "timeout": 90,  # seconds; on a busy machine, the board can take more than 20 to start
         "new_browser_tab": False,
         "launcher_entry": {"title": "jobkit home", "icon_path": str(icon)},
     }
