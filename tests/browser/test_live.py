@@ -321,7 +321,7 @@ def test_everything_can_be_done_without_scripts(plain: Page, live: LiveSite) -> 
     plain.get_by_role("button", name="Redrive J1").click()
     expect(notice).to_have_text("J1 is redriven, with a new set of attempts.")
     assert live.store.view("J1").status == "PENDING"
-    loose = plain.locator("button:visible:not(form button)")
+    loose = plain.locator("button:visible:not(form button, [popovertarget])")
     expect(loose).to_have_count(0)
 
 
