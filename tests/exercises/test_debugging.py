@@ -99,6 +99,11 @@ def test_a_job_stops_in_each_attempt_of_the_failing_run():
     assert "The check fails" in said
 
 
+def test_a_job_with_an_endless_loop_stops_at_its_start():
+    answer = "def charge_order(order, bank, db, mail):\n    while order:\n        pass\n"
+    assert ")charge_order()\n" in debug("ex14", answer, "quit")
+
+
 @pytest.mark.parametrize(
     ("short", "mistake", "advice"),
     [

@@ -19,6 +19,7 @@ ON_THE_CLASS = [
     ("        self._jobs: dict[str, _Job] = {}\n", ""),
     ("    def __init__", "    _jobs = {}\n\n    def __init__"),
 ]
+POLLS_LOCK = "self.lock:\n            now = self._expire_due()\n            ready"
 LEASE = "lease_until = now + lease_millis"
 
 
@@ -36,6 +37,7 @@ def named(short, *edits, file="solution.py"):
     [
         ("ex03", [BY_IDENTITY], "compared_with_is"),
         ("ex17", [BY_IDENTITY], "compared_with_is"),
+        ("ex18", [(POLLS_LOCK, POLLS_LOCK.replace("self.lock", "threading.Lock()"))], "new_lock_in_a_with"),
         ("ex02", ON_THE_CLASS, "shared_by_the_class"),
         ("ex03", ON_THE_CLASS, "shared_by_the_class"),
         ("ex17", ON_THE_CLASS, "shared_by_the_class"),
@@ -111,3 +113,19 @@ def test_a_file_without_now_is_never_told_about_now(code, is_told):
 @pytest.mark.parametrize("line", ["buckets[end // 1000].append(job)", "buckets.setdefault(end // 1000, [])"])
 def test_a_bucket_for_each_second_is_no_rounded_time(line):
     assert list(repaired(line, REPAIRS)) == []
+
+
+def test_a_repeated_container_is_repaired_and_a_repeated_number_is_not():
+    source = "a = dict.fromkeys('HNL', [])\nb = [deque()] * 3\nc = dict.fromkeys('HNL', 0)"
+    right = "a = {key: [] for key in 'HNL'}\nb = [deque() for _ in range(3)]\nc = dict.fromkeys('HNL', 0)"
+    assert dict(repaired(source, REPAIRS)) == {"one_container_repeated": right}
+
+
+def test_a_learners_test_that_compares_with_is_gets_its_line_repaired():
+    source = b"""
+def test_pending(make_queue):
+    queue, clock = make_queue()
+    assert queue.view(queue.submit("mail")).status is "PENDING"
+"""
+    result = runner.run(patient(find("ex13")), source, Path("answer.py"), seed=1)
+    assert result.diagnosis.repaired[0].repaired.endswith("== 'PENDING'")

@@ -6,6 +6,7 @@ script run silently, and their breakpoints are ignored.
 
 import io
 import sys
+from bdb import BdbQuit
 from collections.abc import Callable
 from contextlib import redirect_stdout
 from typing import Any
@@ -84,7 +85,13 @@ class _Stops:
 
     def wrap(self, function: Function) -> Function:
         """Return the function. In the step to stop at, it's wrapped so that the debugger stops before it."""
-        if not self.is_in_script or self._step_index != self._plan.stop_at:
+        if self._debugger.has_quit:
+            raise BdbQuit  # the crash test retries a job, and nothing would end an endless one
+        stop_at = self._plan.stop_at
+        if not self.is_in_script or stop_at is None or self._step_index < stop_at:
+            return function
+        # A dry run in another process lists a crash test as one step. Here, each run of the job follows it.
+        if self._step_index > stop_at and not self._plan.is_job:
             return function
 
         def stop_and_call(*args: Any, **options: Any) -> Any:

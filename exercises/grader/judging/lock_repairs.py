@@ -1,10 +1,10 @@
-"""The repair for a class in which some methods lack the lock that the others take.
+"""The repairs for a class in which some methods lack the lock that the others take.
 
 A method's *guard* is the text by which it takes its lock: "with self._lock" for a block, or "@locked" for a
 decorator.
 
 A repair changes a copy of a learner's code (the *answer*). If a failed check passes afterwards, the report can
-name that mistake. So a repair that guesses wrong only fails to help. `repairs.py` calls `lock_every_method`.
+name that mistake. So a repair that guesses wrong only fails to help. `repairs.py` lists them.
 """
 
 import ast
@@ -20,6 +20,16 @@ def lock_every_method(tree: ast.Module) -> None:
     classes = [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]
     for class_node in classes:
         _lock_methods([node for node in class_node.body if isinstance(node, ast.FunctionDef)])
+
+
+def share_one_lock(tree: ast.Module) -> None:
+    """Replace the new lock in each `with threading.Lock():` with the one that other methods take."""
+    items = [node for node in ast.walk(tree) if isinstance(node, ast.withitem)]
+    kept_locks = [item.context_expr for item in items if not isinstance(item.context_expr, ast.Call)]
+    for item in items:
+        match item.context_expr:
+            case ast.Call(func=made) if kept_locks and last_name(made) in {"Lock", "RLock"}:
+                item.context_expr = kept_locks[0]
 
 
 def _lock_methods(methods: list[ast.FunctionDef]) -> None:

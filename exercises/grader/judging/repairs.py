@@ -8,9 +8,16 @@ import ast
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from exercises.grader.judging.lock_repairs import lock_every_method
+from exercises.grader.judging.lock_repairs import lock_every_method, share_one_lock
 from exercises.grader.judging.order_repairs import LoopOverTheFront, insert_in_order, mend_heaps
-from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE, last_name, parse, with_inserted
+from exercises.grader.judging.syntax import (
+    FUNCTIONS,
+    UNREADABLE,
+    last_name,
+    parse,
+    parse_expression,
+    with_inserted,
+)
 from exercises.grader.judging.time_repairs import keep_millis_as_floats, keep_millis_as_fractions
 
 CONTAINERS = {"dict", "list", "set", "deque", "defaultdict", "OrderedDict", "Counter"}
@@ -114,6 +121,18 @@ def _unshare_defaults(tree: ast.Module) -> None:
                 function.body[:0] = parse(f"{name} = {name} or {ast.unparse(default)}").body
 
 
+class _UnshareRepeated(ast.NodeTransformer):
+    """Gives each entry its own container, where `dict.fromkeys(keys, [])` or `[[]] * 3` repeats one."""
+
+    def generic_visit(self, node: ast.AST) -> ast.AST:
+        match node:
+            case ast.Call(ast.Attribute(attr="fromkeys"), [keys, value]) if _is_container(value):
+                return parse_expression(f"{{key: {ast.unparse(value)} for key in {ast.unparse(keys)}}}")
+            case ast.BinOp(ast.List([value]), ast.Mult(), count) if _is_container(value):
+                return parse_expression(f"[{ast.unparse(value)} for _ in range({ast.unparse(count)})]")
+        return super().generic_visit(node)
+
+
 def _drop_trailing_commas(tree: ast.Module) -> None:
     """Turn `error = "lease expired",` into an assignment of the text. A tuple in parentheses is meant."""
     for node in ast.walk(tree):
@@ -141,14 +160,17 @@ def _access_through_self(class_node: ast.ClassDef, names: set[str]) -> None:
             node.value = ast.Name("self")
 
 
+# For an answer that consists of tests. The other repairs are about a queue's code.
+TEST_REPAIRS = (Repair("compared_with_is", _compare_by_value),)
 # They are tried in this order, and the first that helps is reported.
 REPAIRS = (
-    Repair("compared_with_is", _compare_by_value),
+    *TEST_REPAIRS,
     Repair("compared_and_not_assigned", _AssignInsteadOfComparing().visit),
     Repair("statement_without_effect", _RaiseAndCall().visit),
     Repair("caret_for_a_power", lambda _: None, edit=_with_powers),
     Repair("shared_by_the_class", _unshare_class_containers, is_model=False),
     Repair("shared_default", _unshare_defaults, is_model=False),
+    Repair("one_container_repeated", _UnshareRepeated().visit),
     Repair("trailing_comma", _drop_trailing_commas),
     Repair("cut_to_seconds", keep_millis_as_fractions, is_model=False),
     Repair("cut_to_seconds", keep_millis_as_floats, is_model=False),
@@ -158,4 +180,7 @@ REPAIRS = (
     Repair("one_entry_of_the_front", LoopOverTheFront(of_leases=False).visit),
 )
 # Only for a race that matches no known mistake exactly, since a known mistake has more specific hints.
-LOCK_REPAIRS = (Repair("method_without_lock", lock_every_method, is_model=False),)
+LOCK_REPAIRS = (
+    Repair("method_without_lock", lock_every_method, is_model=False),
+    Repair("new_lock_in_a_with", share_one_lock, is_model=False),
+)
