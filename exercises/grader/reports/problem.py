@@ -45,7 +45,10 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
 
     if room is None:
         return [*above, *story(check, result), *below]
-    trace = _fitted_trace(check, result, room - len(above) - len(below))
+    trace_room = room - len(above) - len(below)
+    if result.diagnosis and result.diagnosis.is_proved:  # its source lines displace blank lines, not steps
+        trace_room += sum(not line.text for line in (*story(check, result), *below))
+    trace = _fitted_trace(check, result, trace_room)
     lines = [*map(_truncate, [*above, *trace]), *below]
     if len(lines) > room:
         lines = [line for line in lines if line.text]
