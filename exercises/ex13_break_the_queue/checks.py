@@ -21,7 +21,7 @@ def one_sound_test(case: Case) -> None:
 
 @check(task=1, points=2, promise="None of your tests fails on the correct queue.")
 def right_queue(case: Case) -> None:
-    """Your tests run on a queue that keeps every rule. A test that fails here demands too much."""
+    """Your tests run on a queue that keeps every rule. One that fails here has a slip, or demands too much."""
     Trials(case, SUBJECTS).demands_passing(FIRST)
 
 

@@ -74,7 +74,7 @@ def test_a_failure_shows_the_shortest_story_with_its_line_and_only_its_own_outpu
 
 def test_a_missing_step_is_not_blamed_on_the_last_call():
     text = find("ex15").text("solution.py").replace("position += len(page)", "position += len(page) + 1")
-    assert "may well be right" in grade("ex15", text).reported_check.note
+    assert "only when the job ends" in grade("ex15", text).reported_check.note
 
 
 @pytest.mark.parametrize(

@@ -43,8 +43,8 @@ def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> s
         return next((f"{name} {cause}" for message, cause in SQL_CAUSES.items() if message in broken.got), "")
     if "FrozenInstanceError" in broken.got:
         return (
-            f"{name} changes a frozen record. A view or a lease is a copy for the caller, and can't change. "
-            "Keep each job in a class of your own, and make the view from that."
+            f"{name} changes a frozen record. Make a changed copy with dataclasses.replace, "
+            "or keep what changes in a class of your own, and make the record from that."
         )
     if "NoneType" in broken.got:
         for callee in _calls_with_used_results(lines, line.number):

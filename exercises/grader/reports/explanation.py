@@ -76,14 +76,19 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
 
 
 def way_on(result: Result, exercise: Exercise) -> list[str]:
-    """Return what `jobkit hint` says when no hint is left. It's empty for a task that isn't begun."""
+    """Return what `jobkit hint` says when no hint is left. It's empty for a stub or a proved mistake."""
     check = result.reported_check
-    if check is None:
+    if check is None or (result.diagnosis and result.diagnosis.is_proved):
         return []
     if check.how == How.STUB_LEFT:
         return ["Once that line is gone, the checks can judge the rest."]
     explanation = explain(check, result, exercise)
     return list(filter(None, [_advice_on(check), explanation.debugging]))
+
+
+def if_already_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
+    """Return a way on for a task that only seems not begun: a slip can behave like missing code."""
+    return f"Written already? {_debugging(replace(check, verdict=Verdict.FAIL), result, exercise)}"
 
 
 def named_cause(title: str, *, is_proved: bool) -> str:

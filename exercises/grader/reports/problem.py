@@ -10,7 +10,7 @@ from dataclasses import replace
 from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import CheckResult, How, Result, Verdict
 from exercises.grader.lines import WIDTH, Line, wrapped
-from exercises.grader.reports.explanation import Explanation, explain
+from exercises.grader.reports.explanation import Explanation, explain, if_already_written
 from exercises.grader.reports.hints import hint_line
 from exercises.grader.reports.trace import HERE, folded, own_line, story
 
@@ -33,7 +33,7 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
         if not check.trace:  # it reached a stub, whose location says enough
             location = list(own_line(check.line, result.path))[:1]
             return [*above, *location, *first_step]
-        below = [Line(), *first_step] if hints else []
+        below = [Line(), *first_step, *_indented(if_already_written(check, result, exercise))] if hints else []
     else:
         explanation = explain(check, result, exercise, hints=hints)
         above = [*wrapped(explanation.headline, "bad"), *wrapped(explanation.rule, "quiet")]
