@@ -159,12 +159,10 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
 
     if has_written_ahead or not exercise.task_by_task:
         yield from checked.report(commands=commands)
-        return
-
-    failed = checked.result.reported_check
-    if failed and failed.trace:  # no stub was reached, so nothing shows whether the task is written
-        yield Line(f"If you have written task {number} already, check again to see what fails.", "quiet")
-    if commands:
+    elif commands:
+        failed = checked.result.reported_check
+        if failed and failed.trace:  # no stub was reached, so nothing shows whether the task is written
+            yield Line(f"If you have written task {number} already, check again to see what fails.", "quiet")
         yield Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")
         if checked.hints:
             yield Line(f"For a first step: jobkit hint {exercise.as_argument}")

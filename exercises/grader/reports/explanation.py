@@ -76,7 +76,7 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
 
 
 def way_on(result: Result, exercise: Exercise) -> list[str]:
-    """Return what `jobkit hint` says when no hint is left. It's empty for a stub or a proved mistake."""
+    """Return what `jobkit hint` says after the last hint; nothing for an unbegun task or a proved mistake."""
     check = result.reported_check
     if check is None or (result.diagnosis and result.diagnosis.is_proved):
         return []
