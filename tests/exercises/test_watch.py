@@ -137,8 +137,9 @@ def test_when_all_is_right_the_next_exercise_begins(
     """For a yes its starter is written and watched; when none is left, that is the end."""
     following = replace(EXERCISE, folder=EXERCISE.folder.with_name("ex03_tokens"), title="Another")
     looked: list[str] = []
-    goals = iter([following, None])
-    monkeypatch.setattr(Progress, "next_open", lambda *_: next(goals))
+    goals = iter([following.id, None])
+    monkeypatch.setattr(Progress, "next_open_id", lambda *_: next(goals))
+    monkeypatch.setattr("webui.cli.watch.find", lambda _: following)
 
     def scene(path: Path) -> Iterator[None]:
         looked.append(path.name)

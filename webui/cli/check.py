@@ -12,12 +12,13 @@ from contextlib import suppress
 
 import click
 
+from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, workplace
 from exercises.grader.judging.catalogue import Exercise, option_for
 from exercises.grader.judging.records import WITHOUT_END, Result, Verdict
 from exercises.grader.lines import Line
-from exercises.grader.progress.outlook import after_pass
+from exercises.grader.progress.outlook import after_pass, lesson_before_task
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview, report, tasks
 from exercises.grader.reports.feedback import Feedback
@@ -163,6 +164,8 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
         failed = checked.result.reported_check
         if failed and failed.trace:  # no stub was reached, so nothing shows whether the task is written
             yield Line(f"If you have written task {number} already, check again to see what fails.", "quiet")
+        if exercise.id == OWN_QUEUE_ID and (lesson := lesson_before_task(checked.progress, number)):
+            yield Line(f"Your next lesson is {lesson.number}, “{lesson.title}”: jobkit lab")
         yield Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")
         if checked.hints:
             yield Line(f"For a first step: jobkit hint {exercise.as_argument}")

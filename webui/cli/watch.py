@@ -5,10 +5,10 @@ from pathlib import Path
 
 import click
 
-from exercises.course import idea_of
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile, workplace
-from exercises.grader.judging.catalogue import Exercise, catalogue
+from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.lines import Line
+from exercises.grader.progress.outlook import after_pass
 from exercises.grader.progress.progress_file import Progress
 from webui.cli.check import check_and_save, show_report
 from webui.cli.common import (
@@ -108,14 +108,14 @@ def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
 
 def _offer_next(done: Exercise) -> Exercise | None:
     """Offer the next unfinished exercise, and start and return it; None if there is none, or on "no"."""
-    progress = Progress.read(workplace())
-    exercises = catalogue()
-    following = progress.next_open(exercises, done)
+    offer = after_pass(Progress.read(workplace()), done)
     say()
-    if following is None:
-        show([Line(progress.closing_words([exercise.id for exercise in exercises]), "good")])
+    if not offer.exercise:
+        show([Line(offer.closing_words, "good")])
         return None
-    _mention_lesson(progress, following)
+    following = find(offer.exercise)
+    if lesson := offer.lesson:
+        say(f"Before {following.short} comes lesson {lesson.number}, {lesson.title}: jobkit lab")
     try:
         goes_on = click.confirm(f"Go on with {following.short}, {following.title}?", default=True)
     except click.Abort:  # Ctrl-C, or nobody is there to answer
@@ -126,10 +126,3 @@ def _offer_next(done: Exercise) -> Exercise | None:
         return None
     say(f"Watching {begin(following).path} now.")
     return following
-
-
-def _mention_lesson(progress: Progress, exercise: Exercise) -> None:
-    """Print the lesson that an exercise builds on, unless the learner has finished it."""
-    idea = idea_of(exercise.short)
-    if idea and idea.number not in progress.course.finished:
-        say(f"Before {exercise.short} comes lesson {idea.number}, {idea.title}: jobkit lab")

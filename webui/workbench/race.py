@@ -10,11 +10,11 @@ from typing import NamedTuple
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check_loop import run_checks
-from exercises.grader.judging.records import WITHOUT_END, CheckResult, Result, Verdict
+from exercises.grader.judging.records import WITHOUT_END, CheckResult, How, Result, Verdict
 from exercises.grader.judging.runner import with_only
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.workspace import host
-from exercises.grader.races.two_column_trace import WIDTH
+from exercises.grader.races.two_column_trace import AFTERWARDS, COLUMN_HEAD, WIDTH
 from exercises.grader.reports.trace import DIVIDER
 from webui.workbench.world import Caption, Frame
 
@@ -58,7 +58,7 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
         ending = Caption(
             "Only one thread got the job.", "The check found no race in any run that it tried.", "ok"
         )
-    elif check.expected.endswith("no error"):  # the check's promise can still hold
+    elif check.expected.endswith(How.NO_ERROR):  # the check's promise can still hold
         is_race = any(row.is_switch for row in rows)
         ending = Caption(
             "The race made your code raise an error." if is_race else "Your code raised an error.",
@@ -109,9 +109,9 @@ def _rows_of(check: CheckResult, source: str) -> tuple[tuple[str, ...], tuple[Ra
     rows = []
     for row in check.trace:
         text = row.strip()
-        if text.startswith("worker "):
-            threads = tuple(text.split()[1::2])
-        elif not threads or text.startswith((DIVIDER, "then: ")):
+        if text.startswith(COLUMN_HEAD):
+            threads = tuple(text.replace(COLUMN_HEAD, "").split())
+        elif not threads or text.startswith((DIVIDER, AFTERWARDS)):
             rows.append(RaceRow("", text.strip("- ").replace("->", "→"), is_switch=text.startswith(DIVIDER)))
         else:
             indent = len(row) - len(row.lstrip())

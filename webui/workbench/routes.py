@@ -11,11 +11,12 @@ from typing import NamedTuple
 from flask import Blueprint, abort, current_app, render_template, request
 from markupsafe import Markup
 
-from exercises.course import OWN_QUEUE_ID, Idea, idea_for_task
+from exercises.course import OWN_QUEUE_ID, idea_for_task
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
 from exercises.grader.judging.records import Verdict
+from exercises.grader.progress.outlook import lesson_before_task
 from exercises.grader.reports import tasks
 from jobqueue import JobView
 from jobqueue.display.markup import excerpt
@@ -94,7 +95,7 @@ def _render(template: str, revision: Revision | None, problem: str = "") -> str:
         task=exercise.tasks[task - 1],
         text=_text_of(task),
         idea=idea_for_task(task),
-        next_lesson=_lesson_after(task),
+        next_lesson=lesson_before_task(learner.progress(), task + 1) if task < len(exercise.tasks) else None,
         file=_file(),
         has_file=revision is not None or _file().path.exists(),
         problem=problem,
@@ -144,15 +145,6 @@ def _task() -> int:
     if request.args["task"] not in numbers:
         abort(404, f"There is no such task. They are numbered from 1 to {len(numbers)}.")
     return numbers[request.args["task"]]
-
-
-def _lesson_after(task: int) -> Idea | None:
-    """Return the next task's lesson, if the learner has finished this task's lesson but not that one."""
-    if task == len(_exercise().tasks):
-        return None
-    finished = learner.progress().course.finished
-    following = idea_for_task(task + 1)
-    return following if idea_for_task(task).number in finished and following.number not in finished else None
 
 
 def _file() -> AnswerFile:

@@ -1,7 +1,7 @@
 """Tells from an answer's source which tasks the learner has begun.
 
-A *stub* is a function of the starter that raises `NotImplementedError("ex02, task 2: sweep")`. Not every task
-has one, so a learner can have begun a task without leaving a sign here.
+A *stub* is a function of the starter that raises `NotImplementedError("ex02, task 2: sweep")`. A task without
+one can list the names that it `uses`. A learner can have begun any other task without leaving a sign here.
 """
 
 import ast
@@ -9,24 +9,41 @@ import re
 from contextlib import suppress
 
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE, bare_code, lines_of, statements
+from exercises.grader.judging.syntax import (
+    FUNCTIONS,
+    UNREADABLE,
+    bare_code,
+    last_name,
+    lines_of,
+    parse,
+    statements,
+)
 
 STUB = re.compile(r"NotImplementedError\(.ex\d\d, task (\d+): ")
 LEFTOVER = "still raises NotImplementedError. Write its code, if you haven't, and delete that line."
 
 
 def furthest_task_written(exercise: Exercise, source: str) -> int:
-    """Return the highest task in one of whose stubs the answer has code of its own; 0 if there is none."""
+    """Return the highest task whose stub the answer fills, or whose names it uses; 0 if there is none."""
     if not (exercise.folder / "starter.py").is_file():
         return 0
     written = _bodies(source)
-    furthest = 0
+    names = _names_used(source)
+    furthest = max((task.number for task in exercise.tasks if names.intersection(task.uses)), default=0)
     for name, given in _bodies(exercise.text("starter.py")).items():
         stub = STUB.search("\n".join(given))
         added = written.get(name, set()) - given - {"pass"}
         if stub and any(not line.startswith("raise NotImplementedError") for line in added):
             furthest = max(furthest, int(stub[1]))
     return furthest
+
+
+def _names_used(source: str) -> set[str]:
+    """Return the variables and attributes that the code uses. A parameter alone is no use."""
+    try:
+        return {last_name(node) for node in ast.walk(parse(source))}
+    except UNREADABLE:
+        return set()
 
 
 def _bodies(source: str) -> dict[str, set[str]]:

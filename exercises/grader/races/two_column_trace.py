@@ -21,6 +21,8 @@ from exercises.grader.races.race_test import RaceTest, Seen
 
 WIDTH = 94
 COLUMN_GAP = 2
+COLUMN_HEAD = "worker "
+AFTERWARDS = "then: "
 # Of many source lines in a row, only the first and last few are shown, if that leaves out enough.
 FIRST_LINES = 2
 LAST_LINES = 3
@@ -49,7 +51,7 @@ def two_column_trace(
         columns[thread] = _Column(test, seen, source, indent=indent, room=room)
 
     rows = list(_rows_without_column(test, seen, BEFORE))
-    rows.append(Row("".join(f"worker {thread}".ljust(width) for thread in threads).rstrip()))
+    rows.append(Row("".join(f"{COLUMN_HEAD}{thread}".ljust(width) for thread in threads).rstrip()))
     concurrent_events = [event for event in events if event.thread in columns]
     for thread, turn in groupby(concurrent_events, key=lambda event: event.thread):
         rows += columns[thread].rows_of_turn(list(turn))
@@ -64,7 +66,7 @@ def _has_finished(seen: Seen, thread: str) -> bool:
 
 def _rows_without_column(test: RaceTest, seen: Seen, phase: str) -> Iterator[Row]:
     """Yield a row with the result of each call of `BEFORE` or `AFTER`. These calls show no source lines."""
-    prefix = "then: " if phase == AFTER else ""
+    prefix = AFTERWARDS if phase == AFTER else ""
     for index, (call, got) in enumerate(zip(test.all[phase], seen.of(phase), strict=False)):
         if got.kind == "passed over":
             continue

@@ -76,12 +76,15 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
 
 
 def way_on(result: Result, exercise: Exercise) -> list[str]:
-    """Return what `jobkit hint` says after the last hint; nothing for an unbegun task or a proved mistake."""
+    """Return what `jobkit hint` says after the last hint; nothing for a starter's stub or a proved mistake."""
     check = result.reported_check
     if check is None or (result.diagnosis and result.diagnosis.is_proved):
         return []
     if check.how == How.STUB_LEFT:
         return ["Once that line is gone, the checks can judge the rest."]
+    if check.verdict is Verdict.NOT_ATTEMPTED and check.trace:
+        task = next(task for task in exercise.tasks if task.number == check.task)
+        return [f"Task {task.number}. {task.first_step}", if_already_written(check, result, exercise)]
     explanation = explain(check, result, exercise)
     return list(filter(None, [_advice_on(check), explanation.debugging]))
 
@@ -175,7 +178,7 @@ def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:
     if has_terminal and can_step_through(exercise, check):
         return f"Step through it in a terminal: jobkit check {exercise.as_argument} --debug"
     if has_terminal and exercise.kind == "tests":
-        return f"Step through your tests in a terminal: pytest {result.path} -k test_ --trace"
+        return f"To debug, activate jobkit's venv, then: pytest {result.path} -k test_ --trace"
     return _without_a_debugger(check)
 
 
