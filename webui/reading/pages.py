@@ -7,7 +7,6 @@ itself. An `Idea` is a lesson's entry in the course.
 
 import json
 from dataclasses import dataclass, replace
-from functools import cache
 from pathlib import Path
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
@@ -58,7 +57,6 @@ def further_of(scenario: Scenario) -> Further:
     return Further(lesson, scenario.exercise if scenario.exercise in _task_files() else "")
 
 
-@cache
 def _task_files() -> dict[str, Path]:
     """Return each exercise's task.md by its short name, such as "ex03"."""
     return {folder.name.partition("_")[0]: folder / "task.md" for folder in folders()}
