@@ -49,5 +49,5 @@ def _where_it_stops(plan: Plan) -> str:
     if plan.is_job:
         return "It stops at the start of each attempt of your job."
     if plan.check.trace:
-        return 'It stops at the start of the call marked "here".'
+        return 'It stops at the start of the call marked "here". To stop earlier, add breakpoint().'
     return "It stops at the start of its first call."

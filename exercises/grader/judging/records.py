@@ -4,6 +4,9 @@ from dataclasses import asdict, dataclass
 from enum import StrEnum
 from typing import Any
 
+NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
+SEEN_AT_THE_END = "The check sees this only when the job ends, not at one of its calls."
+
 
 class Verdict(StrEnum):
     """How one check ended. An endless loop and unwritten code have their own verdicts, apart from FAIL."""
@@ -116,9 +119,18 @@ class CheckResult:
     @property
     def purpose(self) -> str:
         """What a failed check is about. A script can fail before it gets to that, or for another reason."""
+        if any(step.startswith(NEW_OBJECT) for step in self.trace[1:]):
+            return f"{self.about} That's how it starts; it fails later, after creating another object."
         if self.here is None and self.trace and not self.schedule:
             return f"{self.about} But a slip in any of its calls can fail it too."
         return self.about
+
+    @property
+    def line_label(self) -> str:
+        """What to call `line`. "Your line" would blame a line that has merely run."""
+        if self.note == SEEN_AT_THE_END:
+            return "context"
+        return "returned at" if self.has_returned else "your line"
 
     @property
     def has_returned(self) -> bool:
@@ -228,8 +240,7 @@ class Result:
             line = self.diagnosis.repaired[0].line
             found.append(f"your line {self.path}:{line.number}: {line.text}")
         elif check.line:
-            label = "returned at" if check.has_returned else "your line"
-            found.append(f"{label} {self.path}:{check.line.number}: {check.line.text}")
+            found.append(f"{check.line_label} {self.path}:{check.line.number}: {check.line.text}")
         if check.expected and check.how != How.CRASHED:
             found.append(f"What the check is about: {check.purpose}")
         return tuple(found)

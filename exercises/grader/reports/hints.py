@@ -49,7 +49,7 @@ def _hints_so_far(exercise: Exercise, hints: tuple[str, ...], state: ExercisePro
     for number in range(1, min(state.shown, len(hints)) + 1):
         yield from wrapped(hint_line(number, hints))
     if state.shown == len(hints) and state.way_on:
-        yield Line("If that isn't it, leave that code as it is. What the last check found:", "strong")
+        yield Line("If that isn't it, another slip has the same effect. What the last check found:", "strong")
         yield from _findings(state)
     elif state.shown > len(hints):
         yield Line("Those are all the hints. What the last check found:", "strong")

@@ -12,7 +12,7 @@ from exercises.grader.judging.records import CheckResult, How, Result, Verdict
 from exercises.grader.lines import WIDTH, Line, wrapped
 from exercises.grader.reports.explanation import Explanation, explain, if_already_written
 from exercises.grader.reports.hints import hint_line
-from exercises.grader.reports.trace import HERE, folded, own_line, story
+from exercises.grader.reports.trace import FAULT_OR_NEW_OBJECT, HERE, folded, own_line, story
 
 FEWEST_STEPS = 5  # a trace is never shortened below this
 PRINTED_LINES_IF_SHORTENED = 2
@@ -63,7 +63,9 @@ def _fitted_trace(check: CheckResult, result: Result, room: int) -> list[Line]:
     for most in range(max(len(check.trace), FEWEST_STEPS), FEWEST_STEPS - 1, -1):
         if len(lines) <= room:
             break
-        lines = list(story(check, result, most=most, printed=PRINTED_LINES_IF_SHORTENED))
+        lines = list(
+            story(check, result, most=most, printed=PRINTED_LINES_IF_SHORTENED, keeps=FAULT_OR_NEW_OBJECT)
+        )
     return lines
 
 

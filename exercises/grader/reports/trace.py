@@ -22,7 +22,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from exercises.grader.judging.catalogue import option_for
-from exercises.grader.judging.records import CheckResult, Result, SourceLine
+from exercises.grader.judging.records import NEW_OBJECT, CheckResult, Result, SourceLine
 from exercises.grader.lines import WIDTH, Line, wrapped
 from jobqueue.wording import plural
 
@@ -39,6 +39,7 @@ TIME_PASSES = "time passes"  # from `Driver.at`
 FAULT = re.compile(
     r"crashes before|freezes;|raises; no effect|the reply is lost|the power (fails|will fail)|is restarted"
 )
+FAULT_OR_NEW_OBJECT = re.compile(f"{FAULT.pattern}|^{NEW_OBJECT}")
 # From races/two_column_trace.py: a row like "  12  job.status = RUNNING", and the divider at a thread switch.
 SOURCE_ROW = re.compile(r" +(\d+|\.\.\.)  \S")
 DIVIDER = "- - "
@@ -57,21 +58,24 @@ def story(
     where: str = HERE,
     most: int | None = None,
     printed: int = PRINTED_LINES,
+    *,
+    keeps: re.Pattern[str] = FAULT,
 ) -> Iterator[Line]:
     """Yield the report lines of a failed check: its steps, expected and actual result, source line and output.
 
     `most` limits the number of steps and `printed` the lines of output. `where` marks the failing step.
+    A shortened trace still has the last steps that match `keeps`.
     """
     if check.trace:
         yield Line()
-        yield from _step_lines(check, where, most)
+        yield from _step_lines(check, where, most, keeps)
     if check.expected:
         yield Line()
         yield from _value_lines("  expected   ", check.expected)
         yield from _value_lines("  got        ", check.got)
     if check.expected and not check.schedule:
         yield from wrapped(check.note, indent="  ")
-    yield from own_line(check.line, result.path, has_returned=check.has_returned)
+    yield from own_line(check.line, result.path, label=check.line_label)
     if check.schedule:
         argument = result.exercise.partition("_")[0] + option_for(result.exercise)
         yield Line(f"{AGAIN}jobkit check {argument} --replay {check.name}/{check.schedule}")
@@ -87,7 +91,7 @@ def _value_lines(label: str, value: str) -> list[Line]:
     return [Line(text) for text in texts] if 1 < len(texts) <= VALUE_LINES else [line]
 
 
-def _step_lines(check: CheckResult, marker: str, most: int | None) -> Iterator[Line]:
+def _step_lines(check: CheckResult, marker: str, most: int | None, keeps: re.Pattern[str]) -> Iterator[Line]:
     """Yield a line for each step of a trace, or for about `most` of them with a note at each gap."""
     # The step after "time passes" shows the new time anyway.
     steps = [step for step in _steps_of(check) if step.is_failing or not step.text.endswith(TIME_PASSES)]
@@ -98,9 +102,9 @@ def _step_lines(check: CheckResult, marker: str, most: int | None) -> Iterator[L
     shown = set(range(len(steps)))
     if most is not None and len(steps) > most:
         failing = next(index for index, step in enumerate(steps) if step.is_failing)
-        faults = [index for index in range(failing) if FAULT.search(steps[index].text)]
+        kept = [index for index in range(failing) if keeps.search(steps[index].text)]
         opening = 0 if is_race else OPENING_STEPS  # in a race test, the setup steps matter least
-        shown = _choose_steps(len(steps), failing, most, opening, faults[-MOST_FAULTS:])
+        shown = _choose_steps(len(steps), failing, most, opening, kept[-MOST_FAULTS:])
 
     for is_shown, indexes in groupby(range(len(steps)), key=lambda index: index in shown):
         run = [steps[index] for index in indexes]
@@ -167,12 +171,12 @@ def _choose_steps(count: int, failing: int, most: int, opening: int, required: S
     return {*range(opening), *required, *range(start, failing + 1)}
 
 
-def own_line(line: SourceLine | None, path: str, *, has_returned: bool = False) -> Iterator[Line]:
+def own_line(line: SourceLine | None, path: str, *, label: str = "your line") -> Iterator[Line]:
     """Yield two report lines: the location of a line in the learner's file, and its text. Nothing for None."""
     if line is not None:
         inside = f", in {line.function}" if line.function not in {"", "<module>"} else ""
-        label = "returned   at" if has_returned else "your line "
-        yield Line(f"  {label} {path}:{line.number}{inside}")
+        aligned = label.replace(" at", "   at").ljust(len("expected  "))
+        yield Line(f"  {aligned} {path}:{line.number}{inside}")
         yield Line(f"               {line.text}", "quiet")
 
 
