@@ -116,6 +116,10 @@ def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: i
     if later := [method for number, method in stubs if int(number) >= task]:
         assert grade(exercise, text).diagnosis.misconception == name, "with these written, it's a slip"
         text = re.sub(rf"(?<=def )({'|'.join(later)})\(|(?<=self\.)({'|'.join(later)})\(", r"own_\g<0>", text)
+    if (exercise.short, task) in {("ex14", 2), ("ex15", 3)}:  # these still have the last task's code
+        assert grade(exercise, text).diagnosis.misconception == name, "with that written, it's a slip"
+        text = text.partition("    mail.send")[0]
+        text = re.sub(r"context\.(lease\.checkpoint|cancelled)", "False", text)
     result = grade(exercise, text)
     reported = report_text(result, exercise)
     assert result.diagnosis is None
