@@ -3,17 +3,35 @@
 It makes no calls of its own: an extra call could make a lazy queue expire a lease, and so hide the bug.
 
 `player.play_check` passes each command and its reply to a `Listener`. A check can run several scripts, each on
-a new queue, but its trace shows only one. So all are recorded, and the trace chooses among them at the end.
+a new queue, but its trace shows only one. So the calls of all are kept, and the trace chooses among them at the
+end. Only that script gets frames: a check that shortens a random script runs too many for a playback's time.
 """
 
 from collections.abc import Sequence
-from dataclasses import replace
-from typing import Any
+from dataclasses import dataclass, field, replace
+from typing import Any, NamedTuple
 
 from exercises.grader.judging.case import NO_REPLY
 from exercises.playback.interfaces import Interface, policy_from_args
+from exercises.playback.recording import Recorder
 from exercises.playback.remote_queue import Reply
 from exercises.playback.script_recorder import ScriptRecorder
+from jobqueue import RetryPolicy
+
+
+class _Call(NamedTuple):
+    method: str
+    args: list[Any]
+    reply: Reply
+
+
+@dataclass
+class _Script:
+    """What a check did with one clock, from the instant `start` on."""
+
+    start: int = 0
+    steps: list[str] = field(default_factory=list)  # its lines in the trace, without their results
+    actions: list[_Call | RetryPolicy] = field(default_factory=list)  # a policy stands for a new queue
 
 
 class Listener:
@@ -21,9 +39,9 @@ class Listener:
 
     def __init__(self, interface: Interface) -> None:
         self._interface = interface
-        self._scripts = [ScriptRecorder(interface)]  # the last is the current one
+        self._scripts = [_Script()]  # the last is the current one
         self._lines_before = 0  # how many lines of the trace come before the current script's first step
-        self.shown = self._scripts[0].recorder  # what the board shows; empty until `choose_script`
+        self.shown = self._play(_Script())  # what the board shows; empty until `choose_script`
 
     def record(self, command: dict[str, Any], reply: Reply, trace: Sequence[str]) -> None:
         """Record one command to the answer's process and its reply. `trace` is the check's trace so far."""
@@ -34,31 +52,41 @@ class Listener:
         takes_policy = self._interface.policy_class or self._interface.class_name
         # Each script begins by making its clock, and then its queue.
         if command["do"] == "make" and command["name"] == "ManualClock":
-            self._scripts.append(ScriptRecorder(self._interface, *command["args"]))
+            self._scripts.append(_Script(*command["args"]))
             self._lines_before = len(trace)
         elif command["do"] == "make" and command["name"] == takes_policy:
             policy_args = [arg for arg in command["args"] if isinstance(arg, int)]  # not the clock
-            script.use_policy(policy_from_args(policy_args))
+            script.actions.append(policy_from_args(policy_args))
         elif command["do"] == "call" and is_step:
             if not script.steps:
                 self._lines_before = len(trace) - 1  # the script can begin with a line about the queue
             trace_line = trace[-1].removesuffix(f" -> {NO_REPLY}")
-            script.record_step(trace_line, command["method"], command["args"], reply)
+            script.steps.append(trace_line)
+            script.actions.append(_Call(command["method"], command["args"], reply))
 
     def choose_script(self, trace: Sequence[str]) -> None:
         """Set `shown` to the script that a check's final trace ends with, and caption it from that trace."""
         fitting = [script for script in self._scripts if _ends_with(trace, script.steps)]
         if not fitting:
-            self.shown = self._scripts[-1].recorder  # without captions
+            self.shown = self._play(self._scripts[-1])  # without captions
             return
 
         # A short script can fit by chance, so take the longest. `reversed` makes the latest win a tie.
         script = max(reversed(fitting), key=lambda script: len(script.steps))
         captions = trace[len(trace) - len(script.steps) :]
-        frames = zip(script.recorder.frames, captions, strict=False)  # a recorder keeps only the first frames
-        self.shown = replace(
-            script.recorder, frames=[replace(frame, words=caption) for frame, caption in frames]
-        )
+        recorder = self._play(script)
+        frames = zip(recorder.frames, captions, strict=False)  # a recorder keeps only the first frames
+        self.shown = replace(recorder, frames=[replace(frame, words=caption) for frame, caption in frames])
+
+    def _play(self, script: _Script) -> Recorder:
+        """Return a script's events and frames, without captions."""
+        player = ScriptRecorder(self._interface, script.start)
+        for action in script.actions:
+            if isinstance(action, RetryPolicy):
+                player.use_policy(action)
+            else:
+                player.record_step(*action)
+        return player.recorder
 
 
 def _ends_with(trace: Sequence[str], steps: list[str]) -> bool:

@@ -1,7 +1,7 @@
 """Records the calls of one of a check's scripts as events and frames for the board.
 
 A script is a series of calls to one queue, such as: submit, poll, advance the clock, poll again.
-conversation.py creates a `ScriptRecorder` for each.
+conversation.py creates a `ScriptRecorder` for the script that the board shows.
 
 The queue is a learner's, so only its calls and their replies can be seen. Three objects turn those into a
 recording:
@@ -35,7 +35,6 @@ class ScriptRecorder:
 
     Attributes:
         recorder: the events so far, and a frame for each step.
-        steps: its lines in the check's trace, without their results.
     """
 
     def __init__(self, interface: Interface, now: int = 0) -> None:
@@ -45,7 +44,6 @@ class ScriptRecorder:
         # The clock is made before the queue, so the policy is unknown until `use_policy`.
         self._writer = EventWriter(self._on_event)
         self.recorder = Recorder(GuaranteeChecker(Promises(policy=RETRY_AT_ONCE)))
-        self.steps: list[str] = []
 
     def use_policy(self, policy: RetryPolicy) -> None:
         """Set the retry policy that the script's queue was created with."""
@@ -53,9 +51,8 @@ class ScriptRecorder:
         self.recorder.watch = GuaranteeChecker(Promises(policy=policy, leases_end=leases_end))
         self._writer = EventWriter(self._on_event, policy, leases_end=leases_end)
 
-    def record_step(self, trace_line: str, method: str, args: list[Any], reply: Reply) -> None:
+    def record_step(self, method: str, args: list[Any], reply: Reply) -> None:
         """Record a call to the queue or the clock, and add a frame that has no caption yet."""
-        self.steps.append(trace_line)
         if method == "advance_to":
             self._now = args[0]
         elif reply["kind"] == "raised":
