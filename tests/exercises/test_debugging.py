@@ -11,6 +11,7 @@ from unittest import mock
 
 import pytest
 
+from exercises import postgres_server
 from exercises.grader.judging import catalogue, runner
 from tests.exercises.graded_answers import MEETING, OWN_ANSWER, built, grade, named, patient, up_to
 from webui.cli import main
@@ -177,3 +178,12 @@ def test_the_debugger_sees_the_real_process_id_in_a_job():
     """Jupyter drops a request for input that seems to come from another process."""
     answer = "import os\ndef charge_order(order, bank, db, mail):\n    pass\n"
     assert f"('pid', {os.getpid()})" in debug("ex14", answer, "p 'pid', os.getpid()", "continue")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(bool(postgres_server.missing()), reason="needs PostgreSQL")
+def test_if_a_look_at_the_table_is_marked_it_stops_in_the_call_before():
+    answer = built(catalogue.find("ex11"), "fail_without_the_number")
+    said = debug("ex11", answer, "continue")
+    assert "It stops at the start of the last call of your code." in said
+    assert ")fail()\n" in said

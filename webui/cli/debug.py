@@ -48,6 +48,8 @@ def _where_it_stops(plan: Plan) -> str:
         return "It stops at your breakpoint."
     if plan.is_job:
         return "It stops at the start of each attempt of your job."
+    if plan.check.trace and not plan.is_marked:
+        return "It stops at the start of the last call of your code. To stop earlier, add breakpoint()."
     if plan.check.trace:
         return 'It stops at the start of the call marked "here". To stop earlier, add breakpoint().'
     return "It stops at the start of its first call."

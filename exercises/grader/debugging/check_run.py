@@ -46,11 +46,17 @@ def run_check(
     Raises:
         CannotDebugError: The check steers threads.
     """
+    kits_handles: set[str] = set()
 
     def ask(command: Message, _serve: object = None, /) -> Message:
         if command["do"] == "meet":  # a command for the race finder
             raise CannotDebugError(_why_not_with_threads(answer.exercise, result))
-        reply = carry_out(command, _step_for(command, case.trace))
+        if command.get("from_library"):
+            kits_handles.add(command["handle"])
+        step = _step_for(command, case.trace)
+        reply = carry_out(command, step)
+        # An object of the kit can call the answer in turn. Then the reply names a line of the answer.
+        step.is_kits_own = command.get("handle") in kits_handles and not reply.get("line")
         if reply.get("error") == "KeyboardInterrupt":  # every exception comes back as a reply, even Ctrl-C
             raise KeyboardInterrupt
         return reply

@@ -64,7 +64,7 @@ class LocalAnswer(LoadedAnswer):
     def __init__(
         self,
         on_job_run: Callable[[Step], None],
-        wrap: Callable[[Function], Function] = lambda function: function,
+        wrap: Callable[[Function], Function] | None = None,
     ) -> None:
         super().__init__()
         self._on_job_run = on_job_run
@@ -73,6 +73,8 @@ class LocalAnswer(LoadedAnswer):
 
     def _run(self, function: Function, args: list[Any], options: dict[str, Any]) -> Any:
         """Call a function of the answer through `wrap`. An argument can be a handle to one of its objects."""
+        if self._wrap is None:
+            return super()._run(function, args, options)
         resolved = [self._resolve(arg) for arg in args]
         return self._wrap(function)(*resolved, **options)
 
@@ -87,6 +89,6 @@ class LocalAnswer(LoadedAnswer):
     def _execute(self, code: CodeType) -> dict[str, Any]:
         """Execute the file. The crash test does that for each attempt, and calls the job without `_run`."""
         names = super()._execute(code)
-        if self._job_name is not None and self._job_name in names:
+        if self._wrap and self._job_name is not None and self._job_name in names:
             names[self._job_name] = self._wrap(names[self._job_name])
         return names

@@ -25,6 +25,7 @@ class Step:
         trace: The check's trace when the step began.
         is_call: Whether it calls the answer for the check, and doesn't only prepare or inspect.
         is_job: Whether it runs a job under the crash test.
+        is_kits_own: Whether it only called an object of the kit, as a look at a table does.
         has_breakpoint: Whether the answer reached a breakpoint in it. The dry run sets this.
         reply: The reply to a call in the answer's own process. Such a call might never return in this one.
     """
@@ -32,6 +33,7 @@ class Step:
     trace: tuple[str, ...]
     is_call: bool
     is_job: bool = False
+    is_kits_own: bool = False
     has_breakpoint: bool = False
     reply: Message | None = None
 
@@ -52,9 +54,11 @@ class Plan:
         earlier_steps: The dry run's steps before the script to debug. Breakpoints don't count in those.
         stop_at: The step to stop in; None if the answer reaches a breakpoint of its own.
         is_job: Whether that step is a run of a job, which stops in each attempt.
+        is_marked: Whether that step is the one that the report marks "here".
     """
 
     check: CheckResult
     earlier_steps: list[Step]
     stop_at: int | None
     is_job: bool = False
+    is_marked: bool = True

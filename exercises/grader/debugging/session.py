@@ -108,12 +108,13 @@ def _plan_from_steps(check: CheckResult, steps: list[Step]) -> Plan:
         raise CannotDebugError(f"The check never gets to call your code. {check.reason}".strip())
 
     breakpoints = [index for index, step in enumerate(steps) if step.has_breakpoint]
+    calls_of_the_answer = [index for index in calls if not steps[index].is_kits_own] or calls
     if _fails(check):
-        target = calls[-1]  # a check ends with the call that fails
+        target = calls_of_the_answer[-1]  # a check ends with the call that fails, or with a look at its effect
     elif breakpoints:
         target = breakpoints[0]
     else:
-        target = calls[0]
+        target = calls_of_the_answer[0]
 
     script_start = _script_start(steps, target)
     # A breakpoint of the learner's replaces our own stop.
@@ -123,6 +124,7 @@ def _plan_from_steps(check: CheckResult, steps: list[Step]) -> Plan:
         earlier_steps=steps[:script_start],
         stop_at=None if reaches_breakpoint else target,
         is_job=steps[target].is_job,
+        is_marked=target == calls[-1] and check.here is None,
     )
 
 
