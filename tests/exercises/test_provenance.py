@@ -206,3 +206,10 @@ def test_the_kits_queue_is_refused_however_it_was_found() -> None:
     result = grade(f"{SOLUTION}\n{taken}\n")
     assert result.points == 0
     assert "uses the kit's queue" in result.checks[0].reason
+
+
+@pytest.mark.parametrize("line", ["from exercises.examples import shop", "from exercises import examples"])
+def test_a_pasted_example_is_told_where_it_can_stay(line):
+    guard = 'if __name__ == "__main__":'
+    assert objection(EXERCISE, line).reason.endswith(guard)
+    assert objection(EXERCISE, f"{guard}\n    {line}") is None

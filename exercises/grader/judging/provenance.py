@@ -20,6 +20,7 @@ __all__ = ["Objection", "objection", "shape_of"]
 
 LIBRARY = "jobqueue"
 KIT = "exercises"
+EXAMPLES = "exercises.examples"  # what the examples in a task import
 CLOCKS = frozenset({"ManualClock", "SystemClock", "TimeSource"})  # they do none of any task's work
 LOADERS = {"__import__", "import_module", "find_spec", "run_module"}
 WHOLE_MODULE = ""  # in place of an imported name
@@ -68,6 +69,11 @@ def objection(exercise: Exercise, source: str, *, copies: bool = True) -> Object
 
 def _why_forbidden(found: _Import, allowed_names: set[str]) -> str | None:
     package = _package_of(found.module)
+    if EXAMPLES in {found.module, f"{found.module}.{found.name}"}:
+        return (
+            f"{EXAMPLES} is for trying your code, and a check can't import it. Remove that line and the code "
+            'that needs it, or indent both under if __name__ == "__main__":'
+        )
     if package == KIT:
         return "The answer opens the exercise's own files. Write your own; the hints help."
     is_allowed = found.module in {LIBRARY, f"{LIBRARY}.clock"} and found.name in allowed_names
