@@ -144,7 +144,7 @@ def broken_and_closed(case: Case) -> None:
     ),
 )  # fmt: skip
 def any_story(case: Case) -> None:
-    """This script of calls is random. Compare each of its steps with the rules of the task."""
+    """The check runs many scripts. Compare each step of this one with the rules of the task."""
     walk(case, DRAWN, Followed, WIDTHS, calls=40)
     for report in ("complete", "fail"):  # each can have its own copy of the expiry
         case.retell(())

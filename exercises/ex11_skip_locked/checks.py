@@ -1,6 +1,7 @@
 """The checks of ex11 that need code, mostly concurrent claims and cancels. The others are in exercise.toml."""
 
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -27,7 +28,7 @@ def handed_out_again(case: Case) -> None:
         case.broken("a generation that J1 never had", f"generation {new.token} again", TOKEN_AGAIN)
 
 
-CHECKS = checks(Path(__file__).parent, ServerDriver, handed_out_again)
+CHECKS = checks(Path(__file__).parent, partial(ServerDriver, overdue_words=", due {} s ago"), handed_out_again)
 
 
 DEADLOCK = "deadlock"

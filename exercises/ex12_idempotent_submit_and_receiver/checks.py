@@ -175,7 +175,7 @@ def _tell_deliveries(case: Case, story: Sequence[Step]) -> None:
     ),
 )  # fmt: skip
 def any_requests(case: Case) -> None:
-    """This script of calls is random. Compare each of its steps with the rules of the task."""
+    """The check runs many scripts. Compare each step of this one with the rules of the task."""
     tell_drawn(case, SEEDS, _draw_requests, _tell_requests)
     tell_drawn(case, (1, 2), _draw_backlog, _tell_requests)
 
@@ -191,7 +191,7 @@ def any_requests(case: Case) -> None:
     ),
 )  # fmt: skip
 def any_deliveries(case: Case) -> None:
-    """This script of calls is random. Compare each of its steps with the rules of the task."""
+    """The check runs many scripts. Compare each step of this one with the rules of the task."""
     tell_drawn(case, SEEDS, _draw_deliveries, _tell_deliveries)
     for shop, seam in _shops_with_seams(case):
         account = f"a{seam}1"

@@ -63,17 +63,23 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
         raise LookupError(f"{exercise.short} has no check {name[:LONGEST_NAME]!a} that can be shown")
     listener = Listener(INTERFACES[exercise.short])
 
+    about = check.about
+
     def play(ask: Asks) -> str:
-        return _run_check(check, source, ask, listener)
+        nonlocal about
+        case = _recording_case(source, ask, listener)
+        ending = _run_check(check, case, listener)
+        about = case.describe(check.about)
+        return ending
 
     ending, printed = run_with_answer(exercise, source, play)
     return listener.shown.finish(
-        exercise.id, title=check.promise, question=check.about, ending=ending, printed=printed
+        exercise.id, title=check.promise, question=about, ending=ending, printed=printed
     )
 
 
-def _run_check(check: Check, source: str, ask: Asks, listener: Listener) -> str:
-    """Run a check while the listener records its calls. Return why it failed, or ""."""
+def _recording_case(source: str, ask: Asks, listener: Listener) -> Case:
+    """Return a case whose calls the listener records."""
 
     def ask_and_record(command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
         reply = ask(command, serve)
@@ -81,6 +87,11 @@ def _run_check(check: Check, source: str, ask: Asks, listener: Listener) -> str:
         return reply
 
     case = _ReplayCase(ask_and_record, source)
+    return case
+
+
+def _run_check(check: Check, case: Case, listener: Listener) -> str:
+    """Run a check, and tell the listener which script to show. Return why it failed, or ""."""
     try:
         check.run(case)
     except _NotShownError as reason:

@@ -12,6 +12,7 @@ from exercises.grader.verify.grading_pool import Text, grading_pool
 
 SIX = "submit claim view complete fail sweep"
 REDRIVES = "retry_dead redrive redrive_many"
+LATEST_END = "max(other.lease_until for other in self._jobs.values())"
 BY_ID = "complete fail cancel retry_dead view"
 
 
@@ -38,11 +39,13 @@ def with_slip(source, method, old, new):
         ("ex07", "anything", f"{BY_ID} renew dead_letters", "(job, job.lease_until", "(job, now"),
         ("ex07", "anything", "fail renew", "job_id not in self._jobs", "int(job_id[1:]) > len(self._jobs)"),
         ("ex07", "anything", "renew", "raise Stale", "job.lease_until += 5000; raise Stale"),
+        ("ex07", "anything", "renew", "return job.lease()", "job.worker_id = 'C'; return job.lease()"),
+        ("ex03", "all_that_are_over", "view", ">= job.lease_until", f">= {LATEST_END}"),
         ("ex10", "any_story", "complete fail", "ended_at +", "now +"),
         (
             "ex07",
             "time_while_waiting",
-            "fail",
+            "fail renew",
             "with self._lock:\n        job, now =",
             "now = self._clock.now()\n    with self._lock:\n        job, _ =",
         ),

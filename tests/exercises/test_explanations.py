@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from exercises.grader.judging import runner
+from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.copies import is_copy
 from exercises.grader.judging.misconceptions import edited
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
@@ -74,3 +75,11 @@ def test_a_failure_without_a_diagnosis_has_its_rule_its_line_and_the_debugger(st
 def test_a_copy_can_rename_its_own_names_but_not_pythons(old, new, is_same):
     original = "def first(self, jobs):\n    self.guard = threading.RLock()\n    return min(jobs.popleft())"
     assert is_copy(original.replace(old, new), [original]) is is_same
+
+
+def test_a_description_says_so_if_the_script_shown_has_lost_some_of_its_jobs():
+    exercise = runner.with_only(patient(find("ex07")), "best_first")
+    source = exercise.text("solution.py").replace("(-job.priority, job.run_at, job.number)", "job.number")
+    (check,) = runner.run(exercise, source.encode(), Path("answer.py"), copies=False).checks
+    assert "J7" not in " ".join(check.trace)
+    assert check.about.startswith("The script shown is cut from this one, so ids can differ: J1 is for later")

@@ -96,6 +96,7 @@ class Case:
         self.here: int | None = None  # the index of the failing step; None for the last
         self.schedule = ""  # in a race test, the id of the thread schedule that is shown
         self.note = ""  # in a race test, how much was searched
+        self.is_cut = False  # whether the script has lost steps that the check's description can mention
         self.depends_on_earlier_runs: Callable[[], bool] = lambda: False  # of the failing script
 
         # For a check with hidden inputs; see `hide`.
@@ -239,6 +240,10 @@ class Case:
     def trace(self) -> tuple[str, ...]:
         """The steps so far, one line of text each."""
         return tuple(self._trace)
+
+    def describe(self, about: str) -> str:
+        """Return the check's description, with a warning if it isn't that of the script in the trace."""
+        return f"The script shown is cut from this one, so ids can differ: {about}" if self.is_cut else about
 
     def retell(self, trace: tuple[str, ...]) -> None:
         """Replace the whole trace. A check that runs several scripts uses this to show only one of them."""

@@ -30,8 +30,9 @@ class ServerDriver(DatabaseDriver):
 
     has_own_time = True  # the trace shows times, although there is no manual clock
 
-    def __init__(self, case: Case) -> None:
-        """Set up an empty table."""
+    def __init__(self, case: Case, overdue_words: str = ", ready since {} s") -> None:
+        """Set up an empty table. Teachers have recorded the default `overdue_words` in verdicts.toml."""
+        self._overdue_words = overdue_words
         declared = AnswerClass("ServerQueue", error="StaleLeaseError")
         super().__init__(declared, case, MODULE, postgres_server.url(), postgres_server.schema())
 
@@ -48,7 +49,7 @@ class ServerDriver(DatabaseDriver):
         """Insert a job for each id in `gives` directly into the table, ready in `due` milliseconds."""
         when = ""
         if due < 0:
-            when = f", ready since {seconds(-due)} s"
+            when = self._overdue_words.format(seconds(-due))
         elif due > 0:
             when = f", ready in {seconds(due)} s"
         for name in several(gives):

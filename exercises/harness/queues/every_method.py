@@ -11,7 +11,7 @@ from itertools import product
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import Check
 from exercises.grader.races.play import AFTER, BEFORE
-from exercises.grader.races.race_test import Call, Seen, Wrong
+from exercises.grader.races.race_test import Call, Seen, Take, Wrong
 from exercises.harness.driver import AnswerClass, HeldLease, seconds
 from exercises.harness.oracle import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED
 from exercises.harness.queues.two_threads import COMPLETE, FAIL, RUNNING_CLOCK, SUBMIT, VIEW, Race, require
@@ -43,6 +43,8 @@ def in_every_method(families: tuple[Check, ...], kind: type[WholeQueue]) -> tupl
         _sees_expiry(case, kind)
         _refuses_without_a_change(case, kind)
         _refuses_unknown_ids(case, kind)
+        if "renew" not in kind.declared.lacks:
+            _renewal_returns_the_same_lease(case, kind)
 
     return tuple(replace(family, run=run) if family is anything else family for family in families)
 
@@ -92,6 +94,18 @@ def _refuses_unknown_ids(case: Case, kind: type[WholeQueue]) -> None:
         queue.unknown("renew", held.token, LEASE_MILLIS, job=job_id)
 
 
+def _renewal_returns_the_same_lease(case: Case, kind: type[WholeQueue]) -> None:
+    """Renew a second attempt after another worker's poll. Only the lease's end can differ from before."""
+    queue, first = _leased(case, kind, most=2)
+    queue.fail(first, "disk full")
+    queue.at(60_000)
+    held = queue.poll("B", LEASE_MILLIS)
+    queue.submit("report", "for May")
+    queue.poll("C", LEASE_MILLIS)
+    renewed = queue.queue.call("B renews J1 for 5 s", "renew", held.job_id, held.token, 5_000)
+    queue.queue.has(renewed, {"job_id": "J1", "type": "mail", "payload": "", "attempt": 2, "worker_id": "B"})
+
+
 def _leased(case: Case, kind: type[WholeQueue], most: int) -> tuple[WholeQueue, HeldLease]:
     """Begin a new trace, on a queue in which A holds J1."""
     case.retell(())
@@ -108,12 +122,13 @@ def _look(queue: WholeQueue, number: int) -> None:
 
 
 def with_waiting_reports(races: tuple[Check, ...], queue: AnswerClass) -> tuple[Check, ...]:
-    """Return the race checks, with `reports_after_waiting` at the end of the one about the clock."""
+    """Return the race checks, with waiting reports and renewals at the end of the one about the clock."""
     waiting = next(race for race in races if race.name == "time_while_waiting")
 
     def run(case: Case) -> None:
         waiting.run(case)
         reports_after_waiting(case, queue)
+        _renewal_after_waiting(case, queue)
 
     return tuple(replace(race, run=run) if race is waiting else race for race in races)
 
@@ -141,3 +156,35 @@ def reports_after_waiting(case: Case, queue: AnswerClass) -> None:
         after = (VIEW, Call("view J2", "view", ("J2",)))
         race = Race(before=before, a=(report,), b=(SUBMIT, VIEW), after=after, clock=RUNNING_CLOCK)
         require(case, queue, race, judge)
+
+
+def _renewal_after_waiting(case: Case, queue: AnswerClass) -> None:
+    """Require a renewal that comes after another thread's submit to count from no earlier than that submit.
+
+    B's renewal of 1 ms changes nothing. It shows the lease's end, and so whether A has renewed yet.
+    """
+    renewal_millis = 120_000
+
+    def judge(seen: Seen) -> Wrong | None:
+        first_end = seen.of(BEFORE)[1].field("lease_until")
+        end_seen_by_b = seen.of("B")[1].field("lease_until")
+        new_end = seen.of("A")[0].field("lease_until")
+        submitted = seen.of(AFTER)[0].field("next_run_at")
+        if not isinstance(new_end, int) or not isinstance(submitted, int):
+            return None
+        a_renewed_last = end_seen_by_b == first_end and new_end != first_end
+        earliest_end = submitted + renewal_millis
+        if not a_renewed_last or new_end >= earliest_end:
+            return None
+        wanted = f"a lease until {seconds(earliest_end)} s or later: not yet renewed at {seconds(submitted)} s"
+        return Wrong(wanted, f"one until {seconds(new_end)} s", "a report with an old time", calls=(("A", 0),))
+
+    lease = (Take(BEFORE, 1, "job_id"), Take(BEFORE, 1, "token"))
+    race = Race(
+        before=(SUBMIT, Call("W polls, lease 60 s", "poll", ("W", 60_000))),
+        a=(Call("renew J1 for 120 s", "renew", (*lease, renewal_millis)),),
+        b=(SUBMIT, Call("renew J1 for 1 ms", "renew", (*lease, 1))),
+        after=(Call("view J2", "view", ("J2",)),),
+        clock=RUNNING_CLOCK,
+    )
+    require(case, queue, race, judge)

@@ -315,7 +315,7 @@ YEAR_MILLIS = 365 * 24 * 3_600_000
     ),
 )
 def anything(case: Case, kind: type[WholeQueue]) -> None:
-    """This script of calls is random. Compare each of its steps with the rules of the task.
+    """The check runs many scripts. Compare each step of this one with the rules of the task.
 
     The full script stays hidden. A report shows only a shrunken version, with other times.
     """
