@@ -59,7 +59,7 @@ def _is_valid(reply: object) -> bool:
 
 def _is_valid_field(name: str, value: object) -> bool:
     match name:
-        case "number" | "threads":
+        case "number" | "threads" | "top_line":
             return type(value) is int
         case "kind" | "error" | "message" | "name":
             return isinstance(value, str)

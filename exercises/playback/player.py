@@ -69,7 +69,7 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
         nonlocal about
         case = _recording_case(source, ask, listener)
         ending = _run_check(check, case, listener)
-        about = case.describe(check.about)
+        about = check.describe(case)
         return ending
 
     ending, printed = run_with_answer(exercise, source, play)

@@ -77,9 +77,35 @@ def test_a_copy_can_rename_its_own_names_but_not_pythons(old, new, is_same):
     assert is_copy(original.replace(old, new), [original]) is is_same
 
 
-def test_a_description_says_so_if_the_script_shown_has_lost_some_of_its_jobs():
+def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost():
     exercise = runner.with_only(patient(find("ex07")), "best_first")
     source = exercise.text("solution.py").replace("(-job.priority, job.run_at, job.number)", "job.number")
     (check,) = runner.run(exercise, source.encode(), Path("answer.py"), copies=False).checks
     assert "J7" not in " ".join(check.trace)
-    assert check.about.startswith("The script shown is cut from this one, so ids can differ: J1 is for later")
+    assert check.about == "The best ready job goes first: priority, then run_at, then order."
+
+
+@pytest.mark.parametrize(
+    "block",
+    [
+        "{}[0]|unreached = 1",
+        "{}[0]|return 'unreached'",
+        "if not job_id:|    unreached = 1",
+        "if not job_id:|    return 'unreached'",
+        "if job_id:|    ran = 1|else:|    unreached = 1",
+        "if job_id:|    ran = 1|else:|    return 'unreached'",
+        "for _ in ():|    return 'unreached'",
+        "try:|    ran = 1|except OSError:|    unreached = 1",
+    ],
+)
+def test_a_call_is_not_said_to_end_at_a_line_that_did_not_run(block):
+    code = f"with __import__('contextlib').suppress(KeyError):|{block}".replace("|", "\n            ")
+    report = report_on(("return job_id", code))
+    assert "returned at answer.py" in report
+    assert "unreached" not in report
+
+
+@pytest.mark.parametrize("error", ["StaleTokenError", "NotImplementedError"])
+def test_an_example_that_raises_on_import_is_named(error):
+    example = f"def refuse():\n    raise {error}\nrefuse()\nclass TokenQueue:"
+    assert "calls this on import: `refuse()`" in report_on(("class TokenQueue:", example))

@@ -202,12 +202,24 @@ def needs_the_kit(what: str, feature: str) -> str:
 
 def _raise_unless_loaded(reply: Reply, source: str) -> None:
     line = source_line(reply["line"], lines_of(source))
+    caller = _about_the_caller(reply, line, source)
     problem = problem_of(reply, line)
     if problem is not None:
         verdict = Verdict.NOT_ATTEMPTED if isinstance(problem, Hole) else Verdict.STOPPED
-        raise Unloadable(verdict, problem.reason, problem.line, problem.how)
+        raise Unloadable(verdict, problem.reason + caller, problem.line, problem.how)
     if reply["kind"] == "raised":
         verb = "read" if "SyntaxError" in reply["ancestors"] else "import"
         raise Unloadable(
-            Verdict.FAIL, f"Python cannot {verb} the file: {reply['error']}: {reply['message']}", line
+            Verdict.FAIL, f"Python cannot {verb} the file: {reply['error']}: {reply['message']}{caller}", line
         )
+
+
+def _about_the_caller(reply: Reply, line: SourceLine | None, source: str) -> str:
+    """Name the statement whose call broke the import. The line that raised can be right, as in a refusal."""
+    caller = source_line((reply.get("top_line", 0), ""), lines_of(source))
+    if line is None or caller is None or caller.text == line.text or caller.text.startswith(("class ", "@")):
+        return ""
+    return (
+        f" (Line {caller.number} calls this on import: `{caller.text}`. If that only tries your code, "
+        'remove it, or indent it under `if __name__ == "__main__":`.)'
+    )

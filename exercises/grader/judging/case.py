@@ -241,10 +241,6 @@ class Case:
         """The steps so far, one line of text each."""
         return tuple(self._trace)
 
-    def describe(self, about: str) -> str:
-        """Return the check's description, with a warning if it isn't that of the script in the trace."""
-        return f"The script shown is cut from this one, so ids can differ: {about}" if self.is_cut else about
-
     def retell(self, trace: tuple[str, ...]) -> None:
         """Replace the whole trace. A check that runs several scripts uses this to show only one of them."""
         self._trace = list(trace)

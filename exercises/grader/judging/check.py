@@ -40,6 +40,10 @@ class Check:
     run: Story
     hidden: str = ""
 
+    def describe(self, case: Case) -> str:
+        """Return what a run was about. In a cut script, the jobs and steps of `about` are others or gone."""
+        return self.promise if case.is_cut else self.about
+
 
 def check(
     *, promise: str, task: int, points: int, needs: tuple[Check | str, ...] = (), hidden: str = ""

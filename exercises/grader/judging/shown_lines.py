@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from exercises.grader.judging.syntax import FUNCTIONS, spans, statements
 
 LONGEST_TEXT = 90
+BRANCHING = ast.If | ast.For | ast.While | ast.Match | ast.Try
 
 
 def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] = ()) -> int:
@@ -37,7 +38,7 @@ def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] =
         for statement in all_statements:
             if isinstance(statement, ast.Return) and spans(statement, before_cleanup):
                 return statement.lineno
-        return before_cleanup
+        return _outside_branches(all_statements, before_cleanup, number)
 
     for statement in all_statements:
         if isinstance(statement, FUNCTIONS):
@@ -57,6 +58,16 @@ def _line_before_cleanup(
         if not is_cleanup_too:
             return line if any(spans(block, line) for block in blocks) else None
     return None
+
+
+def _outside_branches(all_statements: Sequence[ast.stmt], line: int, cleanup: int) -> int:
+    """Return the line, or the head of the branch or loop around it: only that has run for certain."""
+    heads = [
+        statement.lineno
+        for statement in all_statements
+        if isinstance(statement, BRANCHING) and spans(statement, line) and not spans(statement, cleanup)
+    ]
+    return min(heads, default=line)
 
 
 def _is_cleanup_of(statement: ast.stmt, number: int) -> bool:

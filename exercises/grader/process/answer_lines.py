@@ -35,11 +35,16 @@ class ReturnWatcher:
         self._path = path
         self._method = method
         self._latest: _Return | None = None
+        self._left_by_error: CodeType | None = None  # a function in which a `with` has swallowed an error
 
-    def on_event(self, frame: FrameType, event: str, _arg: object) -> None:
+    def on_event(self, frame: FrameType, event: str, value: object) -> None:
         """Keep the latest return: the outermost function returns last, and gives the final value."""
+        if event != "return":
+            return
         code = frame.f_code
-        if event != "return" or code.co_filename != self._path:
+        if value is True and code.co_name == "__exit__" and frame.f_back:
+            self._left_by_error = frame.f_back.f_code
+        if code.co_filename != self._path:
             return
         # A decorator's wrapper returns even later than the method, but merely passes the value on.
         method_has_returned = self._latest is not None and self._latest.code.co_name == self._method
@@ -48,7 +53,11 @@ class ReturnWatcher:
 
     def place(self) -> Place | None:
         """Return the place of that return; None if nothing in the answer's file has returned."""
-        return None if self._latest is None else _place_of_return(self._latest)
+        if self._latest is None:
+            return None
+        if self._latest.code is self._left_by_error:  # the lines before the return may never have run
+            return self._latest.line, self._latest.code.co_name
+        return _place_of_return(self._latest)
 
 
 @lru_cache(maxsize=256)
@@ -73,3 +82,13 @@ def place_of_error(error: BaseException, path: str) -> Place | None:
             place = (traceback.tb_lineno, code.co_name)
         traceback = traceback.tb_next
     return place
+
+
+def top_line_of_error(error: BaseException, path: str) -> int:
+    """Return the outermost line of the answer's file that an error passed through; 0 if there is none."""
+    traceback = error.__traceback__
+    while traceback is not None:
+        if traceback.tb_frame.f_code.co_filename == path:
+            return traceback.tb_lineno or 0
+        traceback = traceback.tb_next
+    return 0

@@ -28,6 +28,10 @@ _ADVICE: dict[str, str] = {
     "not committed": "What isn't committed is rolled back. Does your job insert the rows, and commit?",
 }
 _RETURNED_ERROR = "That line returns an error as an ordinary value. To refuse a call, write raise."
+_CLOSED_CONNECTION = (
+    "Does your code close the connection? In psycopg, `with connection:` does. "
+    "For a transaction, write `with connection.transaction():`."
+)
 _NO_INPUT = "Nobody can answer input() during a check, so remove that call."
 
 
@@ -155,13 +159,17 @@ def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanati
     details = [f'Check whether this describes your answer: "{diagnosis.sentence}"']
     if diagnosis.against:
         names = ", ".join(name.replace("_", " ") for name in diagnosis.against)
-        details.append(f"But this mistake would also break checks that pass here: {names}.")
+        details.append(
+            f"In the kit's own example, this mistake would also break checks that pass here: {names}."
+        )
     return replace(explanation, details=tuple(details))
 
 
 def _advice_on(check: CheckResult) -> str:
     if EOFError.__name__ in check.got + check.reason:
         return _NO_INPUT
+    if check.got.endswith("the connection is closed"):
+        return _CLOSED_CONNECTION
     if check.has_returned and check.line and re.match(r"return \w+Error\b", check.line.text):
         return _RETURNED_ERROR
     kind, _, _circumstance = check.how.partition(", ")
