@@ -89,11 +89,9 @@ def line_to_blame(test: RaceTest, seen: Seen, events: Sequence[Event], schedule_
         return int(waits[0]["line"])
 
     # If the interrupted thread held a lock, as it should, the thread that got in all the same is at fault.
-    # If that one took another lock, the line that took it says more than its first.
-    for kind in (EventKind.ACQUIRES, EventKind.RUNS_LINE):
-        for event in _events_despite_lock(events):
-            if event.kind == kind and event.line:
-                return int(event.line)
+    for event in _events_despite_lock(events):
+        if event.kind == EventKind.RUNS_LINE:
+            return int(event.line)
 
     parsed = read_id(schedule_id)
     if parsed is not None and parsed.locations:
