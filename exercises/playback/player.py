@@ -69,7 +69,8 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
         nonlocal about
         case = _recording_case(source, ask, listener)
         ending = _run_check(check, case, listener)
-        about = check.describe(case)
+        if case.is_cut:
+            about = "The check's script, cut down to the steps that show the failure."
         return ending
 
     ending, printed = run_with_answer(exercise, source, play)

@@ -5,10 +5,12 @@ from pathlib import Path
 
 import pytest
 
+from exercises import postgres_server
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.copies import is_copy
 from exercises.grader.judging.misconceptions import edited
+from exercises.playback.player import play_check
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
 
 DEBUGGER = "jobkit check ex03 --debug"
@@ -83,6 +85,7 @@ def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost(
     (check,) = runner.run(exercise, source.encode(), Path("answer.py"), copies=False).checks
     assert "J7" not in " ".join(check.trace)
     assert check.about == "The best ready job goes first: priority, then run_at, then order."
+    assert play_check(exercise, source, "best_first").question.startswith("The check's script, cut down")
 
 
 @pytest.mark.parametrize(
@@ -109,3 +112,11 @@ def test_a_call_is_not_said_to_end_at_a_line_that_did_not_run(block):
 def test_an_example_that_raises_on_import_is_named(error):
     example = f"def refuse():\n    raise {error}\nrefuse()\nclass TokenQueue:"
     assert "calls this on import: `refuse()`" in report_on(("class TokenQueue:", example))
+
+
+@pytest.mark.skipif(bool(postgres_server.missing()), reason="needs PostgreSQL")
+def test_a_with_that_closes_the_connection_is_told_how_to_begin_a_transaction():
+    exercise = patient(find("ex11"))
+    source = exercise.text("solution.py").replace("_connection.transaction():", "_connection:")
+    result = runner.run(exercise, source.encode(), Path("answer.py"), copies=False)
+    assert "`with connection.transaction():`" in " ".join(report_text(result, exercise).split())
