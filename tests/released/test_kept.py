@@ -55,6 +55,7 @@ WITH_A_WORKER = {
     ("bb3a49b7", "00_start_here"): "Ready: report-J1.txt",
     ("be4e273b", "00_start_here"): "Ready: report-J1.txt",
     ("5924fe5d", "00_start_here"): "Ready: report-J1.txt",
+    ("3a5244e2", "00_start_here"): "Ready: report-J1.txt",
 }
 
 
