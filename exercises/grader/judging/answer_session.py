@@ -7,6 +7,7 @@ There are three time limits: one for each call, one for all checks together, and
 clock. The first two leave out waits for a processor; see process/stopwatch.py. `check_loop.py` is the caller.
 """
 
+import re
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -27,6 +28,11 @@ from exercises.grader.process.workspace import Host
 # Further process starts count against the answer's time. An answer that leaves threads behind needs many.
 FREE_STARTS = 30
 SHORTEST_LIMIT_SECONDS = 0.05  # for one command, however little of the total is left
+NEEDS_A_DEFAULT = (
+    "Python cannot import the file: this field needs a default, because a field above it has one. "
+    "Write a value behind its type, such as `= 0` or `= None`."
+)
+_REFUSED_FIELD = re.compile(r"non-default argument '(\w+)' follows default argument")
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,7 +121,7 @@ class AnswerSession:
             self._host.process.begin_output()
 
     def printed(self) -> str:
-        """Return what the answer has printed during this check; empty if its process is gone."""
+        """Return what the answer has printed during this check; empty after `end_process`."""
         try:
             return self._host.process.printed() if self._host.process is not None else ""
         except Stopped:
@@ -208,10 +214,24 @@ def _raise_unless_loaded(reply: Reply, source: str) -> None:
         verdict = Verdict.NOT_ATTEMPTED if isinstance(problem, Hole) else Verdict.STOPPED
         raise Unloadable(verdict, problem.reason + caller, problem.line, problem.how)
     if reply["kind"] == "raised":
+        if field_line := _field_without_default(reply, line, source):
+            raise Unloadable(Verdict.FAIL, NEEDS_A_DEFAULT, field_line)
         verb = "read" if "SyntaxError" in reply["ancestors"] else "import"
         raise Unloadable(
             Verdict.FAIL, f"Python cannot {verb} the file: {reply['error']}: {reply['message']}{caller}", line
         )
+
+
+def _field_without_default(reply: Reply, line: SourceLine | None, source: str) -> SourceLine | None:
+    """Return the line of the field that a dataclass has refused, if any. Python names only the decorator's."""
+    refused = _REFUSED_FIELD.match(reply["message"])
+    if refused is None or line is None:
+        return None
+    lines = lines_of(source)
+    for number, text in enumerate(lines[line.number :], start=line.number + 1):
+        if re.match(rf"\s+{refused[1]}\s*:", text):
+            return source_line((number, line.function), lines)
+    return None
 
 
 def _about_the_caller(reply: Reply, line: SourceLine | None, source: str) -> str:

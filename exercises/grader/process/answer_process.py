@@ -170,7 +170,9 @@ class AnswerProcess:
         self._output_start = self._print_separator()
 
     def printed(self) -> str:
-        """Return the start of what the answer has printed since `begin_output`."""
+        """Return the start of what the answer has printed since `begin_output`, also if it was stopped."""
+        if self.ended:
+            return "" if self._output_start is None else self._output.after(self._output_start)
         end = self._print_separator()
         if self._output_start is None or end is None:
             return ""

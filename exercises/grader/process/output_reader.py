@@ -56,6 +56,13 @@ class OutputReader:
         printed, _, _ = after_start.partition(end)
         return printed[:SHOWN_BYTES].decode("utf-8", "replace")
 
+    def after(self, start: bytes) -> str:
+        """Return the first `SHOWN_BYTES` after a separator. It's for a process that has ended."""
+        with self._has_grown:
+            _, _, printed = bytes(self._output).partition(start)
+        printed, _, _ = printed.partition(self._separator_start)
+        return printed[:SHOWN_BYTES].decode("utf-8", "replace")
+
     def _read(self, pipe: IO[bytes]) -> None:
         while chunk := os.read(pipe.fileno(), CHUNK_BYTES):
             if self.is_flooded:

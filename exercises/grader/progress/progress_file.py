@@ -18,7 +18,7 @@ from exercises.course import OWN_QUEUE_ID
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import FOLDER, read_regular
-from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.progress.exercise_progress import (
     ALL_FIELDS,
@@ -168,12 +168,17 @@ class Progress:
 
     def note_started(self, exercise: str) -> None:
         """Remember which exercise the learner works on."""
-        self.last = exercise
+        self._note_last(exercise)
         self.exercises.setdefault(exercise, ExerciseProgress())
+
+    def _note_last(self, exercise: str) -> None:
+        """Make this the exercise that a command without a name means, unless a teacher's ex18 hides it."""
+        if exercise != OWN_QUEUE_ID or EXERCISES / OWN_QUEUE_ID in folders():
+            self.last = exercise
 
     def note_reset(self, exercise: str) -> None:
         """Record that an exercise was reset: clear its last result and hints; keep best score and timer."""
-        self.last = exercise
+        self._note_last(exercise)
         old = self.of(exercise)
         self.exercises[exercise] = ExerciseProgress(
             best=old.best,
@@ -190,7 +195,7 @@ class Progress:
 
     def note_result(self, result: Result, answer: bytes) -> None:
         """Record the result of checking an answer. An ambiguous diagnosis isn't stored and gives no hints."""
-        self.last = result.exercise
+        self._note_last(result.exercise)
         state = self.of(result.exercise)
         state.points = result.points
         state.possible = result.possible

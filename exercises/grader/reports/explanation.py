@@ -32,6 +32,7 @@ _CLOSED_CONNECTION = (
     "Does your code close the connection? In psycopg, `with connection:` does. "
     "For a transaction, write `with connection.transaction():`."
 )
+_IDS_FROM_ZERO = "The ids begin at J1, and yours at J0. Add one to the number in each id."
 _NO_INPUT = "Nobody can answer input() during a check, so remove that call."
 
 
@@ -168,6 +169,8 @@ def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanati
 def _advice_on(check: CheckResult) -> str:
     if EOFError.__name__ in check.got + check.reason:
         return _NO_INPUT
+    if (check.expected, check.got) == ("job id 'J1'", "job id 'J0'"):
+        return _IDS_FROM_ZERO
     if check.got.endswith("the connection is closed"):
         return _CLOSED_CONNECTION
     if check.has_returned and check.line and re.match(r"return \w+Error\b", check.line.text):
