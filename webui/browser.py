@@ -42,7 +42,11 @@ def opening_secretly(address: str, folder: Path) -> Iterator[None]:
 
     The file is in `folder` until the end of the block. A browser in a sandbox may not see the temporary folder.
     """
-    handle, name = tempfile.mkstemp(prefix=".open-", suffix=".html", dir=folder)
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        handle, name = tempfile.mkstemp(prefix=".open-", suffix=".html", dir=folder)
+    except OSError:
+        handle, name = tempfile.mkstemp(prefix=".open-", suffix=".html")
     file = Path(name)
     link = escape(address)
     try:

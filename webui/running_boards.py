@@ -2,9 +2,13 @@
 
 A board writes its URL to a file in the user's folder, and locks the file while it runs. Only the lock shows
 that the URL is current: after a board was killed, another user's board can take its port.
+
+A board's *key* lets a page edit the learner's answer. It's new at each start, and a file that only this user
+can read passes it on to their other programs. A link has it in its fragment, which no request includes.
 """
 
 import os
+import secrets
 import socket
 import sys
 from collections.abc import Iterator
@@ -18,6 +22,7 @@ if sys.platform != "win32":
     import fcntl
 
 LOOPBACK = frozenset({"127.0.0.1", "localhost", "::1"})
+_OWN_KEYS: dict[Path, str] = {}  # of this process's boards, by their files, which it may be unable to write
 
 
 def _notes() -> Path:
@@ -41,6 +46,37 @@ def noted(address: str) -> Iterator[None]:
                 fcntl.flock(file, fcntl.LOCK_SH)
             file.write(address.encode())
         yield
+
+
+@contextmanager
+def editor_key(address: str) -> Iterator[str]:
+    """Yield a new key for the board at this address. Until the block ends, `with_key` finds it."""
+    key = secrets.token_urlsafe(32)
+    file = _key_file(address)
+    _remove(file)  # a killed board has left it
+    with suppress(OSError):
+        file.parent.mkdir(parents=True, exist_ok=True)
+        with open(file, "xb", opener=lambda path, flags: os.open(path, flags, 0o600)) as opened:
+            opened.write(key.encode())
+    _OWN_KEYS[file] = key
+    try:
+        yield key
+    finally:
+        del _OWN_KEYS[file]
+        _remove(file)
+
+
+def with_key(address: str) -> str:
+    """Return the address of a page with its board's key, if this user runs that board. It's a secret then."""
+    file = _key_file(address)
+    try:
+        return f"{address}#key={_OWN_KEYS.get(file) or file.read_text(encoding='ascii')}"
+    except (OSError, ValueError):
+        return address
+
+
+def _key_file(address: str) -> Path:
+    return _notes() / "keys" / quote(urlsplit(address).netloc, safe="")
 
 
 def _remove(note: Path) -> None:

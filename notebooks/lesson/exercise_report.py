@@ -10,7 +10,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from exercises.course import PATHS, READ_AT_THE_END
+from exercises.course import PATHS, READ_AT_THE_END, Idea
 from exercises.grader.judging.catalogue import Exercise, folders
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import Outlook, after_pass
@@ -94,12 +94,21 @@ class FailedCheck(Checked):
         short: the exercise, such as "ex03".
         hint: returns the hints so far, and one more.
         task: the current task's Markdown, if the exercise is shown task by task. It's folded unless it's new.
+        lesson: the lesson to read before a new task.
     """
 
     def __init__(
-        self, notes: str, feedback: Feedback, short: str, hint: Callable[[], str], task: str = ""
+        self,
+        notes: str,
+        feedback: Feedback,
+        short: str,
+        hint: Callable[[], str],
+        task: str = "",
+        *,
+        lesson: Idea | None = None,
     ) -> None:
         self._hint = hint
+        self._lesson_link = ""
         words = notes + text_of(feedback.lines)
         if task and feedback.task_done:
             done, points = feedback.task_done
@@ -107,6 +116,12 @@ class FailedCheck(Checked):
             if notes or feedback.report:
                 self._report += card([listing(notes, feedback.report)], right=False)
             self._report += card([rendered(f"{task}\n\n{_GO_ON}")])
+            if lesson:
+                link = _link(f"lesson {lesson.number}, {lesson.title}", lesson.lesson)
+                self._lesson_link = card(
+                    [tag("div", raw=f"Next: {link.html}. Then come back for the task below.")]
+                )
+                words += f"Next: {link.text}. Then come back for the task below.\n\n"
             words += f"{task}\n\n{_GO_ON}"
         else:
             closing = "Change the cell, and run it again."
@@ -115,7 +130,7 @@ class FailedCheck(Checked):
             if task:
                 self._report += _folded("Read the task again", rendered(task))
         advice = f"For a hint, run in another cell: !jobkit hint {short}"
-        super().__init__(self._report + listing(advice), f"{words} {advice}")
+        super().__init__(self._lesson_link + self._report + listing(advice), f"{words} {advice}")
 
     def _ipython_display_(self) -> None:
         from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
@@ -125,8 +140,13 @@ class FailedCheck(Checked):
             return
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
+        scroll = _scroll_here()
+        still = Shown(self.html.removeprefix(self._lesson_link), self.text)
+        if self._lesson_link:  # inside a widget, a link to a notebook would reload JupyterLab
+            display({"text/html": scroll + self._lesson_link}, raw=True)
+            scroll = ""
         # A widget's HTML lacks the class that gives headings, lists and code their usual look.
-        report = ipywidgets.HTML(_scroll_here() + tag("div", raw=self._report, cls="jp-RenderedHTMLCommon"))
+        report = ipywidgets.HTML(scroll + tag("div", raw=self._report, cls="jp-RenderedHTMLCommon"))
         button = ipywidgets.Button(description="Hint")
         hints = ipywidgets.HTML()
 
@@ -134,7 +154,7 @@ class FailedCheck(Checked):
             hints.value = card([listing(self._hint())])
 
         button.on_click(ask)
-        show_widget(ipywidgets.VBox([report, button, hints]), Shown(self.html, self.text), self.metadata)
+        show_widget(ipywidgets.VBox([report, button, hints]), still, self.metadata)
 
 
 def folded_report(notes: str, feedback: Feedback, task: str) -> Shown:

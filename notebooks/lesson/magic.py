@@ -13,13 +13,15 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from exercises.cell_starter import for_a_cell
+from exercises.course import OWN_QUEUE_ID
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answer_session import needs_the_kit
-from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.judging.syntax import UNREADABLE, parse
+from exercises.grader.progress.outlook import lesson_before_task
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from exercises.grader.reports.feedback import Feedback
@@ -121,12 +123,14 @@ def _report(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Show
     if check.exit_code == 0:
         return passed(notes, feedback, chosen, folder())
 
-    number = Progress.read(folder()).current_task(chosen)
+    progress = Progress.read(folder())
+    number = progress.current_task(chosen)
     task = tasks.as_markdown(chosen, number, shown_before=shown_before) if chosen.task_by_task else ""
     if chosen.id in SHOWN_BESIDE:
         return folded_report(notes, feedback, task)
+    lesson = lesson_before_task(progress, number) if chosen.id == OWN_QUEUE_ID and feedback.task_done else None
     return FailedCheck(
-        notes, feedback, chosen.short, hint=lambda: _jobkit("hint", chosen.short).output, task=task
+        notes, feedback, chosen.short, lambda: _jobkit("hint", chosen.short).output, task, lesson=lesson
     )
 
 
@@ -194,8 +198,12 @@ def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
 
 
 def _text_of(answer: AnswerFile) -> str:
-    """Return the answer file's text, with bytes that aren't UTF-8 shown as backslash escapes."""
-    return answer.path.read_text(encoding="utf-8", errors="backslashreplace")
+    """Return the answer file's text, in whichever encoding an editor has saved it."""
+    content = answer.path.read_bytes()
+    try:
+        return source_of(content)
+    except ValueError:  # its coding line is wrong, which the check reports
+        return content.decode()
 
 
 def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Shown:

@@ -1,6 +1,7 @@
 """`jobkit lab` opens one link, which signs in to Jupyter and lands on the front page."""
 
 import os
+import re
 import shlex
 import stat
 import subprocess
@@ -50,6 +51,10 @@ def lab_in_a_terminal(folder):
             process.wait(PATIENCE)
 
 
+def contents_of(file_address):
+    return Path(url2pathname(urlsplit(file_address).path)).read_text(encoding="utf-8")
+
+
 def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
     pytest.importorskip("jupyterlab")
     with lab_in_a_terminal(tmp_path) as (lines, opened):
@@ -74,6 +79,10 @@ def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
                 + page.request.get(page.url).text()
             )
             assert page.request.get(address, max_redirects=0).status == 200
+            key = page.evaluate("localStorage.getItem('editor key')")
+            processes = subprocess.check_output(["ps", "axeww"], text=True, errors="replace")
+            assert len(key) == 43
+            assert key not in str(asked) + page.url + page.content() + processes
             page.close()
         stranger = new_context().new_page()
         stranger.goto(first.partition("?")[0])
@@ -92,7 +101,7 @@ def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
 )
 def test_a_browser_opens_only_if_somebody_can_see_it(tmp_path, monkeypatch, flags, has_terminal, screen, opens):  # noqa: PLR0917
     opened = []
-    monkeypatch.setattr(browser, "open_address", opened.append)
+    monkeypatch.setattr(browser, "open_address", lambda file: opened.append(contents_of(file)))
     monkeypatch.setattr("click.testing._NamedTextIOWrapper.isatty", lambda _: has_terminal, raising=False)
     monkeypatch.setattr(serve, "is_installed", lambda: False)
     monkeypatch.setattr(serve, "noted", nullcontext)
@@ -103,4 +112,5 @@ def test_a_browser_opens_only_if_somebody_can_see_it(tmp_path, monkeypatch, flag
     arguments = ["lab", str(tmp_path), "--port", str(port), *flags]
     result = CliRunner().invoke(main, arguments, env={"DISPLAY": screen, "WAYLAND_DISPLAY": None})
     assert result.exit_code == 0
-    assert opened == [f"http://127.0.0.1:{port}/"] * opens
+    link = re.search(rf"Start here: +(http://127.0.0.1:{port}/#key=[\w-]{{43}})\n", result.output)[1]
+    assert [link in page for page in opened] == [True] * opens

@@ -16,7 +16,9 @@ from nbclient import NotebookClient
 from exercises.cell_starter import for_a_cell
 from exercises.grader.judging.catalogue import catalogue, find, folders
 from exercises.grader.progress.progress_file import Progress
+from exercises.grader.progress.standing import Standing
 from exercises.grader.reports import tasks
+from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import EXAMPLES, write_exercise_notebooks
@@ -163,6 +165,16 @@ def test_a_report_has_a_hint_button_and_then_the_next_step(lessons, in_the_lab, 
     assert re.search(r'Next: <a href="04_\w+\.ipynb">', in_the_lab.exercise("ex03", OWN).html)
     assert Progress.read(lessons.parents[1]).exercises[EX03.id].has_passed
     assert 'href="ex04_backoff.ipynb"' in importlib.import_module("lesson").finish("04").html
+
+
+def test_a_passed_task_of_the_own_queue_links_to_the_next_lesson(lessons, in_the_lab):
+    Progress(lessons.parent / "progress.json", course=Standing(finished=["00", "01"])).write()
+    assert 'href="02_leases_and_expiry.ipynb"' in in_the_lab.exercise("ex18", after_task(1)).html
+
+
+def test_an_empty_cell_gets_an_answer_that_an_editor_saved_as_utf_16(lessons, in_the_lab):
+    (lessons.parent / "ex03_tokens.py").write_bytes("name = 'Zoë'\r\n".encode("utf-16"))
+    assert in_the_lab.exercise("ex03", "").text.endswith("\n\nname = 'Zoë'\n")
 
 
 @pytest.mark.slow

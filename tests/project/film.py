@@ -145,10 +145,10 @@ def photograph_notebook(page, file):
 
 def photograph_build(page, file):
     """Let an answer to ex18 refuse the zombie, and save the screen."""
-    with TemporaryDirectory() as name, served({"WORK_FOLDER": name}) as site:
+    with TemporaryDirectory() as name, served({"WORK_FOLDER": name, "EDITOR_KEY": "film"}) as site:
         Path(name, "answers").mkdir()
         Path(name, "answers/ex18_your_own_queue.py").write_text(after_task(3), encoding="utf-8")
-        page.goto(f"{site}/build?task=3")
+        page.goto(f"{site}/build?task=3#key=film")
         for button in "Freeze A", "Wake A":
             page.get_by_role("button", name=button).click()
         page.get_by_role("link", name="Go on").wait_for()
@@ -163,4 +163,4 @@ if __name__ == "__main__":
         browser = playwright.chromium.launch(executable_path=CHROMIUM)
         record(browser.new_page(), DOCS)
         photograph_notebook(browser.new_page(viewport={"width": 1200, "height": 870}), DOCS / "notebook.webp")
-        photograph_build(browser.new_page(viewport={"width": 1200, "height": 640}), DOCS / "build.webp")
+        photograph_build(browser.new_page(viewport={"width": 1366, "height": 768}), DOCS / "build.webp")

@@ -9,14 +9,18 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.records import Verdict
 from exercises.grader.progress.progress_file import Progress
+from exercises.grader.reports import tasks
 from tests.exercises.own_queue_stages import after_task, with_a_deque
 from tests.patience import PATIENCE, until
+from tests.webui.pages import words
 from webui import create_app
 from webui.workbench import revisions
 from webui.workbench.picture import picture_of
 from webui.workbench.race import record_race
 from webui.workbench.scenes import SCENES, record
+from webui.workbench.trials import run_example, run_main
 
 EXERCISE = find("ex18")
 FILE = Path("answers/ex18_your_own_queue.py")
@@ -145,6 +149,42 @@ def test_a_scene_keeps_what_the_answer_printed():
     assert frames[-1].printed.split() == ["J1", "J2", "J1"]
 
 
+@pytest.mark.parametrize("task", range(1, 9))
+def test_an_example_prints_what_its_comments_say(task):
+    comments = re.findall(r"(?m)^(?:print.*  # |(.*)  # raises )(.*)", tasks.example(EXERCISE, task))
+    output = run_example(EXERCISE, Answer(after_task(task), FILE), task)
+    lines = [line.partition(": ")[0] for line in output.printed.splitlines()]
+    assert lines == [f"{call} raised {result}" if call else result for call, result in comments]
+    assert output.problem == ""
+
+
+@pytest.mark.parametrize(
+    ("source", "task", "printed", "problem", "line"),
+    [
+        (after_task(0), 1, "", "Still to write: ex18, task 1: submit", "raise NotImplementedError"),
+        (after_task(2), 3, "True\nqueue.complete(job, a) raised nothing\n", "", ""),
+        (changed(1, "= JobStatus.SUCCEEDED", "= done"), 1, "J1 1\n", "NameError: name 'done'", "job.status"),
+        (changed(1, "job.attempts += 1", "while True: print(7)"), 1, "7\n7\n", "Your code ", ""),
+        ("def (", 1, "", "Python cannot read the file", "def ("),
+    ],
+    ids=["stub", "no refusal", "error", "endless loop", "typo"],
+)
+def test_an_example_on_a_wrong_answer_says_what_happened(source, task, printed, problem, line):
+    output = run_example(EXERCISE, Answer(source, FILE), task)
+    assert output.printed[:50].startswith(printed)
+    assert output.problem.startswith(problem)
+    assert bool(output.problem) == bool(problem)
+    assert not line or output.line.text.startswith(line)
+
+
+def test_a_main_block_runs_and_its_error_has_the_files_line():
+    source = 'print("on import")\nif __name__ == "__main__":\n    print("mine")\n    1 / 0\n'
+    output = run_main(EXERCISE, Answer(source, FILE))
+    assert output[:2] == ("mine\n", "ZeroDivisionError: division by zero")
+    assert output.line.number == 4
+    assert run_main(EXERCISE, Answer('print("on import")', FILE)).printed == ""
+
+
 class Tab:
     """Posts the page's form as htmx does."""
 
@@ -215,9 +255,9 @@ def test_a_learner_who_follows_the_lessons_goes_on_to_the_next_one(tmp_path, fin
 def test_the_front_page_continues_with_the_task_of_a_finished_lesson(tmp_path):
     client = Tab(tmp_path).client
     for lesson in "00", "01":
-        assert 'href="/build"' not in client.get("/").text
+        assert 'href="/build' not in client.get("/").text
         client.post("/progress/finished", data={"lesson": lesson})
-    assert 'href="/build"' in client.get("/").text
+    assert 'href="/build?task=1"' in client.get("/").text
 
 
 def test_a_save_takes_the_old_verdict_away_before_the_new_one_is_there(tmp_path, monkeypatch):
@@ -236,7 +276,7 @@ def test_a_save_takes_the_old_verdict_away_before_the_new_one_is_there(tmp_path,
     meanwhile = tab.post()
     may_check.set()
     assert "Checking…" in meanwhile
-    assert "✓" not in meanwhile
+    assert "✓" not in meanwhile.partition('id="frame"')[2]
     tab.wait_for("Your file can't be checked")
 
 
@@ -255,3 +295,65 @@ def test_a_file_that_cannot_be_read_is_named_and_the_page_lives_on(tmp_path):
     tab.file.rmdir()
     tab.save(after_task(1))
     tab.wait_for("Task 1 passes")
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-32"])
+def test_a_notebooks_page_checks_a_file_with_a_byte_order_mark(tmp_path, encoding):
+    tab = Tab(tmp_path, "/build?task=1&bare=1")
+    tab.file.parent.mkdir()
+    tab.file.write_bytes(after_task(0).encode(encoding))
+    tab.wait_for("0 of 5 checks pass")
+    assert "Line 97: " in tab.html
+
+
+@pytest.mark.parametrize("slip", ["def x(:", "JobQueue.submit = None"])
+def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
+    tab = Tab(tmp_path)
+    tab.save(after_task(2))
+    tab.wait_for("Task 1 passes")
+    until(lambda: Progress.read(tmp_path).of(EXERCISE.id).open_task == 3)
+    assert "earlier version" not in tab.post()
+    tab.save(f"{after_task(2)}\n{slip}")
+    tab.wait_for("Dashed ticks are from an earlier version")
+    assert re.findall(r"Task (\d): [\w ]+, passed in an earlier version", tab.html) == ["1", "2"]
+
+    tab.file.unlink()
+    tab.post("start")
+    tab.wait_for("0 of 5 checks pass")
+    assert "✓" not in tab.html
+
+
+@pytest.mark.parametrize(
+    ("task", "source", "said"),
+    [
+        (1, changed(1, "len(self.jobs) + 1", "len(self.jobs)"), "The ids begin at J1, and yours at J0."),
+        (
+            2,
+            changed(2, "lease_until: int = 0", "lease_until: int"),
+            r"needs a default.* Line \d+: lease_until: int",
+        ),
+        (1, changed(1, "job.attempts += 1", "while not print('again'): pass"), "the failing check again again"),
+        (1, f"{after_task(1)}if __name__ == '__main__':\n    print('mine')", "Your main block printed mine"),
+        (
+            1,
+            changed(1, "job.status = JobStatus.SU", "job.status == JobStatus.SU"),
+            "code: == stands where = is",
+        ),
+        (3, changed(3, 'f"T{self.hand_outs}"', "worker_id"), r"(\d+) of 13 checks pass .* \1 passing"),
+        (8, "def x(:", "Your queue can't start. Python cannot read the file"),
+        (8, with_a_deque(7), r"ValueError: Job\(id='J1', ...\) is not in deque"),
+    ],
+    ids=["J0", "no default", "endless loop", "main block", "backticks", "counts", "no race", "a long record"],
+)
+def test_the_page_says_what_is_wrong(tmp_path, task, source, said):
+    tab = Tab(tmp_path, f"/build?task={task}")
+    tab.save(source)
+    if "deque" in said:
+        tab.wait_for("Race two threads")
+        tab.post("press 0")
+    until(lambda: re.search(said, words(tab.post())))
+
+
+def test_tokens_that_repeat_after_a_redrive_fail_no_check_about_the_order():
+    source = changed(5, 'f"T{self.hand_outs}"', 'f"{job.id}-{job.attempts}"')
+    assert runner.run(EXERCISE, source.encode(), FILE).named(Verdict.FAIL) == ["redriven"]

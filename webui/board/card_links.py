@@ -15,6 +15,7 @@ from jobqueue.simulation.missions import MISSIONS, Mission
 from jobqueue.simulation.scenarios import GUIDES
 from webui.board.catalogue import FLAWED, TWIN, card_after, stories_under
 from webui.course import learner
+from webui.course.map import where_to_build
 from webui.course.onward import next_story
 from webui.reading.pages import further_of
 
@@ -71,8 +72,7 @@ def related_links(story: Scenario, main: Scenario) -> list[Link]:
         address = url_for("missions.mission", name=mission.name)
         links.append(Link("Break it", f"Mission “{mission.title}”", address))
     if further.exercise:
-        address = url_for("texts.exercise", name=further.exercise)
-        links.append(Link("Build it", f"Exercise {further.exercise}", address))
+        links.append(Link("Build it", *where_to_build(further.lesson, further.exercise)))
     return links
 
 

@@ -25,6 +25,7 @@ from exercises.playback.player import shown_check
 from webui.jupyter.proxy import ADDRESS_VARIABLE
 from webui.running_boards import noted_addresses
 
+FIRST_PAGE_SECONDS = 15  # for a running board's first page of an exercise, which loads its checks
 _PATIENCE_SECONDS = 1.0
 _MOST_BYTES = 100_000
 

@@ -4,6 +4,7 @@ The *board* is the kit's web application. A *live queue* is a real one, which wo
 API. The *work folder* is the one that holds the learner's `answers/` (`FOLDER`); `workplace()` finds it.
 """
 
+import os
 import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
@@ -21,13 +22,14 @@ from webui.app import create_app
 from webui.auth import Role
 from webui.cli.terminal import examples, say
 from webui.jupyter.copies import copy_lessons
-from webui.jupyter.exercise_notebooks import write_exercise_notebooks
+from webui.jupyter.exercise_notebooks import write_exercise_notebooks, write_own_queue_notebook
 from webui.jupyter.lab import JupyterFailedError, Links, is_installed, jupyter
+from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.live.opening import Rules, own_token_file
 from webui.live.own_queue import load_queue, queue_flag, rules_in_force
 from webui.live.rule_flags import rule_flags
 from webui.live.service import Service, serving_queue
-from webui.running_boards import LOOPBACK, noted
+from webui.running_boards import LOOPBACK, editor_key, noted, with_key
 from webui.server import PortTakenError, listen, serving
 from webui.stopping import stop_politely, wait_for_stop
 from webui.token_files import TokenFileError, keep_tokens
@@ -65,10 +67,11 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
         with _reserved(jupyter_port):
             board_url = running.enter_context(serving_board("127.0.0.1", port, work=work))
         if not is_installed():
+            say(f"Start here:   {own_link(board_url)}")
             say(f"The board:    {board_url}")
             say(f"The lessons need JupyterLab, which is not installed: {install_command('jupyter')}")
             if opens_browser:
-                browser.open_address(board_url)
+                running.enter_context(browser.opening_secretly(with_key(board_url), folder.resolve()))
             until_stopped()
             return
 
@@ -159,6 +162,8 @@ def board(
         if db is not None or source is ParameterSource.COMMANDLINE:
             flag = "--queue" if db is None else "--db"
             raise click.ClickException(f"{flag}: with --prefix the live queue needs --token-file, too.")
+        if LESSONS_VARIABLE in os.environ:  # Jupyter has started this board, whose tasks link to that notebook
+            write_own_queue_notebook()
         with serving_board(host, port, prefix=prefix) as url:
             say(f"The board:    {url}")
             until_stopped()
@@ -222,9 +227,19 @@ def serving_board(
         config["ALLOWED_HOSTS"] = None
 
     url = _board_url(host, sock.getsockname()[1], prefix)
-    # A local board is noted, so that `jobkit check` in another terminal can link to it.
-    with serving(create_app(config, service), sock), noted(url) if is_local else nullcontext():
+    with ExitStack() as running:
+        if is_local:
+            config["EDITOR_KEY"] = running.enter_context(editor_key(url))
+        running.enter_context(serving(create_app(config, service), sock))
+        if is_local:  # so that `jobkit check` in another terminal can link to it
+            running.enter_context(noted(url))
         yield url
+
+
+def own_link(address: str) -> str:
+    """Return a page's address with the editor's key, except in a notebook, which would save the key."""
+    is_in_a_notebook = "JPY_PARENT_PID" in os.environ  # Jupyter sets this for a kernel, and not for a terminal
+    return address if is_in_a_notebook else with_key(address)
 
 
 def _board_url(host: str, port: int, prefix: str) -> str:

@@ -11,6 +11,7 @@ from exercises.course import (
     FEW_GUESSES,
     IDEAS,
     OWN_QUEUE,
+    OWN_QUEUE_ID,
     PATHS,
     READ_AT_THE_END,
     idea_for_task,
@@ -27,19 +28,23 @@ from webui.course.map import (
     BEGUN,
     DONE,
     beyond_path,
+    can_build,
     exercise_item,
     exercises,
     lesson_item,
     own_queue_address,
     row_of,
     task_item,
+    where_to_build,
 )
 from webui.course.questions import Question, find_question, missed_questions
 from webui.reading.prose import prose
 
 course = Blueprint("course", __name__)
 course.add_app_template_global(task_words)
+course.add_app_template_global(can_build)
 course.add_app_template_global(own_queue_address)
+course.add_app_template_global(where_to_build)
 
 
 @course.app_template_global()
@@ -107,13 +112,13 @@ def lessons() -> str:
 
 @course.get("/exercises", strict_slashes=False)
 def all_exercises() -> str:
-    """List all exercises, each with the lesson that comes before it."""
+    """List all exercises, the learner's own queue first. Each has what you build, and the lesson before it."""
     progress = learner.progress()
     entries = []
-    for name, exercise in exercises().items():
+    for name, exercise in sorted(exercises().items(), key=lambda entry: entry[1].id != OWN_QUEUE_ID):
         idea = idea_of(name)
-        remark = f"After lesson {idea.number}, {idea.title}" if idea else ""
-        entries.append((name, exercise_item(exercise, progress), remark))
+        after = f" After lesson {idea.number}." if idea else ""
+        entries.append((name, exercise_item(exercise, progress), exercise.summary + after))
 
     # An exercise that is begun comes first, then the learner's own queue, then the others in their order.
     unfinished = {name: item for name, item, _ in entries if item.state != DONE}
@@ -124,6 +129,7 @@ def all_exercises() -> str:
         entries=entries,
         following=unfinished.get(first),
         has_begun=progress.exercises,
+        leads=entries[0][0] == OWN_QUEUE,
     )
 
 
@@ -204,12 +210,16 @@ def watched() -> Response:
 
 @course.post("/progress/finished")
 def finished() -> BaseResponse:
-    """Record that a lesson is finished, and redirect to the map, which shows the next step."""
+    """Record that a lesson is finished. Redirect to the form's `task` or `next` lesson, or else to the map."""
     idea = IDEAS.get(request.form.get("lesson", ""))
     if idea is None:
         abort(422, "There is no such lesson.")
     with learner.changing(f"Lesson {idea.number}") as progress:
         progress.course.note_finished(idea.number)
+    if task := request.form.get("task", type=int):
+        return redirect(own_queue_address(task), 303)
+    if following := IDEAS.get(request.form.get("next", "")):
+        return redirect(url_for("texts.lesson", name=following.lesson), 303)
     return redirect(url_for("course.home"), 303)
 
 

@@ -9,6 +9,7 @@ import json
 from hashlib import sha256
 from pathlib import Path
 
+from exercises.course import OWN_QUEUE_ID
 from exercises.files import write_new, write_whole
 from exercises.grader.judging.answers import COPIED
 from webui.jupyter.terms import as_tooltip, with_terms_marked, without_tooltips
@@ -64,6 +65,8 @@ def copy_lessons(folder: Path) -> list[str]:
         name for name in original_hashes if not (NOTEBOOKS / name).exists() and (folder / name).exists()
     ]
     for original in sorted(NOTEBOOKS.glob("*.ipynb")):
+        if original.stem == OWN_QUEUE_ID:  # in a JupyterHub, that's a learner's own work
+            continue
         copy = folder / original.name
         if not copy.exists():
             write_new(copy, _with_tooltips(original))

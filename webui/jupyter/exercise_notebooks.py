@@ -11,8 +11,9 @@ from exercises.cell_starter import for_a_cell
 from exercises.course import OWN_QUEUE_ID
 from exercises.files import write_new
 from exercises.grader import BadExerciseError
-from exercises.grader.judging.catalogue import Exercise, folders, load
+from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders, load
 from exercises.grader.reports import tasks
+from webui.jupyter.proxy import lessons_folder
 
 _HOW = """\
 ## Your answer
@@ -47,8 +48,19 @@ EXAMPLES: dict[str, str] = tomllib.loads((files("exercises.course") / "examples.
 def write_exercise_notebooks(lessons: Path) -> None:
     """Write the notebooks that are missing. One that is there stays as the learner left it."""
     for folder in folders():
-        if not (file := lessons / f"{folder.name}.ipynb").exists():
-            write_new(file, json.dumps(exercise_notebook(folder), indent=1))
+        _write_if_missing(folder, lessons)
+
+
+def write_own_queue_notebook() -> None:
+    """Write ex18's notebook beside the lessons here. A JupyterHub has no `jobkit lab` for that."""
+    if (lessons := lessons_folder()) is not None:
+        with suppress(OSError):  # `%%exercise ex18` works in any other notebook
+            _write_if_missing(EXERCISES / OWN_QUEUE_ID, Path(lessons))
+
+
+def _write_if_missing(folder: Path, lessons: Path) -> None:
+    if not (file := lessons / f"{folder.name}.ipynb").exists():
+        write_new(file, json.dumps(exercise_notebook(folder), indent=1))
 
 
 def exercise_notebook(folder: Path, *, has_board: bool = True) -> dict[str, Any]:

@@ -20,7 +20,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.answers import FOLDER
 from webui.jupyter.copies import NOTEBOOKS
-from webui.jupyter.lab_settings import prepended, settings
+from webui.jupyter.lab_settings import EXTENSIONS, prepended, settings
 from webui.jupyter.proxy import ADDRESS_VARIABLE, LESSONS_VARIABLE, SIGN_IN_PATH
 from webui.jupyter.workspace import write_workspace
 
@@ -87,7 +87,7 @@ def jupyter(
     token = secrets.token_hex(16)
     environment = {
         **os.environ,
-        **settings(scratch / "settings", work),
+        **settings(scratch / "settings", work, board_url),
         ADDRESS_VARIABLE: board_url,
         "JUPYTER_TOKEN": token,
         "PYTHONPATH": prepended(NOTEBOOKS, "PYTHONPATH"),  # for `import lesson`
@@ -117,6 +117,7 @@ def _command(root: Path, port: int | None) -> list[str]:
         f"--ServerApp.port_retries={0 if port else 100}",
         f"--ServerApp.root_dir={root}",
         "--ServerApp.jpserver_extensions=webui.jupyter.sign_in=True",
+        f"--LabApp.extra_labextensions_path={EXTENSIONS}",
     ]
 
 

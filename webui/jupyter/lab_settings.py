@@ -1,4 +1,4 @@
-"""Settings for the JupyterLab of `jobkit lab`: no news, the system's theme, line numbers, and its terminals.
+"""Settings for the JupyterLab of `jobkit lab`: no news, the system's theme, line numbers, terminals, and tabs.
 
 They go into a temporary folder, which Jupyter reads in addition to the user's own settings.
 """
@@ -7,6 +7,11 @@ import json
 import os
 import sys
 from pathlib import Path
+
+from webui.jupyter.proxy import SIGN_IN_PATH
+
+EXTENSIONS = Path(__file__).with_name("extensions")
+"""The folder with the kit's extension of JupyterLab, which shares two browser tabs with the board."""
 
 # Starts a terminal's shell in the work folder ($1), with the folder of the `jobkit` program ($2) on the PATH.
 _TERMINAL = 'cd "$1"; PATH="$2:$PATH"; export PATH; exec "${SHELL:-/bin/sh}"'
@@ -17,17 +22,22 @@ DEFAULTS = {
 }
 
 
-def settings(folder: Path, work: Path) -> dict[str, str]:
+def settings(folder: Path, work: Path, board_url: str) -> dict[str, str]:
     """Write settings that are added to the reader's own; return the variables that lead Jupyter to them.
 
     Args:
         folder: where to write them.
         work: where terminals open.
+        board_url: where the board is, for the extension in `EXTENSIONS`.
     """
     lab_config = folder / "labconfig"
     lab_config.mkdir(parents=True)
-    no_news = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True}}
-    (lab_config / "page_config.json").write_text(json.dumps(no_news), encoding="utf-8")
+    page_config = {
+        "disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True},
+        "jobkitBoard": board_url,
+        "jobkitSignIn": SIGN_IN_PATH,
+    }
+    (lab_config / "page_config.json").write_text(json.dumps(page_config), encoding="utf-8")
     (lab_config / "default_setting_overrides.json").write_text(json.dumps(DEFAULTS), encoding="utf-8")
 
     scripts_folder = str(Path(sys.executable).parent)

@@ -27,7 +27,7 @@ def server() -> dict[str, Any]:
     command = [sys.executable, "-P", "-m", "webui.cli", "board"]
     # jupyter-server-proxy fills in {port} and {base_url}.
     command += ["--port", "{port}", "--prefix", f"{{base_url}}{NAME}"]
-    folder = next((usual for usual in _USUAL_FOLDERS if Path(usual, FIRST_LESSON).is_file()), None)
+    folder = lessons_folder()
     icon = Path(__file__).parent.parent / "static" / "img" / "icon.svg"
     return {
         "command": command,
@@ -39,6 +39,11 @@ def server() -> dict[str, Any]:
         "new_browser_tab": False,
         "launcher_entry": {"title": "jobkit home", "icon_path": str(icon)},
     }
+
+
+def lessons_folder() -> str | None:
+    """Return the lessons' path from the current folder, such as "notebooks/"; None if they aren't there."""
+    return next((usual for usual in _USUAL_FOLDERS if Path(usual, FIRST_LESSON).is_file()), None)
 
 
 def running_lesson(name: str) -> str:

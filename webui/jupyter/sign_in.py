@@ -1,22 +1,28 @@
 """An extension for the lab's Jupyter: one link that signs the browser in, and leads on to the front page.
 
 Jupyter sets its cookie when it sees the token. The redirect drops the token, so the board never gets it.
-JupyterLab's own tab for the board opens the same link.
+JupyterLab's own tab for the board opens the same link, and so does a lesson's link to its task, with a `page`.
+Whoever is signed in to Jupyter can run code already, so the redirect adds the key to the board's editor.
 """
 
 import os
+from urllib.parse import quote
 
 from jupyter_server.base.handlers import JupyterHandler
 from jupyter_server.serverapp import ServerApp
 from tornado.web import authenticated
 
 from webui.jupyter.proxy import ADDRESS_VARIABLE, SIGN_IN_PATH
+from webui.running_boards import with_key
 
 
 class _ToTheBoard(JupyterHandler):
     @authenticated
     def get(self) -> None:
-        self.redirect(os.environ[ADDRESS_VARIABLE])
+        board = os.environ[ADDRESS_VARIABLE].removesuffix("/")
+        page = quote(self.get_query_argument("page", ""), safe="/?=&")
+        self.set_header("Cache-Control", "no-store")
+        self.redirect(with_key(f"{board}/{page}"))
 
 
 def _load_jupyter_server_extension(server: ServerApp) -> None:

@@ -95,6 +95,7 @@ def lesson(name: str) -> Response:
         all_paths=PATHS,
         ahead=ahead,
         task=task_item(ahead.tasks[0], progress) if ahead.tasks else None,
+        is_shared=learner.is_shared(),
         prose=prose,
     )
     response = make_response(page)

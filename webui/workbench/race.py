@@ -43,6 +43,9 @@ class RaceFrame(Frame):
 
 def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Frame]:
     """Return the frames of the race that the check reports; after a pass, those of two polls that hold."""
+    if result.is_unloadable:
+        problem = result.checks[0]
+        return [RaceFrame(Caption("Your queue can't start.", problem.reason, "dead", problem.line))]
     check = _two_polls(exercise, answer) if result.passed else result.reported_check
     if check is None or not check.schedule:
         return [RaceFrame(_without_a_race(check))]

@@ -4,18 +4,24 @@ import secrets
 import threading
 from collections.abc import Callable
 from concurrent.futures import CancelledError, Future
-from typing import TypeVar
+from functools import partial
+from typing import Any, TypeVar
 
 from exercises.grader.judging.answer_session import Answer
-from exercises.grader.judging.answers import AnswerFile, source_of
+from exercises.grader.judging.answers import AnswerFile, below_a_blank_line, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Verdict
 from webui.cli.checking import Checked, check_answer
+from webui.workbench.editing import version_of
+from webui.workbench.given_types import given_types
 from webui.workbench.race import record_race
 from webui.workbench.scenes import SCENES, record
+from webui.workbench.trials import Output, run_example, run_main
 from webui.workbench.world import Caption, Frame
 
 T = TypeVar("T")
+
+_NO_TEXT = "Python can't read the file as text."
 
 
 class Revision:
@@ -23,13 +29,15 @@ class Revision:
 
     def __init__(self, exercise: Exercise, file: AnswerFile, text: bytes, *, in_cell: bool) -> None:
         self.id = secrets.token_hex(8)
-        self.content = (text, file.helpers(text))
+        helpers = file.helpers(text)
+        self.content = (text, helpers)
+        self.version = version_of(text)
         self.is_outdated = False
         self.verdicts: dict[str, Verdict] = {}  # of the checks so far, by name
         self._exercise = exercise
-        self._file = file
-        self._in_cell = in_cell
-        self._scenes: dict[int, Future[list[Frame]]] = {}
+        self._answer = _answer_of(text, file, helpers, in_cell=in_cell)
+        self.types = given_types(self._answer.source if self._answer else "", exercise.text("starter.py"))
+        self._runs: dict[str, Future[Any]] = {}  # of scenes and trials, each begun when a page first asks
         self._lock = threading.Lock()  # two tabs can ask for one scene
         self._check = _in_background(
             lambda: check_answer(exercise, file, text, shows_task=True, in_cell=in_cell, on_result=self._note)
@@ -41,23 +49,36 @@ class Revision:
 
     def frames(self, task: int) -> list[Frame] | None:
         """Return the frames of a task's scene; None while they're being recorded."""
+        if self._answer is None:
+            return [Frame(Caption("Your queue can't start.", _NO_TEXT, "dead"))]
+        return self._once(f"scene {task}", partial(self._record, self._answer, task))
+
+    def example_output(self, task: int) -> Output | None:
+        """Return what a task's example prints; None while it runs."""
+        if self._answer is None:
+            return Output(problem=_NO_TEXT)
+        return self._once(f"example {task}", partial(run_example, self._exercise, self._answer, task))
+
+    def main_output(self) -> Output | None:
+        """Return what the file's own main block prints; None while it runs."""
+        if self._answer is None:
+            return Output()
+        return self._once("main", partial(run_main, self._exercise, self._answer))
+
+    def _once(self, name: str, compute: Callable[[], T]) -> T | None:
+        """Begin to compute something unless that has begun, and return its result if it's there."""
         with self._lock:
-            if task not in self._scenes:
-                self._scenes[task] = _in_background(lambda: self._record(task))
-        return _if_ready(self._scenes[task])
+            if name not in self._runs:
+                self._runs[name] = _in_background(compute)
+        future: Future[T] = self._runs[name]
+        return _if_ready(future)
 
     def _note(self, result: CheckResult) -> None:
         if self.is_outdated or not threading.main_thread().is_alive():
             raise CancelledError  # the check ends its process, and saves no progress
         self.verdicts[result.name] = result.verdict
 
-    def _record(self, task: int) -> list[Frame]:
-        text, helpers = self.content
-        try:
-            source = source_of(text)
-        except ValueError:
-            return [Frame(Caption("Your queue can't start.", "Python can't read the file as text.", "dead"))]
-        answer = Answer(f"\n{source}" if self._in_cell else source, self._file.path, helpers)
+    def _record(self, answer: Answer, task: int) -> list[Frame]:
         if task in SCENES:
             return record(self._exercise, answer, task)
         return record_race(self._exercise, answer, self._check.result().result)
@@ -81,6 +102,14 @@ class Revisions:
             if in_cell not in self._latest or self._latest[in_cell].is_outdated:
                 self._latest[in_cell] = Revision(exercise, file, text, in_cell=in_cell)
             return self._latest[in_cell]
+
+
+def _answer_of(text: bytes, file: AnswerFile, helpers: dict[str, str], *, in_cell: bool) -> Answer | None:
+    """Return the code to run; None if the file isn't text."""
+    try:
+        return Answer(source_of(below_a_blank_line(text) if in_cell else text), file.path, helpers)
+    except ValueError:
+        return None
 
 
 def _in_background(compute: Callable[[], T]) -> Future[T]:

@@ -233,7 +233,7 @@ def record(exercise: Exercise, answer: Answer, task: int) -> list[Frame]:
             session.begin_check(scene.__name__)
             queue = AnswerCalls(session, clock, PATIENT_POLICY if scene is outage else POLICY)
             *frames, last = _play(scene, World(queue, clock))
-            return [*frames, replace(last, printed=session.printed() if queue.is_running else "")]
+            return [*frames, replace(last, printed=session.printed())]
         except Unloadable as problem:
             caption = Caption("Your queue can't start.", problem.reason, "dead", problem.line)
         except Stopped as stopped:
@@ -242,7 +242,7 @@ def record(exercise: Exercise, answer: Answer, task: int) -> list[Frame]:
             caption = Caption("Your queue can't start.", str(problem), "dead")
         except OutOfTime:
             caption = Caption("The scene took too long.", "Is each call slow, or is this machine busy?", "dead")
-    return [Frame(caption)]
+        return [Frame(caption, printed=session.printed())]
 
 
 def _play(scene: Callable[[World], Caption], world: World) -> list[Frame]:

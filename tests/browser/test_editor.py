@@ -1,0 +1,261 @@
+"""The editor of "Build your own queue", with real keys; and the way to JupyterLab and back."""
+
+from contextlib import closing, contextmanager
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
+from tests.exercises.own_queue_stages import STARTER, after_task
+from tests.patience import PATIENCE, until
+from tests.worker.boards import own_data
+from webui import create_app
+from webui.jupyter import lab
+from webui.jupyter.copies import copy_lessons
+from webui.running_boards import editor_key, with_key
+from webui.server import listen, serving
+
+LAPTOP = {"width": 1366, "height": 768}
+TASK_1 = {
+    "submit": 'job = Job(f"J{len(self.jobs) + 1}", type, payload, priority, self.time.now())\n'
+    "self.jobs[job.id] = job\nreturn job.id",
+    "view": "job = self.jobs[job_id]\n"
+    "return JobView(job.id, job.type, job.priority, job.status, job.attempts, job.run_at, job.last_error)",
+    "poll": "for job in self.jobs.values():\nif job.status == JobStatus.PENDING:\n"
+    "job.status = JobStatus.RUNNING\njob.attempts += 1\n"
+    'return Lease(job.id, "t", job.type, job.payload, job.attempts, self.time.now() + lease_millis)',
+    "complete": "self.jobs[job_id].status = JobStatus.SUCCEEDED",
+}
+
+
+@contextmanager
+def own_board(work, port=0):
+    """Serve a learner's board, as `jobkit build` does; yield its address."""
+    with closing(listen("127.0.0.1", port)) as sock:
+        address = f"http://127.0.0.1:{sock.getsockname()[1]}/"
+        with editor_key(address) as key, serving(create_app({"WORK_FOLDER": work, "EDITOR_KEY": key}), sock):
+            yield address
+
+
+@pytest.fixture(autouse=True)
+def own_notes(tmp_path, monkeypatch):
+    for name, folder in own_data(tmp_path).items():
+        monkeypatch.setenv(name, folder)
+
+
+@pytest.fixture
+def board(tmp_path):
+    with own_board(tmp_path) as address:
+        yield address
+
+
+@pytest.fixture
+def tab(new_context):
+    page = new_context(viewport=LAPTOP).new_page()
+    page.set_default_timeout(PATIENCE * 1000)
+    errors = []
+    page.context.on("weberror", lambda error: errors.append(error.error))
+    yield page
+    assert errors == []
+
+
+@pytest.fixture
+def answer(tmp_path):
+    file = tmp_path / "answers/ex18_your_own_queue.py"
+    file.parent.mkdir()
+    return file
+
+
+def type_at_the_end(page, text):
+    page.locator(".cm-content").press("Control+End")
+    page.keyboard.type(text)
+
+
+def run(page):
+    with page.expect_response("**/build/save"):
+        page.keyboard.press("Control+Enter")
+    expect(page.locator("#code-state")).not_to_have_text("Saving…")
+
+
+def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(tab, board, answer):
+    tab.goto(with_key(f"{board}build"))
+    for method, code in TASK_1.items():
+        expect(tab.locator("#caption")).to_contain_text(f"Your {method} is still to write")
+        expect(tab.locator("#task-rules li.run code").first).to_have_text(method)
+        expect(tab.locator(".cm-line.run")).to_contain_text(f"task 1: {method}")
+        expect(tab.locator(".cm-line.run")).to_be_in_viewport()
+        tab.locator("#caption [data-line]").click()
+        tab.keyboard.type(code)
+        run(tab)
+        if method in {"view", "poll"}:  # the scene waits for a press before it polls
+            tab.get_by_role("button", name="Start workers").click()
+    expect(tab.locator("#verdict")).to_contain_text("Task 1 passes")
+    assert "key" not in tab.url
+    passed = answer.read_text()
+    tab.get_by_role("button", name="Run example").click()
+    expect(tab.locator("#example-output pre")).to_have_text("J1 1\nSUCCEEDED")
+
+    type_at_the_end(tab, "def x(:")
+    run(tab)
+    expect(tab.locator(".cm-line.dead")).to_have_text("def x(:")
+    expect(tab.locator("#step-1")).to_contain_text("✓")
+    expect(tab.get_by_text("from an earlier version")).to_be_in_viewport()
+    tab.get_by_role("button", name="Go back").click()
+    tab.get_by_role("button", name="As it first passed task 1").click()
+    expect(tab.locator("#verdict")).to_contain_text("Task 1 passes")
+    assert answer.read_text() == passed
+    assert answer.with_suffix(".backup-1.py").read_text() == f"{passed}def x(:"
+    check_access(tab, [*ALL_LOOKS, ("light", 800)])
+
+
+def test_one_screen_holds_each_tasks_rules_the_editor_the_picture_and_the_verdict(tab, board, answer):
+    answer.write_text(after_task(1))
+    methods = ["submit", "poll", "complete", "fail", "dead_letters", "poll", "submit", "__init__"]
+    for task, method in enumerate(methods, start=1):
+        tab.goto(with_key(f"{board}build?task={task}"))
+        expect(tab.locator(".cm-line", has_text=f"def {method}(")).to_be_in_viewport()
+        for part in "#task-rules", "#code", "#frame", "#checks", "#example", "#types":
+            expect(tab.locator(part)).to_be_in_viewport(ratio=1)
+            assert is_uncovered(tab, part)
+        assert tab.locator("#task-rules").evaluate("rules => rules.scrollHeight <= rules.clientHeight")
+    tab.locator(".cm-content").press("Control+Home")
+    expect(tab.locator(".cm-line", has_text="class JobStatus")).to_contain_text("…")
+
+
+def test_two_tabs_share_one_draft_which_survives_a_reload(tab, board, answer):
+    tab.goto(with_key(f"{board}build"))
+    type_at_the_end(tab, "# one")
+    second = tab.context.new_page()
+    second.goto(f"{board}build?task=2")
+    type_at_the_end(second, " two")
+    expect(tab.locator(".cm-content")).to_contain_text("# one two")
+    for word in " three", " four":
+        type_at_the_end(tab, word)
+        tab.keyboard.press("Control+s")
+    tab.keyboard.type(" five")
+    expect(second.locator(".cm-content")).to_contain_text("# one two three four five")
+    tab.reload()
+    type_at_the_end(tab, "!")
+    run(tab)
+    assert answer.read_text() == f"{STARTER}# one two three four five!"
+    expect(second.locator("#code-state")).to_have_text("Saved")
+
+
+@pytest.mark.parametrize(
+    ("choice", "saved", "kept"), [("Load the file", "theirs", "mine"), ("Save this text", "mine", "theirs")]
+)
+def test_an_edit_from_elsewhere_is_shown_and_beside_a_draft_both_are_kept(  # noqa: PLR0917
+    tab, board, answer, choice, saved, kept
+):
+    answer.write_text("# first\n")
+    tab.goto(with_key(f"{board}build"))
+    expect(tab.locator(".cm-content")).to_have_text("# first")
+    answer.write_text("# ")
+    expect(tab.locator(".cm-content")).to_have_text("#")
+    type_at_the_end(tab, "mine")
+    answer.write_text("# theirs")
+    run(tab)
+    assert answer.read_text() == "# theirs"
+
+    tab.get_by_role("button", name=choice).click()
+    expect(tab.locator("#code-state")).to_have_text("Saved")
+    expect(tab.locator(".cm-content")).to_have_text(f"# {saved}")
+    assert (answer.read_text(), answer.with_suffix(".backup-1.py").read_text()) == (f"# {saved}", f"# {kept}")
+
+
+def test_after_a_restart_the_tab_keeps_its_draft_for_its_own_folder(tab, answer, tmp_path):
+    with own_board(tmp_path) as board:
+        tab.goto(with_key(f"{board}build"))
+        type_at_the_end(tab, "# mine")
+    port = int(board.removesuffix("/").rpartition(":")[2])
+    tab.get_by_role("button", name="Run", exact=True).click()
+    expect(tab.locator("#code-problem")).to_contain_text("The board doesn't respond")
+
+    second = tab.context.new_page()
+    with own_board(tmp_path / "other", port):
+        second.goto(with_key(f"{board}build"))
+        expect(second.locator("#code-state")).to_have_text("Saved")
+        expect(tab.locator("#code-problem")).to_contain_text("another folder")
+
+    with own_board(tmp_path, port):
+        tab.reload()
+        expect(tab.locator("#code-problem")).to_contain_text("open the new link")
+        type_at_the_end(tab, " too")
+        second.goto(with_key(board))
+        expect(tab.locator("#code-problem")).to_be_hidden()
+        run(tab)
+    assert answer.read_text() == f"{STARTER}# mine too"
+
+
+def test_without_storage_the_editor_saves_and_warns_of_a_draft(tab, board, answer):
+    tab.add_init_script("Object.defineProperty(window, 'localStorage', { get() { throw new Error('no') } })")
+    tab.goto(with_key(f"{board}build"))
+    type_at_the_end(tab, "# mine")
+    expect(tab.locator("#code-problem")).to_contain_text("can't keep unsaved text")
+    run(tab)
+    expect(tab.locator("#code-problem")).to_be_hidden()
+    assert answer.read_text() == f"{STARTER}# mine"
+
+
+@pytest.mark.parametrize("fragment", ["", "#key=of-an-earlier-board"])
+def test_without_the_key_the_page_says_how_to_get_the_editor(tab, board, fragment):
+    tab.goto(f"{board}build{fragment}")
+    expect(tab.get_by_text("To type in this page, open the link")).to_be_in_viewport()
+    expect(tab.get_by_role("button", name="Create my file")).to_be_visible()
+    expect(tab.locator("#editor")).to_be_hidden()
+
+
+def test_a_page_in_a_frame_has_no_editor(tab, board):
+    tab.goto(with_key(f"{board}course"))
+    tab.route("**/framing", lambda route: route.fulfill(content_type="text/html", body='<iframe src="build">'))
+    tab.goto(f"{board}framing")
+    frame = tab.frame_locator("iframe")
+    expect(frame.get_by_role("link", name="open it outside this frame")).to_be_visible()
+    expect(frame.locator("#editor")).to_be_hidden()
+
+
+def test_on_a_phone_the_rules_come_first_and_the_verdict_comes_into_view(tab, board, answer):
+    answer.write_text(after_task(1))
+    tab.set_viewport_size({"width": 390, "height": 664})
+    tab.goto(with_key(f"{board}build?task=1"))
+    expect(tab.locator("#verdict")).to_contain_text("passes")
+    expect(tab.locator("#task-rules")).to_be_in_viewport(ratio=1)
+    tab.locator(".cm-content").click()
+    type_at_the_end(tab, "def x(:")
+    tab.evaluate("scrollTo(0, document.body.scrollHeight)")
+    run(tab)
+    expect(tab.locator("#verdict")).to_contain_text("can't be checked")
+    expect(tab.locator("#verdict")).to_be_in_viewport(ratio=1)
+
+
+def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answer, tmp_path):
+    lessons = tmp_path / "answers/lessons"
+    copy_lessons(lessons)
+    with lab.jupyter(board, lessons, tmp_path, tmp_path) as links:
+        tab.goto(links.front_page)
+        tab.goto(f"{board}lessons/01_life_of_a_job")
+        with tab.context.expect_page() as opened:
+            tab.get_by_role("link", name="Run this in Jupyter").click()
+        jupyter = opened.value
+        jupyter.set_default_timeout(PATIENCE * 1000)
+        notebook = jupyter.locator(".jp-NotebookPanel:visible")
+        for task in 1, 2:
+            expect(jupyter.locator(".jp-mod-current")).to_contain_text(f"0{task}_")
+            notebook.locator(".jp-Notebook-ExecutionIndicator[data-status=idle]").wait_for()
+            first_cell = notebook.locator(".jp-CodeCell .cm-content").first
+            first_cell.click()
+            first_cell.press("Control+End")
+            jupyter.keyboard.insert_text(f'\nlesson.finish("0{task}")  # my note')
+            first_cell.press("Control+Enter")
+            notebook.get_by_role("link", name=f"Open task {task}").click()
+
+            expect(tab.locator("#task-title")).to_contain_text(f"Task {task}")
+            expect(tab.locator("#code-state")).to_have_text("Saved")
+            until(answer.exists)
+            answer.write_text(after_task(task))
+            tab.get_by_role("link", name="Next lesson").click()
+        expect(jupyter.locator(".jp-mod-current")).to_contain_text("03_")
+        jupyter.locator(".lm-TabBar-tab", has_text="01_life").click()
+        expect(notebook.get_by_text("# my note")).to_be_visible()
+        assert tab.context.pages == [tab, jupyter]
+        jupyter.close()

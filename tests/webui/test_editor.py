@@ -1,0 +1,337 @@
+"""The editor's requests: who can save, and that no text is lost."""
+
+import codecs
+import errno
+import os
+import stat
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
+from exercises.grader.judging.catalogue import find
+from tests.exercises.own_queue_stages import STARTER, after_task
+from webui import create_app, running_boards
+from webui.cli import main
+from webui.cli.checking import check_answer
+from webui.cli.serve import own_link
+from webui.running_boards import editor_key, with_key
+from webui.workbench import editing, editor_routes
+
+EXERCISE = find("ex18")
+KEY = "the-learners-key"
+
+
+class Editor:
+    """Sends what the page's editor sends."""
+
+    def __init__(self, work):
+        self.client = create_app({"WORK_FOLDER": str(work), "EDITOR_KEY": KEY}).test_client()
+        self.answer = AnswerFile.of(EXERCISE, work)
+        self.file = self.answer.path
+
+    def ask(self, action, **fields):
+        return self.client.post(f"/build/{action}", json=fields, headers={"Editor-Key": KEY})
+
+    def open(self, content=None):
+        if content is not None:
+            self.file.parent.mkdir(exist_ok=True)
+            self.file.write_bytes(content)
+        return self.ask("open").json
+
+    def save(self, text):
+        return self.ask("save", text=text, base=self.open()["version"])
+
+    def check(self, source):
+        self.open(source.encode())
+        return check_answer(EXERCISE, self.answer, source.encode())
+
+    @property
+    def backups(self):
+        return [path.read_bytes() for path in self.answer.backups().values()]
+
+    @property
+    def first_passes(self):
+        return {task: path.read_text(encoding="utf-8") for task, path in self.answer.first_passes().items()}
+
+
+@pytest.fixture
+def editor(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(editor_routes, "current_revision", lambda again: again)  # these tests need no verdict
+    return Editor(tmp_path)
+
+
+@pytest.mark.parametrize("action", ["open", "save", "go-back"])
+@pytest.mark.parametrize(
+    "headers",
+    [
+        {},
+        {"Editor-Key": ""},
+        {"Editor-Key": KEY[:-1]},
+        {"Editor-Key": "schlüssel"},
+        {"Cookie": f"Editor-Key={KEY}"},
+        {"Editor-Key": KEY, "Origin": "http://localhost:9999"},
+        {"Editor-Key": KEY, "Sec-Fetch-Site": "same-site"},
+    ],
+)
+def test_another_user_or_another_origin_can_neither_read_nor_write(editor, action, headers):
+    fields = {"text": "theirs", "base": editor.open(b"mine = 1\n")["version"], "name": "starter"}
+    response = editor.client.post(f"/build/{action}", json=fields, headers=headers)
+    assert response.status_code == 403
+    assert "mine" not in response.text
+    assert editor.file.read_bytes() == b"mine = 1\n"
+
+
+def test_a_board_without_a_key_accepts_no_empty_one(tmp_path):
+    for config in {}, {"WORK_FOLDER": str(tmp_path)}:
+        client = create_app(config).test_client()
+        assert client.post("/build/open", json={}, headers={"Editor-Key": ""}).status_code == 403
+
+
+def test_no_page_has_the_key_and_a_pinned_one_has_no_editor(editor):
+    for address in "/", "/build", "/build?bare=1", "/course", "/exercises/ex18":
+        page = editor.client.get(address, follow_redirects=True).text
+        assert KEY not in page
+        assert ('id="editor"' in page) == (address == "/build")
+
+
+def test_a_key_is_new_at_each_start_private_and_only_for_its_own_board(tmp_path, monkeypatch):
+    monkeypatch.setattr(running_boards, "_notes", lambda: tmp_path)
+    monkeypatch.delenv("JPY_PARENT_PID", raising=False)
+    board = "http://127.0.0.1:8123/"
+    with editor_key(board) as earlier:
+        pass
+    with editor_key(board) as key:
+        (file,) = (tmp_path / "keys").iterdir()
+        assert sys.platform == "win32" or stat.S_IMODE(file.stat().st_mode) == 0o600
+        assert key != earlier
+        assert with_key("http://elsewhere:8123/") == "http://elsewhere:8123/"
+        with monkeypatch.context() as another_program:
+            another_program.setattr(running_boards, "_OWN_KEYS", {})
+            assert own_link(f"{board}build") == f"{board}build#key={key}"
+            another_program.setenv("JPY_PARENT_PID", "1")  # as for `!jobkit build` in a notebook
+            assert own_link(board) == board
+    assert with_key(board) == board
+
+
+def test_a_board_that_cannot_write_its_key_still_prints_it(tmp_path, monkeypatch):
+    (tmp_path / "keys").touch()
+    monkeypatch.setattr(running_boards, "_notes", lambda: tmp_path)
+    with editor_key("http://127.0.0.1:8123/") as key:
+        assert with_key("http://127.0.0.1:8123/").endswith(key)
+
+
+def test_a_first_visit_creates_the_file_and_a_later_request_does_not(editor):
+    assert editor.open()["version"] == ""
+    assert not editor.file.exists()
+    assert editor.ask("open", creates="yes").json["text"] == STARTER
+    assert editor.file.with_name("conftest.py").exists()
+
+
+@pytest.mark.parametrize("newline", ["\n", "\r\n", "\r"])
+@pytest.mark.parametrize(
+    ("mark", "encoding", "first_line"),
+    [
+        (b"", "utf-8", "# mine"),
+        (codecs.BOM_UTF8, "utf-8", "# mine"),
+        (codecs.BOM_UTF16_LE, "utf-16-le", "# mine"),
+        (codecs.BOM_UTF16_BE, "utf-16-be", "# mine"),
+        (codecs.BOM_UTF32_LE, "utf-32-le", "# mine"),
+        (b"", "utf-16-le", "# mine"),
+        (b"", "cp1252", "# mine"),
+        (b"", "mac-roman", "# coding: mac-roman"),
+        (b"", "utf-8", "# coding: utf-9"),
+    ],
+)
+def test_a_save_keeps_the_encoding_and_the_line_endings(editor, mark, encoding, first_line, newline):
+    text = f"{first_line}\n# Zoë\nx = 1\n"
+    edited = f"{text}y = 'é'\n"
+    if newline == "\r" and "coding" in first_line:
+        pytest.skip("Python finds no coding line there")
+    assert editor.open(mark + text.replace("\n", newline).encode(encoding))["text"] == text
+    editor.save(edited)
+    assert editor.file.read_bytes() == mark + edited.replace("\n", newline).encode(encoding)
+
+
+def test_the_bytes_of_an_unknown_code_page_survive_a_save(editor):
+    content = "# ジョブ、\n".encode("shift-jis")
+    editor.save(editor.open(content)["text"] + "x = 1\n")
+    assert editor.file.read_bytes() == content + b"x = 1\n"
+
+
+def test_an_unchanged_text_leaves_mixed_line_endings_alone(editor):
+    editor.save(editor.open(b"a\r\nb\nc\r\n")["text"])
+    assert editor.file.read_bytes() == b"a\r\nb\nc\r\n"
+
+
+@pytest.mark.parametrize(
+    ("content", "text", "said"),
+    [
+        (b"# Zo\xeb\n", "# Zoë\n# →\n", "Line 2 has '→', which the file's encoding, cp1252, lacks."),
+        (b"x = 1\n", "x = '\ud83d'\n", "Line 1 has '\\ud83d'"),
+    ],
+)
+def test_a_character_that_the_encoding_lacks_is_named(editor, content, text, said):
+    editor.open(content)
+    assert said in editor.save(text).json["problem"]
+    assert editor.file.read_bytes() == content
+
+
+@pytest.mark.parametrize(("more", "status"), [(0, 200), (1, 413), (10 * LARGEST_ANSWER_BYTES, 413)])
+def test_a_text_can_be_as_large_as_an_answer(editor, more, status):
+    editor.open(b"mine\n")
+    response = editor.save("\x01" * (LARGEST_ANSWER_BYTES + more))
+    assert response.status_code == status
+    if more:
+        assert "256 KB" in response.json["problem"]
+        assert editor.file.read_bytes() == b"mine\n"
+
+
+@pytest.mark.parametrize(
+    ("content", "said"),
+    [(b"#" * (LARGEST_ANSWER_BYTES + 1), "larger than 256 KB"), ("mine".encode("utf-16")[:-1], "isn't valid")],
+    ids=["too large", "cut short"],
+)
+def test_a_file_that_a_save_would_damage_does_not_open(editor, content, said):
+    assert said in editor.open(content)["problem"]
+    assert editor.ask("save", text="x", replace="yes").status_code == 422
+    assert editor.file.read_bytes() == content
+
+
+def test_an_edit_from_elsewhere_is_replaced_only_on_request_and_then_kept(editor):
+    base = editor.open(b"first\n")["version"]
+    editor.file.write_bytes(b"theirs\n")
+    assert editor.ask("save", text="mine\n", base=base).status_code == 409
+    assert editor.ask("save", text="mine\n").status_code == 400
+    assert editor.file.read_bytes() == b"theirs\n"
+
+    editor.ask("save", text="mine\n", replace="yes")
+    assert (editor.file.read_bytes(), editor.backups) == (b"mine\n", [b"theirs\n"])
+
+
+def test_an_edit_from_elsewhere_during_the_save_is_not_overwritten(editor, monkeypatch):
+    write_whole = editing.write_whole
+
+    def after_their_save(*args, **options):
+        editor.file.write_bytes(b"theirs\n")
+        write_whole(*args, **options)
+
+    editor.open(b"first\n")
+    monkeypatch.setattr(editing, "write_whole", after_their_save)
+    assert editor.save("mine\n").status_code == 409
+    assert editor.file.read_bytes() == b"theirs\n"
+
+
+def test_a_tab_of_another_work_folder_saves_nothing(editor):
+    base = editor.open(b"first\n")["version"]
+    response = editor.ask("save", text="mine\n", base=base, path="/elsewhere/answers/ex18.py")
+    assert "another folder" in response.json["problem"]
+    assert editor.file.read_bytes() == b"first\n"
+
+
+@pytest.mark.parametrize(("text", "backups"), [("1234", [b"123456789\n"]), ("12345", [])])
+def test_a_save_that_drops_most_of_the_file_backs_it_up(editor, text, backups):
+    editor.open(b"123456789\n")
+    editor.save(text)
+    assert editor.backups == backups
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="links and modes")
+def test_a_link_stays_a_link_and_a_private_file_private(editor, tmp_path):
+    target = tmp_path / "mine.py"
+    target.write_text("first\n")
+    target.chmod(0o600)
+    editor.file.parent.mkdir()
+    editor.file.symlink_to(target)
+    editor.save("second\n")
+    assert editor.file.is_symlink()
+    assert (target.read_text(), stat.S_IMODE(target.stat().st_mode)) == ("second\n", 0o600)
+
+
+def test_a_read_only_file_is_not_replaced(editor, monkeypatch):
+    editor.open(b"first\n")
+    monkeypatch.setattr(os, "access", lambda *_: False)  # root can write to any file
+    assert "read-only" in editor.save("second\n").json["problem"]
+    assert editor.file.read_bytes() == b"first\n"
+
+
+def test_on_a_full_disk_a_save_says_so_and_the_file_stays(editor, monkeypatch):
+    def no_space(*_):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    editor.open(b"first\n")
+    monkeypatch.setattr(Path, "write_bytes", no_space)
+    assert "No space left" in editor.save("second\n").json["problem"]
+    assert editor.file.read_bytes() == b"first\n"
+
+
+def test_going_back_keeps_the_file_and_the_draft_each_once(editor):
+    editor.open(b"saved\r\n")
+    editor.answer.keep_first_pass(1, b"passed\n")
+    reply = editor.ask("go-back", name="task-1", draft="typed\n").json
+    assert editor.file.read_bytes() == b"passed\r\n"
+    assert [earlier["name"] for earlier in reply["earlier"]] == ["task-1", "backup-2", "backup-1"]
+
+    for name in "backup-2", "starter", "backup-2":
+        editor.ask("go-back", name=name)
+    assert editor.file.read_bytes() == b"saved\r\n"
+    assert editor.backups == [b"typed\r\n", b"saved\r\n", b"passed\r\n"]
+    assert editor.ask("go-back", name="../progress").status_code == 422
+
+
+def test_a_deleted_file_can_go_back_to_its_first_pass(editor):
+    editor.answer.keep_first_pass(1, b"passed\n")
+    editor.ask("open", creates="yes")
+    assert editor.ask("go-back", name="task-1").json["text"] == "passed\n"
+
+
+def test_a_check_keeps_the_answer_as_it_first_passed_each_task_until_a_reset(editor):
+    editor.check(after_task(0))
+    assert editor.first_passes == {}
+    editor.check(after_task(1))
+    editor.check(after_task(3))
+    editor.check(after_task(3) + "# later\n")
+    assert editor.first_passes == {1: after_task(1), 2: after_task(3), 3: after_task(3)}
+
+    CliRunner().invoke(main, ["start", "ex18"])
+    assert len(editor.first_passes) == 3
+    CliRunner().invoke(main, ["reset", "ex18"])
+    assert editor.first_passes == {}
+    editor.check(after_task(2))
+    assert editor.first_passes == {1: after_task(2), 2: after_task(2)}
+
+
+def test_a_task_that_passes_behind_a_failing_one_is_not_kept(editor):
+    editor.check(after_task(2).replace("self.time.now()\n", "0\n", 1))
+    assert editor.first_passes == {}
+
+
+def test_a_check_that_cannot_keep_a_pass_warns_and_still_judges(editor):
+    editor.file.parent.mkdir()
+    (editor.file.parent / ".versions").touch()
+    checked = editor.check(after_task(1))
+    assert checked.result.open_task == 2
+    assert "No copy of this version was kept" in checked.warnings[0]
+
+
+@pytest.mark.slow
+def test_pytest_keeps_a_pass_and_neither_it_nor_grade_takes_that_for_an_answer(editor, tmp_path):
+    CliRunner().invoke(main, ["start", "ex18"])
+    editor.file.write_text(after_task(1), encoding="utf-8")
+    command = [sys.executable, "-m", "pytest", "answers", "-q"]
+    subprocess.run(command, capture_output=True, check=False)
+    assert editor.first_passes == {1: after_task(1)}
+    assert ".versions" not in subprocess.check_output([*command, "--collect-only"], text=True)
+
+    ada = tmp_path / "class/ada"
+    ada.mkdir(parents=True)
+    editor.file.write_text(after_task(2), encoding="utf-8")
+    editor.file.parent.rename(ada / "answers")
+    said = CliRunner().invoke(main, ["grade", "class", "--only", "ex18"]).output
+    assert "task-1" not in said
+    assert "ada" in said
+    assert [path.name for path in tmp_path.rglob("task-*.py")] == ["task-1.py"]

@@ -1,0 +1,38 @@
+// Lets the board and JupyterLab share two browser tabs. The board's side is static/js/lesson_tab.js.
+//
+// JupyterLab loads this as a prebuilt extension. It imports nothing, so it needs no build.
+
+(() => {
+  const [BOARD_TAB, LESSON_TAB] = ["jobkit-board", "jobkit-lessons"];
+  const { baseUrl, jobkitBoard, jobkitSignIn } = JSON.parse(document.getElementById("jupyter-config-data").textContent);
+  const board = new URL(jobkitBoard);
+
+  /** Open the notebook that the board asks for, beside those that are open. */
+  function onMessage(app, { origin, source, data }) {
+    if (origin !== board.origin || typeof data?.openNotebook !== "string") return;
+    const [, path] = new URL(data.openNotebook).pathname.split("/lab/tree/");
+    source.postMessage({ hasOpenedNotebook: true }, origin);
+    app.restored.then(() => app.commands.execute("docmanager:open", { path: decodeURIComponent(path) }));
+  }
+
+  /** Open a task in the board's tab, by way of the sign-in. That adds the editor's key, and knows today's port. */
+  function onClick(event) {
+    const link = event.target.closest?.(`a[target=${BOARD_TAB}]`);
+    if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    const page = new URLSearchParams({ page: link.pathname.slice(1) + link.search });
+    window.open(`${baseUrl}${jobkitSignIn}?${page}`, BOARD_TAB)?.focus();
+  }
+
+  const plugin = {
+    id: "jobkit-tabs:plugin",
+    autoStart: true,
+    activate(app) {
+      window.name = LESSON_TAB;
+      addEventListener("message", (message) => onMessage(app, message));
+      addEventListener("click", onClick, true);
+    },
+  };
+  window._JUPYTERLAB ??= {};
+  window._JUPYTERLAB["jobkit-tabs"] = { init() {}, get: async () => () => ({ __esModule: true, default: plugin }) };
+})();

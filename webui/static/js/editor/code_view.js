@@ -1,0 +1,142 @@
+// CodeMirror, set up for a learner's queue. It shows and edits a text, and knows nothing about files.
+
+import * as cm from "../../vendor/codemirror.min.js";
+
+const PARSE_MILLIS = 2000;
+const LINES_ABOVE = 3; // in view, above the line that the editor scrolls to
+const fromOutside = cm.Annotation.define();
+
+const setMarks = cm.StateEffect.define();
+const marks = cm.StateField.define({
+  create: () => cm.Decoration.none,
+  update: (marked, change) => change.effects.find((effect) => effect.is(setMarks))?.value ?? marked.map(change.changes),
+  provide: (field) => cm.EditorView.decorations.from(field),
+});
+
+// The rest of a wrapped line stands right of its beginning. At column 0, it would look like a new statement.
+const hangingIndents = cm.EditorView.decorations.compute(["doc"], ({ doc }) => {
+  const indents = [];
+  for (let number = 1; number <= doc.lines; number++) {
+    const line = doc.line(number);
+    const columns = Math.min(/^ */.exec(line.text)[0].length + 4, 24);
+    indents.push(cm.Decoration.line({ attributes: { style: `--hang: ${columns}ch` } }).range(line.from));
+  }
+  return cm.Decoration.set(indents);
+});
+
+const colours = cm.HighlightStyle.define([
+  { tag: [cm.tags.keyword, cm.tags.bool], color: "var(--ghost)" },
+  { tag: cm.tags.string, color: "var(--ok)" },
+  { tag: cm.tags.comment, color: "var(--ink-2)" },
+  { tag: cm.tags.number, color: "var(--run)" },
+  { tag: [cm.tags.function(cm.tags.definition(cm.tags.variableName)), cm.tags.definition(cm.tags.className)], color: "var(--ready)" },
+]);
+
+const theme = cm.EditorView.theme({
+  "&": { height: "100%" },
+  "&.cm-focused": { outline: "none" }, // the pane's border shows the focus
+  ".cm-scroller": { fontFamily: "var(--mono)" },
+  ".cm-content": { caretColor: "var(--ink) !important" },
+  ".cm-line": { paddingLeft: "calc(6px + var(--hang))", textIndent: "calc(-1 * var(--hang))" },
+  ".cm-gutters": { background: "var(--sunk) !important", color: "var(--ink-2) !important", border: "0 !important" },
+  ".cm-activeLineGutter": { background: "var(--line) !important", color: "var(--ink)" },
+  ".cm-foldPlaceholder": { background: "var(--sunk)", color: "var(--ink-2)", borderColor: "var(--line)" },
+  ".dead": { background: "var(--dead-bg)", boxShadow: "inset 3px 0 var(--dead)" },
+  ".run": { background: "var(--run-bg)", boxShadow: "inset 3px 0 var(--run)" },
+});
+
+// A jump to a line scrolls only the editor. CodeMirror would move a phone's page, too.
+const scrollsByItself = cm.EditorView.scrollHandler.of((view, range, { y }) => {
+  if (y !== "start") return false;
+  view.scrollDOM.scrollTop = view.lineBlockAt(range.head).top - LINES_ABOVE * view.defaultLineHeight;
+  return true;
+});
+
+const parseAll = (view) => cm.forceParsing(view, view.state.doc.length, PARSE_MILLIS);
+// Indenting needs the syntax tree, which a busy machine may not have yet. The key goes on to its usual command.
+const parsesBeforeEnter = { key: "Enter", run: (view) => parseAll(view) && false };
+
+export class CodeView {
+  #view;
+
+  /** Show a text in `host`, and call `onEdit` with the new text after each of the learner's edits. */
+  constructor(host, text, onEdit) {
+    const extensions = [
+      [cm.pythonLanguage, cm.indentUnit.of(/^\t/m.test(text) ? "\t" : "    "), cm.indentOnInput(), cm.bracketMatching()],
+      [cm.lineNumbers(), cm.highlightActiveLineGutter(), cm.codeFolding(), cm.foldGutter(), cm.history()],
+      [cm.EditorView.lineWrapping, hangingIndents, marks, cm.syntaxHighlighting(colours), theme, scrollsByItself],
+      cm.keymap.of([{ key: "Mod-Enter", run: () => true }, parsesBeforeEnter, cm.indentWithTab]), // the page runs on Mod-Enter
+      cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.foldKeymap]),
+      cm.EditorView.contentAttributes.of({ "aria-label": "Your queue's code. To leave, press Escape and then Tab.", tabindex: 0 }),
+      cm.EditorView.updateListener.of(({ transactions }) => {
+        if (transactions.some((change) => change.docChanged && !change.annotation(fromOutside))) onEdit(this.text);
+      }),
+    ];
+    // In a shadow root, CodeMirror adopts its style sheet. Elsewhere it adds an element, which the board's policy refuses.
+    const parent = host.attachShadow({ mode: "open" });
+    this.#view = new cm.EditorView({ parent, state: cm.EditorState.create({ doc: text, extensions }) });
+  }
+
+  get text() {
+    return this.#view.state.doc.toString();
+  }
+
+  /** Show another text. Only the part that differs changes, so the cursor and the folds stay. Undo takes it back. */
+  show(text) {
+    const old = this.text;
+    if (text === old) return;
+    const shorter = Math.min(old.length, text.length);
+    let [start, end] = [0, 0];
+    while (start < shorter && old[start] === text[start]) start++;
+    while (end < shorter - start && old.at(-1 - end) === text.at(-1 - end)) end++;
+    const changes = { from: start, to: old.length - end, insert: text.slice(start, text.length - end) };
+    this.#view.dispatch({ changes, annotations: [fromOutside.of(true), cm.isolateHistory.of("full")] });
+  }
+
+  /** Fold the given types, but not Job, which gets more fields. Then go to a method of JobQueue. */
+  openAt(method) {
+    parseAll(this.#view);
+    const { state } = this.#view;
+    const effects = [];
+    for (const { index } of this.text.matchAll(/^class (UnknownJobError|IllegalStateError|JobStatus|RetryPolicy|Lease|JobView)\b/gm)) {
+      const body = cm.foldable(state, index, state.doc.lineAt(index).to);
+      if (body) effects.push(cm.foldEffect.of(body));
+    }
+    const queue = Math.max(this.text.search(/^class JobQueue\b/m), 0);
+    const inQueue = Math.max(this.text.slice(queue).search(new RegExp(`def ${method}\\b`)), 0);
+    const line = state.doc.lineAt(queue + inQueue);
+    this.#view.dispatch({ effects });
+    this.#view.dispatch({ selection: { anchor: line.to }, effects: cm.EditorView.scrollIntoView(line.from, { y: "start" }) });
+  }
+
+  /** Put the cursor on a line. A stub's `raise` is selected, so that typing replaces it. */
+  goTo(number) {
+    const line = this.#line(number);
+    const stub = line.text.search(/raise NotImplementedError/);
+    this.#reveal(line);
+    this.#view.dispatch({ selection: { anchor: stub < 0 ? line.to : line.from + stub, head: line.to } });
+    this.#view.focus();
+  }
+
+  /** Mark lines, each given as { number, hue }, and bring the first into view. The cursor stays: the learner may be typing. */
+  mark(lines) {
+    const ranges = lines.map(({ number, hue }) => cm.Decoration.line({ class: hue }).range(this.#line(number).from));
+    this.#view.dispatch({ effects: setMarks.of(cm.Decoration.set(ranges, true)) });
+    if (lines.length) this.#reveal(this.#line(lines[0].number));
+  }
+
+  #line(number) {
+    const { doc } = this.#view.state;
+    return doc.line(Math.min(number, doc.lines));
+  }
+
+  #reveal(line) {
+    const view = this.#view;
+    const effects = [];
+    cm.foldedRanges(view.state).between(line.from, line.from, (from, to) => void effects.push(cm.unfoldEffect.of({ from, to })));
+    const { top, bottom } = view.lineBlockAt(line.from);
+    const { scrollTop, clientHeight } = view.scrollDOM;
+    const isInView = !effects.length && top >= scrollTop && bottom + view.defaultLineHeight <= scrollTop + clientHeight;
+    if (!isInView) view.dispatch({ effects: [...effects, cm.EditorView.scrollIntoView(line.from, { y: "start" })] });
+  }
+}

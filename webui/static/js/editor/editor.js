@@ -1,0 +1,212 @@
+// The editor of "Build your own queue". The board's side is workbench/editor_routes.py.
+//
+// It shows the draft if there is one, and else the file. Only the learner's own edits and presses change either.
+
+import { editorKey } from "../key.js";
+import { request } from "../request.js";
+import { draftOf, isStored, keepDraft } from "./drafts.js";
+
+const [FORBIDDEN, CONFLICT] = [403, 409];
+const KEPT = "Your text is kept in this browser.";
+const byId = (id) => document.getElementById(id);
+const [pane, world] = [byId("code"), byId("world")];
+const { path } = pane.dataset;
+
+let file = null; // as the board last sent it: { text, version, earlier }
+let view = null;
+let problem = ""; // why the latest request has failed
+let isSaving = false;
+
+class Refusal extends Error {
+  constructor(message, status) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/** Send a request to the board, and keep the file that it returns. */
+async function ask(action, fields = {}) {
+  const headers = { "Editor-Key": editorKey(), "Content-Type": "application/json" };
+  const body = JSON.stringify({ path, ...fields });
+  let response, reply;
+  try {
+    response = await request(pane.dataset[action], null, { method: "POST", headers, body });
+    reply = await response.json();
+  } catch {
+    throw new Refusal(`The board doesn't respond. ${KEPT} Start the board again, and open its new link.`);
+  }
+  if (response.status === FORBIDDEN) {
+    throw new Refusal(`The board was restarted. ${KEPT} To save it, open the new link from the board's terminal.`, FORBIDDEN);
+  }
+  if (!response.ok) throw new Refusal(reply.problem, response.status);
+  file = reply;
+  if (action === "open" && draftOf(path)?.text === file.text) keepDraft(path, null);
+}
+
+/** Do one step at a time, so that each builds on the last one's version. */
+let steps = Promise.resolve();
+function inTurn(step) {
+  steps = steps.then(async () => {
+    try {
+      await step();
+      problem = "";
+    } catch (error) {
+      problem = error.message;
+    }
+    await render();
+  });
+}
+
+async function open() {
+  try {
+    await ask("open", { creates: !file && !draftOf(path) ? "yes" : "" });
+  } catch (error) {
+    const isOldKey = error.status === FORBIDDEN && !file && !draftOf(path);
+    if (!isOldKey) throw error; // with an old key and nothing to lose, the page only says how to get the editor
+  }
+}
+
+function save({ replaces = false } = {}) {
+  isSaving = true;
+  render();
+  inTurn(async () => {
+    try {
+      const { text, base } = draftOf(path) ?? { text: file.text, base: file.version };
+      await ask("save", replaces ? { text, replace: "yes" } : { text, base });
+      noteEdit(draftOf(path)?.text ?? file.text, file.version); // the learner may have typed on
+    } catch (error) {
+      if (error.status !== CONFLICT) throw new Error(`Not saved. ${error.message}`);
+      await open();
+    } finally {
+      isSaving = false;
+    }
+  });
+}
+
+function goBack(name) {
+  byId("versions").hidePopover();
+  inTurn(async () => {
+    const draft = draftOf(path)?.text;
+    await ask("goBack", { name, draft });
+    if (draftOf(path)?.text === draft) keepDraft(path, null);
+  });
+}
+
+function noteEdit(text, base) {
+  keepDraft(path, text === file?.text ? null : { text, base });
+}
+
+let shownVersion; // of the file, when the editor last showed it without a draft
+function onEdit(text) {
+  noteEdit(text, draftOf(path)?.base ?? shownVersion);
+  render();
+}
+
+async function render() {
+  if (!view && (file || draftOf(path))) await createView();
+  const draft = draftOf(path);
+  if (view && (draft || file)) view.show((draft ?? file).text);
+  if (!draft && file) shownVersion = file.version;
+
+  const warning = isStored(path) ? "" : "This browser can't keep unsaved text. Press Run before you leave.";
+  document.body.classList.toggle("editing", Boolean(view));
+  byId("get-editor").hidden = Boolean(view || problem);
+  byId("conflict").hidden = !(draft && file && draft.base !== file.version) || isSaving;
+  setText(byId("code-problem"), problem || warning);
+  setText(byId("code-state"), stateOf(draft));
+}
+
+function stateOf(draft) {
+  if (isSaving) return "Saving…";
+  if (draft) return "Not saved yet";
+  return file?.version ? "Saved" : "The file is gone. Run writes this text to it.";
+}
+
+/** A screen reader would announce an unchanged text again at each key. */
+function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+async function createView() {
+  const { CodeView } = await import("./code_view.js");
+  if (view) return;
+  document.body.classList.add("editing");
+  view = new CodeView(byId("editor"), (draftOf(path) ?? file).text, onEdit);
+  view.openAt(pane.dataset.method);
+}
+
+function listVersions() {
+  const list = byId("earlier");
+  list.replaceChildren();
+  for (const { name, title, seconds } of file?.earlier ?? []) {
+    const when = new Date(seconds * 1000).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
+    const button = Object.assign(document.createElement("button"), { type: "button", className: "b", value: name });
+    button.append(title, " ", Object.assign(document.createElement("small"), { textContent: when }));
+    list.append(button);
+  }
+  byId("back-to-saved").hidden = !draftOf(path);
+}
+
+/** After each tick: notice a change of the file, and mark the lines that the page names. */
+let seenRevision, marked;
+function follow() {
+  const { revision, version } = byId("playback").dataset;
+  if (revision !== seenRevision && editorKey() && !isSaving) inTurn(open);
+  seenRevision = revision;
+  if (!view || draftOf(path) || version !== file?.version) return; // the lines are those of the checked text
+
+  const named = [".report > p", "#news"].map((place) => [...world.querySelectorAll(`${place} [data-line]`)]);
+  const lines = (named.find((buttons) => buttons.length) ?? []).map((button) => ({
+    number: Number(button.dataset.line),
+    hue: button.closest("#caption.run, .report.to-write") ? "run" : "dead",
+  }));
+  const description = JSON.stringify([revision, lines]);
+  if (description !== marked) view.mark(lines);
+  marked = description;
+}
+
+function start() {
+  document.addEventListener("htmx:after:swap", follow);
+  world.addEventListener("click", ({ target }) => {
+    const line = target.closest("[data-line]");
+    if (line && view) {
+      view.goTo(Number(line.dataset.line));
+      pane.scrollIntoView({ block: "nearest" });
+    }
+    if (target.id === "run-example" && draftOf(path)) save();
+  });
+  document.addEventListener("keydown", (event) => {
+    if (!view || !(event.ctrlKey || event.metaKey) || event.altKey || !["Enter", "s"].includes(event.key)) return;
+    event.preventDefault();
+    save();
+  });
+  byId("run").onclick = () => save();
+  byId("keep-mine").onclick = () => save({ replaces: true });
+  byId("take-theirs").onclick = () => goBack("saved");
+  byId("versions").onclick = ({ target }) => target.closest("button[value]") && goBack(target.closest("button").value);
+  byId("go-back").onclick = () => {
+    listVersions();
+    inTurn(() => open().then(listVersions));
+  };
+
+  // Another tab has typed or saved, or has got a new key. A tab that the browser had frozen has missed that.
+  const catchUp = () => {
+    const draft = draftOf(path);
+    const hasOnlyTyped = draft && draft.base === file?.version && !problem;
+    if (draft) render();
+    if (!hasOnlyTyped && (editorKey() || draft)) inTurn(open);
+  };
+  addEventListener("storage", catchUp);
+  addEventListener("pageshow", ({ persisted }) => persisted && catchUp());
+  document.addEventListener("resume", catchUp);
+  addEventListener("beforeunload", (event) => isStored(path) || event.preventDefault());
+
+  if (editorKey() || draftOf(path)) {
+    document.body.classList.add("editing"); // at once, or the layout would jump
+    inTurn(open);
+  } else render();
+}
+
+// Any page on this machine can frame the board, and could trick the learner into editing and pressing Run.
+if (window === top) start();
+else byId("own-tab").hidden = false;

@@ -1,0 +1,33 @@
+// Opens a notebook in the one tab that has JupyterLab. Its side is jupyter/extension/: a reload would lose unsaved cells.
+
+const [BOARD_TAB, LESSON_TAB] = ["jobkit-board", "jobkit-lessons"];
+const REPLY_MILLIS = 4000; // then the tab shows something else, such as Jupyter's sign-in
+
+/** Return whether this page can read the tab: it's new, or it has a Jupyter behind the board's own proxy. */
+function isOwn(tab) {
+  try {
+    return Boolean(tab.location.href);
+  } catch {
+    return false;
+  }
+}
+
+let fallback;
+addEventListener("message", ({ data }) => data?.hasOpenedNotebook && clearTimeout(fallback));
+
+document.addEventListener("click", (event) => {
+  const link = event.target.closest?.('a[href*="/lab/tree/"][href$=".ipynb"]');
+  if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  if (window === top) window.name = BOARD_TAB;
+  const tab = window.open("", LESSON_TAB);
+  if (!tab) return;
+
+  event.preventDefault();
+  const { href, origin } = link;
+  const load = () => (tab.location = href);
+  tab.focus();
+  if (isOwn(tab)) return load();
+  clearTimeout(fallback);
+  fallback = setTimeout(load, REPLY_MILLIS);
+  tab.postMessage({ openNotebook: href }, origin);
+});

@@ -1,0 +1,202 @@
+"""Reads and saves the answer for the page's editor, so that no text is lost.
+
+A *version* names a file's content. A save says which version its text was made from, and is refused if the file
+has changed since. Whatever the learner chooses to replace goes into a numbered backup, as after `jobkit reset`.
+"""
+
+import codecs
+import os
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from hashlib import sha256
+from pathlib import Path
+from typing import NamedTuple, Self
+
+from exercises.files import write_whole
+from exercises.grader import ExerciseError
+from exercises.grader.judging.answers import (
+    LARGEST_ANSWER_BYTES,
+    AnswerFile,
+    encoding_of,
+    read_regular,
+    with_newlines,
+)
+from exercises.grader.judging.catalogue import Exercise
+
+NO_FILE = ""  # the version while there is no file
+STARTER = "starter"  # the names of two texts to go back to
+SAVED = "saved"
+LARGEST_ANSWER = f"{LARGEST_ANSWER_BYTES // 1000} KB"
+# UTF-32's come first, because one of them begins with one of UTF-16's.
+_MARKS = (codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE, codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE, codecs.BOM_UTF8)
+
+
+class ChangedElsewhereError(Exception):
+    """The file isn't the version that the editor's text was made from."""
+
+
+class TooLargeError(ExerciseError):
+    """A text is larger than an answer can be."""
+
+
+class EarlierText(NamedTuple):
+    """A file to go back to."""
+
+    name: str
+    title: str
+    path: Path
+
+
+@dataclass(frozen=True, slots=True)
+class TextFormat:
+    """How a file's text is written: its encoding, its byte order mark if any, and its usual line ending."""
+
+    encoding: str = "utf-8"
+    mark: bytes = b""
+    newline: str = os.linesep
+
+    @classmethod
+    def of(cls, content: bytes) -> Self:
+        """Return a file's format. A wrong coding line counts as UTF-8, so that the learner can correct it."""
+        try:
+            encoding = encoding_of(content)
+        except ValueError:
+            encoding = "utf-8"
+        mark = next(filter(content.startswith, _MARKS), b"")
+        text = content.decode(encoding, "replace")
+        both = text.count("\r\n")
+        counts = {"\n": text.count("\n") - both, "\r\n": both, "\r": text.count("\r") - both}
+        return cls(encoding, mark, max(counts, key=counts.__getitem__))
+
+    def decode(self, content: bytes) -> str:
+        """Return a file's text as the editor has it. Raise `ExerciseError` if a save would change its bytes."""
+        try:
+            return with_newlines(content.removeprefix(self.mark).decode(self.encoding, self._errors))
+        except UnicodeError:
+            raise ExerciseError(f"The file isn't valid {self.encoding}. Save it again as UTF-8.") from None
+
+    def encode(self, text: str) -> bytes:
+        """Return the file's content for a text. Raise `ExerciseError` if the encoding lacks a character."""
+        text = with_newlines(text)
+        try:
+            text.encode(self.encoding, self._errors)
+        except UnicodeEncodeError as error:
+            line = text.count("\n", 0, error.start) + 1
+            raise ExerciseError(
+                f"Line {line} has {text[error.start]!r}, which the file's encoding, {self.encoding}, lacks. "
+                "Remove that character."
+            ) from None
+        return self.mark + text.replace("\n", self.newline).encode(self.encoding, self._errors)
+
+    @property
+    def _errors(self) -> str:
+        # cp1252 also stands for any other code page, whose bytes it doesn't all know.
+        return "surrogateescape" if self.encoding == "cp1252" else "strict"
+
+
+def version_of(content: bytes) -> str:
+    """Return the version of a file with this content."""
+    return sha256(content).hexdigest()
+
+
+class OpenAnswer:
+    """The answer as one request finds it. While there is no file, its text is the starter."""
+
+    def __init__(self, exercise: Exercise, file: AnswerFile) -> None:
+        self._exercise = exercise
+        self._file = file
+        self._content = self._read()
+        self._format = TextFormat() if self._content is None else TextFormat.of(self._content)
+        self.text = self._starter if self._content is None else self._format.decode(self._content)
+
+    @property
+    def version(self) -> str:
+        """The file's version."""
+        return NO_FILE if self._content is None else version_of(self._content)
+
+    def save(self, text: str, base: str) -> None:
+        """Save a text that was made from the version `base`."""
+        if with_newlines(text) == self.text and self._content is not None:
+            return
+        if base != self.version:
+            raise ChangedElsewhereError
+        # After "select all" and one key, the editor's Undo would have the only copy.
+        self._write(text, backs_up=len(text) < len(self.text) / 2)
+
+    def replace(self, text: str) -> None:
+        """Save a text in place of whatever the file has, and back that up."""
+        self._write(text, backs_up=True)
+
+    def go_back(self, name: str, draft: str | None) -> None:
+        """Put an earlier text into the file. Back up the file, and the editor's unsaved text if it has one."""
+        earlier = None if name == SAVED else self._earlier_text(name)
+        if draft is not None:
+            try:
+                self._back_up(self._format.encode(draft))
+            except ExerciseError:
+                self._back_up(draft.encode("utf-8", "replace"))
+        if earlier is not None:
+            self.replace(earlier)
+
+    def earlier_texts(self) -> Iterator[EarlierText]:
+        """Yield the files to go back to: the first passes, and then the backups, each the latest first."""
+        for task, path in reversed(self._file.first_passes().items()):
+            yield EarlierText(f"task-{task}", f"As it first passed task {task}", path)
+        for number, path in reversed(self._file.backups().items()):
+            yield EarlierText(f"backup-{number}", f"Backup {number}", path)
+
+    @property
+    def _starter(self) -> str:
+        return self._exercise.text("starter.py")
+
+    def _earlier_text(self, name: str) -> str:
+        if name == STARTER:
+            return self._starter
+        for earlier in self.earlier_texts():
+            if earlier.name == name:
+                content = _whole(earlier.path, read_regular(earlier.path, LARGEST_ANSWER_BYTES))
+                return TextFormat.of(content).decode(content)
+        raise ExerciseError("That version is gone. Choose another one.")
+
+    def _read(self) -> bytes | None:
+        if not os.path.lexists(self._file.path):
+            return None
+        return _whole(self._file.path, self._file.read(self._exercise))
+
+    def _write(self, text: str, *, backs_up: bool) -> None:
+        content = self._format.encode(text)
+        if len(content) > LARGEST_ANSWER_BYTES:
+            raise TooLargeError(f"This text is larger than {LARGEST_ANSWER}, the limit for an answer.")
+        target = self._file.path.resolve()  # a link stays a link
+        mode = None if self._content is None else target.stat().st_mode
+        if mode is not None and not os.access(target, os.W_OK):
+            raise ExerciseError(f"{self._file.path} is read-only. Allow writing to it.")
+
+        def before_replacing() -> None:
+            if self._read() != self._content:  # another program has saved during this request
+                raise ChangedElsewhereError
+            if backs_up and self._content is not None and self.text not in {text, self._starter}:
+                self._back_up(self._content)
+
+        write_whole(target, content, before_replacing=before_replacing)
+        if mode is not None:
+            with suppress(OSError):  # some file systems have no modes
+                target.chmod(mode)
+        self._content = content
+        self.text = with_newlines(text)
+
+    def _back_up(self, content: bytes) -> None:
+        """Write a backup, unless one has this content already."""
+        for path in self._file.backups().values():
+            with suppress(OSError):
+                if read_regular(path, len(content)) == content:
+                    return
+        self._file.back_up(content)
+
+
+def _whole(path: Path, content: bytes) -> bytes:
+    """Return a file's content, unless reading has cut it. A save would drop the rest."""
+    if len(content) > LARGEST_ANSWER_BYTES:
+        raise ExerciseError(f"{path.name} is larger than {LARGEST_ANSWER}. Shorten it in your own editor.")
+    return content

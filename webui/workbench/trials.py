@@ -1,0 +1,95 @@
+"""Runs a task's example or the file's own main block on the answer, and returns what it printed."""
+
+import ast
+from dataclasses import replace
+from typing import NamedTuple
+
+from exercises.grader.judging.answer_session import Answer, AnswerSession, OutOfTime, Unloadable
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import SourceLine
+from exercises.grader.judging.replies import problem_of, source_line
+from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
+from exercises.grader.process.answer_process import Stopped
+from exercises.grader.process.workspace import host
+from exercises.grader.reports import tasks
+from exercises.playback.limited_run import LIMITS
+
+_EXAMPLE_PATH = "<example>"
+_SHOULD_RAISE = "# raises "  # how an example's comment begins on a line that has to raise
+
+
+class Output(NamedTuple):
+    """What a trial printed, and why it ended early, if it did."""
+
+    printed: str = ""
+    problem: str = ""
+    line: SourceLine | None = None
+
+
+class _Statement(NamedTuple):
+    source: str
+    path: str
+    should_raise: bool = False
+
+
+def run_example(exercise: Exercise, answer: Answer, task: int) -> Output:
+    """Run a task's example on the answer. It goes on after a line that is meant to raise."""
+    lines = lines_of(example := tasks.example(exercise, task))
+    statements = []
+    for node in parse(example).body:
+        source = "\n".join(lines[node.lineno - 1 : node.end_lineno])
+        statements.append(_Statement(source, _EXAMPLE_PATH, _SHOULD_RAISE in source))
+    return _run(exercise, answer, statements)
+
+
+def run_main(exercise: Exercise, answer: Answer) -> Output:
+    """Run the answer's code under `if __name__ == "__main__":`, which no check runs."""
+    try:
+        nodes = parse(answer.source).body
+    except UNREADABLE:  # the check reports that
+        return Output()
+    lines = lines_of(answer.source)
+    statements = []
+    for node in nodes:
+        if isinstance(node, ast.If) and ast.unparse(node.test) == "__name__ == '__main__'":
+            above = "\n" * (node.lineno - 1)  # so that an error has its line's number in the file
+            source = above + "\n".join(lines[node.lineno - 1 : node.end_lineno])
+            statements.append(_Statement(source, str(answer.path)))
+    if not statements:
+        return Output()
+    return _run(exercise, answer, [_Statement("__name__ = '__main__'", _EXAMPLE_PATH), *statements])
+
+
+def _run(exercise: Exercise, answer: Answer, statements: list[_Statement]) -> Output:
+    printed = ""
+    with host() as answers_host:
+        session = AnswerSession(replace(exercise, limits=LIMITS), answer, answers_host)
+        try:
+            session.begin_check("trial")
+            for statement in statements:
+                output = _run_statement(session, statement)
+                printed += output.printed
+                if output.problem:
+                    return output._replace(printed=printed)
+        except Unloadable as problem:
+            return Output(problem=problem.reason, line=problem.line)
+        except Stopped as stopped:
+            return Output(printed + session.printed(), stopped.reason, session.line_of(stopped))
+        except OutOfTime:
+            return Output(printed, "That took too long. Is each call slow, or is this machine busy?")
+    return Output(printed)
+
+
+def _run_statement(session: AnswerSession, statement: _Statement) -> Output:
+    session.begin_output()
+    reply = session.ask({"do": "run", "source": statement.source, "path": statement.path})
+    printed = session.printed()
+    line = source_line(reply.get("line"), lines_of(session.answer.source))
+    if problem := problem_of(reply, line):
+        return Output(printed, problem.reason, line)
+
+    error = f"{reply['error']}: {reply['message']}".removesuffix(": ") if reply["kind"] == "raised" else ""
+    if not statement.should_raise:
+        return Output(printed, error, line if error else None)
+    call, _, _ = statement.source.partition(_SHOULD_RAISE)
+    return Output(f"{printed}{call.strip()} raised {error or 'nothing'}\n")
