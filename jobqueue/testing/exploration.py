@@ -37,12 +37,6 @@ __tracebackhide__ = True  # pytest shows the story, not this file's frames
 _REPLAYS_AGAINST_CHANCE = 8
 """With random data, a run must fail this often, and the run without faults must pass as often."""
 
-# A safe job can fail with these variants.
-_ONLY_WARN = {
-    "PermissionError",  # a retry rarely cures it, so a job can give up or write elsewhere
-    "sqlalchemy.TimeoutError",  # raised at the first statement, but a real pool can raise it at an earlier line
-}
-
 
 class _Candidate(NamedTuple):
     """A plan to try, and the points up to its last move, which a deterministic test repeats."""
@@ -117,7 +111,7 @@ class Search:
                 story = self._play(plan, expected_points).story
                 if story.failure is None:
                     continue
-                step = next((step for step in story.steps if step.error_class in _ONLY_WARN), None)
+                step = next((step for step in story.steps if step.has_doubtful_error), None)
                 if step is None:
                     failed[kinds] = story
                 else:

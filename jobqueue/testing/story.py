@@ -83,6 +83,7 @@ class Line:
         key: the idempotency key of that call, or of an accepted request. Set in the same runs as `changed`.
         doubtful_key_name: the name of a fake's `key`, if that name has other uses too, as `client_token` has.
         error_class: what the step raised, if its fault is a variant (see workers/fault_errors.py).
+        has_doubtful_error: whether that variant only leads to a warning.
         content_hash: tells apart writes to a file that have the same words.
     """
 
@@ -101,6 +102,7 @@ class Line:
     key: str = ""
     doubtful_key_name: str = ""
     error_class: str = ""
+    has_doubtful_error: bool = False
     content_hash: int | None = None
 
     def is_same_attempt(self, other: "Line") -> bool:

@@ -15,12 +15,12 @@ from typing import Any, Self
 
 from jobqueue.testing.databases.database import Database, scratch_problem, watch_tables
 from jobqueue.testing.databases.engines import Engine, Sqlite, engine_of
-from jobqueue.testing.databases.locks import retry_while_locked
+from jobqueue.testing.databases.locks import is_lock_error, retry_while_locked
 from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.databases.sql import first_word
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.story import CrashTestError, Line
+from jobqueue.testing.story import ERROR, CrashTestError, Line
 from jobqueue.testing.workers.attempt import Attempt, stepping_attempt
 from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.proxy import Proxy
@@ -78,9 +78,11 @@ class Session:
         self._tries_variants = tries_variants
         self._opened_by = stepping_attempt.get()
 
-    def _watcher_for(self, verb: str) -> Watcher:
-        """Return the watcher with the errors that such a statement can raise now."""
-        return replace(self.watcher, errors=self.engine.errors(verb)) if self._tries_variants else self.watcher
+    def _watcher_for(self, *, is_commit: bool) -> Watcher:
+        """Return the watcher with the errors that a statement or a commit can raise now."""
+        if not self._tries_variants:
+            return self.watcher
+        return replace(self.watcher, errors=self.engine.errors(is_commit=is_commit))
 
     def run_statement(self, target: Any, method: str, /, *args: Any, **kwargs: Any) -> Any:
         """Call `execute`, `executemany` or `executescript` on a connection or cursor, as a step in a job."""
@@ -95,13 +97,27 @@ class Session:
         name = f"{self.name}.{method}"
         sql = str(args[0]) if args else ""
         words = call_words(name, (" ".join(sql.split()), *args[1:]), kwargs)
-        with self._watcher_for(first_word(sql)).step(attempt, name, words) as line:
-            cursor = retry_while_locked(
-                self.watcher.delivery, attempt, partial(self.engine.without_waiting, sql, run)
-            )
-            watched = self.watched_cursor(cursor)
-            self._record_writes(line, first_word(sql), cursor or target)  # some drivers return no cursor
+        try:
+            with self._watcher_for(is_commit=False).step(attempt, name, words) as line:
+                cursor = self._run(attempt, line, sql, partial(self.engine.without_waiting, sql, run))
+                watched = self.watched_cursor(cursor)
+                self._record_writes(line, first_word(sql), cursor or target)  # some drivers return no cursor
+        except Exception as error:
+            self.engine.after_error(error)
+            raise
         return watched
+
+    def _run(self, attempt: Attempt, line: Line, sql: str, run: Callable[[], Any]) -> Any:
+        """Run a step's statement. Provoke its error if it has one, and otherwise wait for any lock."""
+        if line.fault != ERROR:
+            return retry_while_locked(self.watcher.delivery, attempt, run)
+        try:
+            with self.engine.provoking_error(sql):
+                return run()
+        except Exception as error:
+            if is_lock_error(error):
+                attempt.injected_errors.append(error)
+            raise
 
     def _record_writes(self, line: Line, verb: str, cursor: object) -> None:
         """Record how many rows a statement has written. They count as a change once they are committed."""
@@ -121,9 +137,10 @@ class Session:
         if (attempt := self._checked_attempt()) is None:
             self.engine.connection.commit()
             return
-        with self._watcher_for("COMMIT").step(attempt, f"{self.name}.commit", f"{self.name}.commit()"):
+        watcher = self._watcher_for(is_commit=True)
+        with watcher.step(attempt, f"{self.name}.commit", f"{self.name}.commit()") as line:
             if isinstance(self.engine, Sqlite):  # elsewhere a failed commit has rolled back
-                retry_while_locked(self.watcher.delivery, attempt, self.engine.connection.commit)
+                self._run(attempt, line, "COMMIT", self.engine.connection.commit)
             else:
                 self.engine.connection.commit()
             self._mark_committed()
@@ -138,7 +155,7 @@ class Session:
             try:
                 yield transaction
                 if attempt is not None:
-                    watcher = self._watcher_for("COMMIT")
+                    watcher = self._watcher_for(is_commit=True)
                     with watcher.step(attempt, f"{self.name}.commit", f"end of {self.name}.transaction()"):
                         block.close()
                         if not self.engine.in_transaction():

@@ -4,9 +4,9 @@ connections.py wraps each connection from `trial.connect` in an `Engine`. There 
 psycopg, which are recognized by name, so that no driver is imported. Any other driver gets the base class.
 """
 
-import re
-from collections.abc import Callable
-from contextlib import closing, suppress
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext, suppress
 from typing import TYPE_CHECKING, Any, NamedTuple
 from weakref import WeakSet
 
@@ -17,6 +17,9 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 
 if TYPE_CHECKING:
     from jobqueue.testing.story import Line
+
+# How a connection of SQLite can lock a file, from the strongest lock to the weakest.
+_SQLITE_LOCKS = ("BEGIN EXCLUSIVE", "BEGIN IMMEDIATE", "BEGIN; SELECT count(*) FROM sqlite_master")
 
 
 class DatabaseName(NamedTuple):
@@ -41,9 +44,16 @@ class Engine:
         self.uncommitted_steps: list[Line] = []
         self.rewrite_sql: Callable[[str], str] | None = None
 
-    def errors(self, verb: str) -> FaultErrors:  # noqa: ARG002 - subclasses use it
+    def errors(self, *, is_commit: bool) -> FaultErrors:  # noqa: ARG002 - subclasses use it
         """Return what a statement's faults raise: the built-in errors, and as a variant the driver's own."""
-        return FaultErrors(either_way=(self.connection.OperationalError,))
+        return FaultErrors()
+
+    def provoking_error(self, sql: str) -> AbstractContextManager[None]:  # noqa: ARG002 - subclasses use it
+        """Return a block in which a statement raises the `provoked` one of `errors`, if it can."""
+        return nullcontext()
+
+    def after_error(self, error: Exception) -> None:
+        """If a statement has raised our variant, do to the transaction what the real error does."""
 
     def database_name(self) -> DatabaseName:
         """Return which database the connection leads to."""
@@ -85,28 +95,34 @@ class Engine:
 class Sqlite(Engine):
     """A connection of `sqlite3`."""
 
-    _has_write_lock = False  # meaningful only inside a transaction
-
-    def errors(self, verb: str) -> FaultErrors:
+    def errors(self, *, is_commit: bool) -> FaultErrors:  # noqa: ARG002 - the base class has it
         """Return what faults raise. A file loses no reply, so a job can repeat a call that found it locked."""
-        if not self._can_be_locked_out(verb):
-            return FaultErrors()
-        locked = self.connection.OperationalError("database is locked")
-        locked.sqlite_errorcode = 5
-        locked.sqlite_errorname = "SQLITE_BUSY"
-        return FaultErrors(before=(locked,))
+        return FaultErrors(provoked=(self.connection.OperationalError,))
 
-    def _can_be_locked_out(self, verb: str) -> bool:
-        is_writer = self._has_write_lock and self.in_transaction()
-        if verb not in {"COMMIT", "END"}:
-            return not is_writer
-        # Without a write-ahead log, a commit waits for readers.
-        return is_writer and self._journal_mode() != "wal"
+    @contextmanager
+    def provoking_error(self, sql: str) -> Iterator[None]:
+        """During the block, hold the strongest lock that another connection can get on each file.
 
-    def _journal_mode(self) -> str:
-        with hooks_off(), closing(self.connection.cursor()) as cursor:
+        So SQLite itself decides whether a statement finds the database locked. That depends on the journal
+        mode, on the locks that the connection has, and on what the statement reads and writes.
+        """
+        if "busy_timeout" in sql.lower():  # a script that sets it would really wait
+            yield
+            return
+        with ExitStack() as rivals:
+            with hooks_off():
+                self.turn_lock_waits_off()
+                for file in self._files():
+                    rival = sys.modules["sqlite3"].connect(file, timeout=0)
+                    rivals.callback(rival.close)
+                    _take_strongest_lock(rival)
+            yield
+
+    def _files(self) -> list[str]:
+        """Return the files of the main and the attached databases."""
+        with closing(self.connection.cursor()) as cursor:
             cursor.row_factory = None  # the job can have its own
-            return str(cursor.execute("PRAGMA journal_mode").fetchone()[0])
+            return [file for _number, _name, file in cursor.execute("PRAGMA database_list") if file]
 
     def database_name(self) -> DatabaseName:
         """Return the main database's file, which is "" in memory."""
@@ -124,16 +140,34 @@ class Sqlite(Engine):
     def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:
         """Run a statement with the busy timeout turned off again, since many jobs set their own."""
         self.turn_lock_waits_off()
-        if not self.in_transaction():
-            self._has_write_lock = False
-        cursor = super().without_waiting(sql, run)
-        if re.match(r"(?i)\s*(INSERT|REPLACE|UPDATE|DELETE|BEGIN\s+(IMMEDIATE|EXCLUSIVE))", sql):
-            self._has_write_lock = True
-        return cursor
+        return super().without_waiting(sql, run)
+
+
+def _take_strongest_lock(connection: Any) -> None:
+    for sql in _SQLITE_LOCKS:
+        with suppress(connection.OperationalError):  # the job's own lock is in the way
+            connection.executescript(sql)
+            return
 
 
 class Postgres(Engine):
     """A connection of psycopg."""
+
+    def __init__(self, connection: Any) -> None:
+        super().__init__(connection)
+        self._variant = connection.OperationalError("the connection is lost")
+
+    def errors(self, *, is_commit: bool) -> FaultErrors:
+        """Return what faults raise. Without a transaction, a commit sends nothing to the server."""
+        if is_commit and not self.in_transaction():
+            return FaultErrors()
+        return FaultErrors(either_way=(self._variant,))
+
+    def after_error(self, error: Exception) -> None:
+        """Abort the transaction, as any real error does. So a job that carries on can't commit a part of it."""
+        if error is self._variant:
+            with hooks_off(), suppress(self.connection.Error):
+                self.connection.execute("SELECT 1 / 0")
 
     def database_name(self) -> DatabaseName:
         """Return the database's name on its server."""

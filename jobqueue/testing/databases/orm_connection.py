@@ -7,7 +7,7 @@ or the test gets, and pass it to the functions in statements.py.
 from collections.abc import Callable
 from contextlib import closing
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, cast
 
 from jobqueue.testing.databases.database import Database
 from jobqueue.testing.databases.locks import SQLITE
@@ -75,6 +75,16 @@ class OrmConnection:
         for step in self.transaction.writes:
             step.changed = is_committed
         self.transaction = Transaction()
+
+
+def driver_error(driver: Any, vendor: str) -> Exception:
+    """Return an `OperationalError` that any statement can get from a driver, which is a DB-API module."""
+    if vendor != SQLITE:
+        return cast("Exception", driver.OperationalError("the connection is lost"))
+    error = driver.OperationalError("disk I/O error")
+    error.sqlite_errorcode = 10
+    error.sqlite_errorname = "SQLITE_IOERR"
+    return cast("Exception", error)
 
 
 def orm_connections(world: World) -> list[OrmConnection]:

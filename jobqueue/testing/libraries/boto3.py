@@ -8,8 +8,10 @@ idempotency key.
 """
 
 from collections.abc import Callable
+from http import HTTPStatus
 from typing import Any
 
+from botocore.awsrequest import AWSRequest
 from botocore.client import BaseClient
 from botocore.exceptions import (
     ClientError,
@@ -20,6 +22,7 @@ from botocore.exceptions import (
 )
 
 from jobqueue.testing.libraries.aws_entries import entries_of, host_of, is_mocked_or_local
+from jobqueue.testing.libraries.http import UNKNOWN_URL
 from jobqueue.testing.outside.effects import MAIL, Effect, Fields
 from jobqueue.testing.outside.flattening import flat, parsed
 from jobqueue.testing.outside.hooks import Hooks
@@ -31,23 +34,6 @@ from jobqueue.testing.workers.attempt import in_job, running_attempt
 from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.wording import call_words
 
-_TIMEOUT = ReadTimeoutError(endpoint_url="AWS")
-_SERVER_ERROR = {
-    "Error": {"Code": "InternalError", "Message": ""},
-    "ResponseMetadata": {
-        "HTTPStatusCode": 500,
-        "HTTPHeaders": {},
-        "RequestId": "",
-        "HostId": "",
-        "RetryAttempts": 0,
-    },
-}
-_ERRORS = FaultErrors(
-    on_error=EndpointConnectionError(endpoint_url="AWS"),
-    on_lost_reply=_TIMEOUT,
-    before=(ConnectTimeoutError(endpoint_url="AWS"),),
-    either_way=(_TIMEOUT, ConnectionClosedError(endpoint_url="AWS"), ClientError(_SERVER_ERROR, "AWS")),
-)
 # An operation whose name starts with one of these changes nothing.
 _READS = ("Get", "Head", "List", "Describe", "Query", "Scan", "Select", "BatchGet", "TransactGet", "AssumeRole")
 # Nobody sees the parts of an upload until it's completed.
@@ -61,7 +47,8 @@ _LONGEST_WORDS = 150
 
 def install(hooks: Hooks) -> None:
     """Hook the one method that every client's calls go through. botocore has no public one."""
-    hooks.errors["botocore"] = hooks.errors["boto3"] = _ERRORS
+    server_error = ClientError(_reply_500("InternalError"), operation_name="unknown")
+    hooks.errors["botocore"] = hooks.errors["boto3"] = _errors(UNKNOWN_URL, server_error)
     hooks.wrap(BaseClient, "_make_api_call", _call)
 
 
@@ -86,7 +73,8 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, p
         tags.add(Tag.KEYED)
 
     words = f"{name} {_target(params)}".strip()
-    with world.step(name, words, _ERRORS, subject=subject, tags=tags, host=host_of(client)) as line:
+    errors = _errors(client.meta.endpoint_url, _server_error(client, operation))
+    with world.step(name, words, errors, subject=subject, tags=tags, host=host_of(client)) as line:
         # Before the call: botocore adds to the parameters.
         entries = list(entries_of(client, operation, params)) if world.auto else []
         fields = _mail_fields(params) if subject == MAIL else _fields(params)
@@ -95,6 +83,43 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, p
         if not (entries or is_read or operation in _MULTIPART_STEPS):
             _record_write(world, line, params, fields, token)
     return reply
+
+
+def _errors(url: str, server_error: Exception) -> FaultErrors:
+    """Return the errors of a call to an endpoint. A reply that is cut short is a `ConnectionClosedError`."""
+    timeout = ReadTimeoutError(endpoint_url=url, error=TimeoutError())
+    request = AWSRequest("POST", url).prepare()
+    closed = ConnectionClosedError(endpoint_url=url, error=ConnectionResetError(), request=request)
+    return FaultErrors(
+        on_error=EndpointConnectionError(endpoint_url=url, error=ConnectionRefusedError()),
+        on_lost_reply=timeout,
+        before=(ConnectTimeoutError(endpoint_url=url, error=TimeoutError()),),
+        either_way=(timeout, closed, server_error),
+    )
+
+
+def _server_error(client: Any, operation: str) -> Exception:
+    """Return what a client raises for the status 500."""
+    code = _code_of_500(client.meta.service_model.operation_model(operation))
+    error: Exception = client.exceptions.from_code(code)(_reply_500(code), operation)
+    return error
+
+
+def _code_of_500(operation_model: Any) -> str:
+    """Return the error code of the status 500: the one in the service's description, or else S3's."""
+    if operation_model.http.get("method") == "HEAD":  # the reply has no body, so botocore takes the status
+        return "500"
+    for shape in operation_model.error_shapes:
+        is_servers_fault = shape._shape_model.get("fault")  # noqa: SLF001 - `metadata` leaves it out
+        status = shape.metadata.get("error", {}).get("httpStatusCode")
+        if status == HTTPStatus.INTERNAL_SERVER_ERROR or (status is None and is_servers_fault):
+            return str(shape.error_code)
+    return "InternalError"
+
+
+def _reply_500(code: str) -> dict[str, Any]:
+    metadata = {"HTTPStatusCode": 500, "HTTPHeaders": {}, "RequestId": "", "HostId": "", "RetryAttempts": 0}
+    return {"Error": {"Code": code, "Message": ""}, "ResponseMetadata": metadata}
 
 
 def _subject(service: str, operation: str) -> str:

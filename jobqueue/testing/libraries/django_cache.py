@@ -8,6 +8,7 @@ advice. `world.auto` is true with `crash_test(auto=True)`: then the changed keys
 the cache is restored after each run.
 """
 
+import errno
 import pickle
 import sys
 from collections.abc import Callable
@@ -22,7 +23,7 @@ from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CRASH, ERROR, FAULTS, ZOMBIE
 from jobqueue.testing.tags import Tag
-from jobqueue.testing.workers.fault_errors import FaultErrors
+from jobqueue.testing.workers.fault_errors import FaultErrors, Raises
 from jobqueue.testing.workers.wording import call_words, returned
 
 CACHE = "cache"
@@ -36,11 +37,12 @@ def install(hooks: Hooks) -> None:
 
 
 def _errors() -> FaultErrors:
-    """Return the built-in errors, and those of Redis if the project has imported it and so can catch them."""
-    kinds: tuple[type[Exception], ...] = (ConnectionError, TimeoutError)
+    """Return the errors of a Memcached client, and those of Redis if the project has imported it."""
+    reset = ConnectionError(errno.ECONNRESET, "Connection reset by peer")
+    kinds: tuple[Raises, ...] = (reset, TimeoutError)
     if redis := sys.modules.get("redis"):
         kinds += (redis.ConnectionError, redis.TimeoutError)
-    return FaultErrors(on_error=ConnectionError, on_lost_reply=TimeoutError, either_way=kinds)
+    return FaultErrors(on_error=reset, on_lost_reply=TimeoutError, either_way=kinds)
 
 
 def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args: Any, **kwargs: Any) -> Any:

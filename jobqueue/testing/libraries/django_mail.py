@@ -4,6 +4,7 @@ A wrapper gets the run's `World`, Django's real function, and then the call's ow
 test backend's `mail.outbox` is restored after each run.
 """
 
+import errno
 import smtplib
 from collections import deque
 from collections.abc import Callable
@@ -19,24 +20,55 @@ from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
-_ERRORS = FaultErrors.both(smtplib.SMTPServerDisconnected)._replace(
-    before=(TimeoutError, ConnectionRefusedError, smtplib.SMTPConnectError(421, b"try again later"))
-)
-
 
 def install(hooks: Hooks) -> None:
     """Hook the backends that exist, and each later one when it's first used."""
 
     def create(_world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> None:
-        hooks.wrap(type(backend), "send_messages", _send)
+        _hook(hooks, type(backend))
         real(backend, *args, **kwargs)
 
     hooks.wrap(BaseEmailBackend, "__init__", create)
     to_hook = deque([BaseEmailBackend])
     while to_hook:
         backend_class = to_hook.popleft()
-        hooks.wrap(backend_class, "send_messages", _send)
+        _hook(hooks, backend_class)
         to_hook.extend(backend_class.__subclasses__())
+
+
+def _hook(hooks: Hooks, backend_class: type) -> None:
+    hooks.wrap(backend_class, "send_messages", _send)
+    hooks.wrap(backend_class, "open", _open, any_thread=True)
+    hooks.wrap(backend_class, "close", _close, any_thread=True)
+
+
+def _open(world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> Any:
+    _open_backends(world).add(backend)
+    return real(backend, *args, **kwargs)
+
+
+def _close(world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> Any:
+    _open_backends(world).discard(backend)
+    return real(backend, *args, **kwargs)
+
+
+def _open_backends(world: World) -> set[object]:
+    return world.per_run("open mail backends", set[object])
+
+
+def _errors(*, is_first: bool, is_open: bool) -> FaultErrors:
+    """Return the errors of one message of a call. A backend connects before the first, unless it's open."""
+    errors = FaultErrors.both(smtplib.SMTPServerDisconnected)
+    if not is_first:
+        return errors
+    while_connecting = (
+        TimeoutError("timed out"),
+        ConnectionRefusedError(errno.ECONNREFUSED, "Connection refused"),
+        smtplib.SMTPConnectError(421, b"try again later"),
+    )
+    if is_open:  # `open` raises these, and the job's `try` may or may not include that call
+        return errors._replace(doubtful=while_connecting)
+    return errors._replace(before=while_connecting)
 
 
 def _send(world: World, real: Callable[..., Any], backend: Any, email_messages: Any) -> int:
@@ -45,12 +77,13 @@ def _send(world: World, real: Callable[..., Any], backend: Any, email_messages: 
         world.save_for_undo(MAIL, partial(_save, outbox))
 
     sent = 0
-    for message in email_messages:
+    for index, message in enumerate(email_messages):
         to = ", ".join(map(str, message.recipients()))
         subject = str(message.subject)
         words = f"mail {subject!r} to {to}"
+        errors = _errors(is_first=index == 0, is_open=backend in _open_backends(world))
         try:
-            with world.step(MAIL, words, _ERRORS, subject=MAIL, host=getattr(backend, "host", "")) as line:
+            with world.step(MAIL, words, errors, subject=MAIL, host=getattr(backend, "host", "")) as line:
                 if real(backend, [message]) != 0:
                     sent += 1
                     fields = flat({"to": to, "subject": subject, **_contents(message)})

@@ -29,7 +29,7 @@ from jobqueue.testing import guesses
 from jobqueue.testing.databases import statements
 from jobqueue.testing.databases.database import Database
 from jobqueue.testing.databases.locks import POSTGRES, SQLITE
-from jobqueue.testing.databases.orm_connection import OrmConnection
+from jobqueue.testing.databases.orm_connection import OrmConnection, driver_error
 from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.databases.sql import parsed
 from jobqueue.testing.outside.hooks import Hooks
@@ -226,10 +226,24 @@ def _orm_connection(world: World, wrapper: Any) -> OrmConnection:
             dbapi=wrapper.connection,  # it differs from `driver` only for an async driver
             driver=wrapper.connection,
             in_transaction=lambda: not wrapper.autocommit,
-            errors=FaultErrors.both(OperationalError)._replace(before=(InterfaceError,)),
+            errors=_errors(wrapper),
         )
 
     return world.per_run((wrapper, wrapper.connection), new)
+
+
+def _errors(wrapper: Any) -> FaultErrors:
+    """Return the errors of a wrapper's statements."""
+    failed = _caused_by(driver_error(wrapper.Database, wrapper.vendor), OperationalError)
+    closed = _caused_by(wrapper.Database.InterfaceError("connection already closed"), InterfaceError)
+    return FaultErrors.both(failed)._replace(before=(closed,))
+
+
+def _caused_by(cause: Exception, kind: type[Exception]) -> Exception:
+    """Wrap a driver's error as Django does. A job finds the error's code in `__cause__`."""
+    error = kind(*cause.args)
+    error.__cause__ = cause
+    return error
 
 
 def _database(wrapper: Any) -> Database:

@@ -30,6 +30,9 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.wording import call_words
 
 OUTAGE_PAGE = b"Service Unavailable"
+UNKNOWN_URL = "http://unknown.invalid/"
+"""The URL in the errors of a client under `trial.watch`, which fails before it has built a request."""
+
 _FIRST_ERROR_STATUS = 400
 _LONGEST_WORDS = 150
 

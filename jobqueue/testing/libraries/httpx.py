@@ -24,7 +24,7 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 
 def install(hooks: Hooks) -> None:
     """Hook httpx."""
-    hooks.errors["httpx"] = _errors(request=None)
+    hooks.errors["httpx"] = _errors(httpx.Request("GET", http.UNKNOWN_URL))
     hooks.wrap(httpx.Client, "send", _send)
     hooks.wrap(httpx.AsyncClient, "send", _send_async)
 
@@ -64,8 +64,11 @@ def _unavailable(request: Any) -> Any:
 
 def _errors(request: Any) -> FaultErrors:
     timeout = httpx.ReadTimeout("no reply", request=request)
-    unsent = (httpx.ConnectTimeout, httpx.PoolTimeout, httpx.WriteTimeout)
-    broken = (httpx.ReadError, httpx.RemoteProtocolError)
+    unsent: list[type[httpx.TransportError]] = [httpx.ConnectTimeout, httpx.PoolTimeout, httpx.WriteTimeout]
+    timeouts = request.extensions.get("timeout")
+    if timeouts and timeouts.get("pool") is None:  # the system has timeouts of its own only for sockets
+        unsent.remove(httpx.PoolTimeout)
+    broken = (httpx.ReadError, httpx.RemoteProtocolError)  # also for a reply that is cut short
     return FaultErrors(
         on_error=httpx.ConnectError("no connection", request=request),
         on_lost_reply=timeout,

@@ -162,7 +162,9 @@ def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[
 
     name = f"redis {' '.join(dict.fromkeys(verbs))}"
     words = f"redis {'; '.join(map(_command_words, commands))}"
-    with world.step(name, words, _ERRORS, subject=REDIS) as line:
+    # After WATCH, redis-py turns both classes into a `WatchError`, so the job can't be guessing from them.
+    errors = _ERRORS._replace(either_way=()) if getattr(client, "watching", False) else _ERRORS
+    with world.step(name, words, errors, subject=REDIS) as line:
         entries = [connection.entry(world, key) for key in _possible_keys(commands)] if connection else []
         with world.tracking_changes(line, entries):
             yield line

@@ -1,46 +1,71 @@
 """requests: each `Session.send` is a step. The `responses` mock still works, because `send` calls it."""
 
+import errno
 import io
+import os
 from collections.abc import Callable
 from http import HTTPStatus
+from http.client import IncompleteRead, RemoteDisconnected
 from typing import Any
+from urllib.parse import urlsplit
 
 import requests
 from requests.hooks import dispatch_hook
+from urllib3 import exceptions as causes
+from urllib3.connectionpool import ConnectionPool
 
 from jobqueue.testing.libraries import http
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
-_ERRORS = FaultErrors(
-    on_error=requests.ConnectionError,
-    on_lost_reply=requests.ReadTimeout,
-    before=(requests.ConnectTimeout,),
-    either_way=(requests.ConnectionError, requests.ReadTimeout),
-)
-
 
 def install(hooks: Hooks) -> None:
     """Hook requests."""
-    hooks.errors["requests"] = _ERRORS
+    hooks.errors["requests"] = _errors(requests.Request("GET", http.UNKNOWN_URL).prepare(), reads_body=True)
     hooks.wrap(requests.Session, "send", _send)
 
 
 def _send(world: World, real: Callable[..., Any], session: Any, request: Any, **options: Any) -> Any:
     """Stand in for `Session.send`. `real` is the original method, and http.py makes the step."""
+    reads_body = request.method != "HEAD" and not options.get("stream", session.stream)
     with http.request(
         world,
         request.method,
         request.url,
         request.headers,
         request.body,
-        errors=_ERRORS._replace(before=(requests.ConnectTimeout("not sent", request=request),)),
+        errors=_errors(request, reads_body=reads_body),
         retries_503=_retries_503(session, request),
     ) as exchange:
         response = _unavailable(request, options) if exchange.gets_503 else real(session, request, **options)
         exchange.replied(response)
     return response
+
+
+def _errors(request: Any, *, reads_body: bool) -> FaultErrors:
+    """Return a request's errors. Each wraps one of urllib3, which tells a job how far the request got."""
+    pool: Any = ConnectionPool(urlsplit(request.url).hostname or "localhost")  # errors only name it
+
+    def never_connected(reason: Exception) -> Exception:
+        return causes.MaxRetryError(pool, request.path_url, reason)
+
+    refusal = ConnectionRefusedError(errno.ECONNREFUSED, os.strerror(errno.ECONNREFUSED))
+    refused = causes.NewConnectionError(pool, f"Failed to establish a new connection: {refusal}")
+    refused.__cause__ = refusal
+    unanswered = causes.ConnectTimeoutError(pool, "Connection timed out.")
+    silent = causes.ReadTimeoutError(pool, request.path_url, "Read timed out.")
+    aborted = causes.ProtocolError("Connection aborted.", RemoteDisconnected("Remote end closed connection"))
+    cut = causes.ProtocolError("Connection broken: IncompleteRead", IncompleteRead(b""))
+
+    timeout = requests.ReadTimeout(silent, request=request)
+    return FaultErrors(
+        on_error=requests.ConnectionError(never_connected(refused), request=request),
+        on_lost_reply=timeout,
+        before=(requests.ConnectTimeout(never_connected(unanswered), request=request),),
+        after=(requests.exceptions.ChunkedEncodingError(cut),) if reads_body else (),  # it has no `request`
+        either_way=(requests.ConnectionError(aborted, request=request), timeout),
+    )
 
 
 def _retries_503(session: Any, request: Any) -> bool:

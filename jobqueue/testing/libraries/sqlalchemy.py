@@ -6,6 +6,7 @@ wrappers, which get the run's `World`, SQLAlchemy's real function, and then the 
 """
 
 import asyncio
+import sys
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
@@ -13,17 +14,18 @@ from typing import Any
 from weakref import WeakKeyDictionary
 
 from sqlalchemy import Connection, Engine, event
-from sqlalchemy.engine import Dialect
+from sqlalchemy.engine import Dialect, ExceptionContext
 from sqlalchemy.engine.default import DefaultDialect
+from sqlalchemy.exc import DBAPIError
 from sqlalchemy.exc import TimeoutError as PoolTimeoutError
 from sqlalchemy.orm import Session
-from sqlalchemy.pool import SingletonThreadPool, StaticPool
+from sqlalchemy.pool import QueuePool, SingletonThreadPool, StaticPool
 from sqlalchemy.util import greenlet_spawn
 
 from jobqueue.testing.databases import statements
 from jobqueue.testing.databases.database import ONE_CONNECTION_PROBLEM, Database, scratch_problem, watch_tables
 from jobqueue.testing.databases.locks import SQLITE
-from jobqueue.testing.databases.orm_connection import OrmConnection, connections_of
+from jobqueue.testing.databases.orm_connection import OrmConnection, connections_of, driver_error
 from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on, hooks_off
@@ -49,6 +51,7 @@ def install(hooks: Hooks) -> None:
         getattr(DefaultDialect, method)  # raises in a version without it, which then counts as unsupported
         _listen(hooks, Engine, method, partial(_on_execute, method))
     if hooks.auto:
+        _listen(hooks, Engine, "handle_error", _mark_disconnect)
         hooks.before_run.append(_refuse_uncommitted_rows)
         _listen(hooks, Session, "after_begin", _refuse_shared_session)
 
@@ -80,7 +83,7 @@ def _on_execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
         sql = watch_tables(world, tracked.database).with_unusual_id(sql)
     run = partial(getattr(context.dialect, method), cursor, sql, *rest)
     statements.run_statement(tracked, sql, parameters, run, cursor, locks=locks)
-    tracked.errors = _errors(context.dialect)  # the pool can time out only before the first statement
+    tracked.errors = _errors(context.dialect, can_wait_for_pool=False)
     return True
 
 
@@ -177,18 +180,42 @@ def _track(world: World, connection: Connection) -> OrmConnection:
         dbapi=dbapi,
         driver=driver,
         in_transaction=in_transaction,
-        errors=_errors(engine.dialect, PoolTimeoutError),
+        errors=_errors(engine.dialect, can_wait_for_pool=isinstance(engine.pool, QueuePool)),
     )
     _tracked_connections(world)[dbapi] = tracked
     return tracked
 
 
-def _errors(dialect: Dialect, *before: type[Exception]) -> FaultErrors:
-    """Return the driver's errors, and as further variants those in `before`."""
+# -- errors --------------------------------------------------------------------------------------------------
+
+
+def _errors(dialect: Dialect, *, can_wait_for_pool: bool) -> FaultErrors:
+    """Return the errors of a connection's next step. SQLAlchemy wraps those of the driver."""
     driver = dialect.loaded_dbapi
+    failed = driver_error(driver, dialect.name)
+    if dialect.driver == "asyncpg":
+        _add_asyncpg_details(failed)
+    errors = FaultErrors.both(failed)
     if hasattr(driver, "InterfaceError"):  # the adapter for aiosqlite has none
-        before += (driver.InterfaceError,)
-    return FaultErrors.both(driver.OperationalError)._replace(before=before)
+        errors = errors._replace(before=(driver.InterfaceError("connection is closed"),))
+    if can_wait_for_pool:  # it's raised at the first statement, but a real pool can raise it at an earlier line
+        errors = errors._replace(doubtful=(*errors.doubtful, PoolTimeoutError))
+    return errors
+
+
+def _add_asyncpg_details(error: Any) -> None:
+    """Add what SQLAlchemy's adapter takes from asyncpg's own error."""
+    cause = sys.modules["asyncpg"].ConnectionDoesNotExistError(str(error))
+    error.__cause__ = error.orig = cause
+    error.sqlstate = error.pgcode = cause.sqlstate
+
+
+def _mark_disconnect(context: ExceptionContext) -> None:
+    """Set `connection_invalidated` on an injected error that stands for a lost connection to a server."""
+    attempt = running_attempt.get()
+    is_injected = attempt is not None and context.original_exception in attempt.injected_errors
+    if is_injected and context.dialect.name != SQLITE and isinstance(context.sqlalchemy_exception, DBAPIError):
+        context.sqlalchemy_exception.connection_invalidated = True
 
 
 # -- the database, and tests that can't work -----------------------------------------------------------------

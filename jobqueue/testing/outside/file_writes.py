@@ -6,6 +6,7 @@ file, and it loses what was still in the buffer, as a real one does. Python has 
 """
 
 import builtins
+import errno
 import importlib
 import inspect
 import io
@@ -20,12 +21,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from jobqueue.testing.outside.files import PLUMBING, file_step
+from jobqueue.testing.outside.files import PLUMBING, file_step, os_error
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import called_through, users_line
+from jobqueue.testing.workers.fault_errors import FaultErrors
 
 _MOST_WRITE_STEPS = 3  # of one file: a fault at a later write would tell the same story
 _OPEN_PARAMETERS = ("file", "mode", "buffering", "encoding", "errors", "newline", "closefd", "opener")
@@ -103,7 +105,7 @@ class _SteppingFile(io.FileIO):
 
         name = Path(os.fsdecode(self.name)).name if isinstance(self.name, str | bytes | Path) else "the file"
         words = f"write {len(data)} bytes to {name}"
-        with file_step(world, "write file", words) as line:
+        with file_step(world, "write file", words, FaultErrors(on_error=os_error(errno.EIO))) as line:
             line.changed = True
             line.content_hash = hash(bytes(data))
             return super().write(data)

@@ -62,7 +62,8 @@ def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
 
     verb = event.rpartition(".")[2]
     words = f"{verb} {' to '.join(path.name for path in paths)}"  # such as "rename a.tmp to a.csv"
-    with file_step(world, f"{verb} file", words) as line:
+    errors = None if _ignores_errors(event, frame) else _errors(event, args)
+    with file_step(world, f"{verb} file", words, errors) as line:
         line.changed = event != "open" or not paths[0].exists()
         _save(world, event, paths)
 
@@ -79,11 +80,33 @@ def _is_watched(world: World, event: str, args: tuple[Any, ...], frame: FrameTyp
     return event == "shutil.rmtree" or not called_through(frame, ("shutil.rmtree",))
 
 
-def file_step(world: World, name: str, words: str) -> AbstractContextManager[Line]:
-    """Return the step for a file operation. A disk loses no reply, so that fault is left out."""
-    denied = PermissionError(errno.EACCES, "Permission denied", words)  # a job can log its `filename`
-    errors = FaultErrors.both(OSError)._replace(before=(denied, TimeoutError))
-    return world.step(name, words, errors, subject=saved_files.FILE, faults=(CRASH, ERROR, ZOMBIE))
+def file_step(world: World, name: str, words: str, errors: FaultErrors | None) -> AbstractContextManager[Line]:
+    """Return the step for a file operation; without `errors`, it raises none. A disk loses no reply."""
+    faults = (CRASH, ZOMBIE) if errors is None else (CRASH, ERROR, ZOMBIE)
+    return world.step(name, words, errors or FaultErrors(), subject=saved_files.FILE, faults=faults)
+
+
+def os_error(code: int, *details: object) -> OSError:
+    """Return the error that the system raises for an `errno`. `details` are `OSError`'s further arguments."""
+    return OSError(code, os.strerror(code), *details)
+
+
+def _errors(event: str, args: tuple[Any, ...]) -> FaultErrors:
+    """Return the errors of an operation on a path."""
+    details: list[str | None] = [os.fsdecode(args[0])]
+    if event in {"os.rename", "os.link", "os.symlink"}:
+        details += [None, os.fsdecode(args[1])]  # `winerror` and `filename2`
+    # A retry rarely cures a `PermissionError`, so a safe job can give up or write elsewhere.
+    return FaultErrors(on_error=os_error(errno.EIO, *details), doubtful=(os_error(errno.EACCES, *details),))
+
+
+def _ignores_errors(event: str, frame: FrameType | None) -> bool:
+    """Return whether an event comes from `shutil.rmtree(path, ignore_errors=True)`."""
+    if event != "shutil.rmtree":
+        return False
+    while frame is not None and frame.f_globals.get("__name__") != "shutil":
+        frame = frame.f_back
+    return frame is not None and bool(frame.f_locals.get("ignore_errors"))
 
 
 def open_flags(args: tuple[Any, ...]) -> int:

@@ -5,6 +5,8 @@ A job catches its client's own exceptions, so each library's hooks name them, as
 
 But a class rarely says whether a call took effect. So the hooks also name the library's other classes, and each
 becomes a *variant* of a fault, with a move such as "error:requests.ConnectTimeout".
+
+A hook names only what its library can raise at that call, with the attributes that the real error has.
 """
 
 from typing import NamedTuple, Self
@@ -22,13 +24,19 @@ class FaultErrors(NamedTuple):
         on_error: for a call that fails without an effect; by default `ConnectionError`.
         on_lost_reply: for a call that takes effect and then fails; by default `TimeoutError`.
         before: other errors that the client raises only if the call had no effect.
+        after: other errors that it raises after the effect.
         either_way: the errors that it raises with or without an effect.
+        doubtful: like `before`, but a safe job can fail with them, so they only lead to a warning.
+        provoked: like `before`, but the step makes the real call under conditions in which that can raise them.
     """
 
     on_error: Raises = None
     on_lost_reply: Raises = None
     before: tuple[Raises, ...] = ()
+    after: tuple[Raises, ...] = ()
     either_way: tuple[Raises, ...] = ()
+    doubtful: tuple[Raises, ...] = ()
+    provoked: tuple[Raises, ...] = ()
 
     @classmethod
     def both(cls, raises: Raises) -> Self:
@@ -39,12 +47,20 @@ class FaultErrors(NamedTuple):
         """Return the other errors that these faults can raise, by their moves."""
         found: dict[str, Raises] = {}
         for fault, usual, others in (
-            (ERROR, self.on_error, self.before + self.either_way),
-            (LOST_REPLY, self.on_lost_reply, self.either_way),
+            (ERROR, self.on_error, self.before + self.either_way + self.doubtful + self.provoked),
+            (LOST_REPLY, self.on_lost_reply, self.after + self.either_way),
         ):
             if fault in faults:
                 found |= {f"{fault}:{_name_of(other)}": other for other in others if other is not usual}
         return found
+
+    def is_doubtful(self, step: Line) -> bool:
+        """Return whether a step's fault is one of the `doubtful` errors."""
+        return step.error_class in map(_name_of, self.doubtful)
+
+    def is_provoked(self, step: Line) -> bool:
+        """Return whether a step's fault is one of the `provoked` errors."""
+        return step.error_class in map(_name_of, self.provoked)
 
     def exception_for(self, step: Line) -> BaseException:
         """Return the exception to raise for a step's fault."""

@@ -100,12 +100,15 @@ class Watcher:
             zombie      `begin_step` waits until the worker wakes up, and then the block runs
             error       the block doesn't run, and the injected error is raised
             503         the block runs, and must make up the reply instead of calling
+            provoked    the block runs, and must provoke the library's own error
             lost reply  the block runs, and the injected error replaces its result or its exception
         """
         self.delivery.begin_step(
             attempt, line, (*faults, *self.errors.variants(faults))
         )  # this sets `line.fault`
-        if line.fault == ERROR and UNAVAILABLE not in line.tags:
+        line.has_doubtful_error = self.errors.is_doubtful(line)
+        is_left_to_block = UNAVAILABLE in line.tags or self.errors.is_provoked(line)
+        if line.fault == ERROR and not is_left_to_block:
             line.outcome = "raises; no effect"
             self.delivery.end_step(attempt, line)
             raise self._error_to_inject(line)

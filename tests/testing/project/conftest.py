@@ -68,6 +68,29 @@ def server():
         http.shutdown()
 
 
+@pytest.fixture
+def cutting_server():
+    """Return a real HTTP server with its `url`. While its `cuts` is true, it sends only half of each reply."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            self.send_response(200)
+            self.send_header("Content-Length", "2")
+            self.end_headers()
+            self.wfile.write(b"{" if self.server.cuts else b"{}")
+
+        def log_message(self, *_):
+            pass
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as http:
+        http.url = f"http://127.0.0.1:{http.server_port}"
+        http.cuts = True
+        threading.Thread(target=http.serve_forever, args=(0.01,), daemon=True).start()
+        yield http
+        http.shutdown()
+
+
 @pytest.fixture(scope="session")
 def redis_socket(tmp_path_factory):
     if not shutil.which("redis-server"):

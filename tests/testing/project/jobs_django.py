@@ -19,7 +19,7 @@ from django.db.models import F
 from django.utils import timezone
 from shop import task
 from shop.models import Account, Entry, Receipt
-from verdicts import refused, safe, unsafe
+from verdicts import injected, refused, safe, unsafe
 
 from jobqueue.testing import UnwatchedError
 
@@ -780,3 +780,11 @@ def test_a_closed_connection_stores_nothing(trial):
             first_time("paid")
 
     trial.run(job)
+
+
+def test_an_error_has_the_drivers_error_as_its_cause():
+    causes = [error.__cause__ for error in injected(lambda _: first_time("paid"))]
+    driver = connection.Database
+    assert set(map(type, causes)) == {driver.OperationalError, driver.InterfaceError}
+    if connection.vendor == "sqlite":
+        assert causes[0].sqlite_errorname == "SQLITE_IOERR"

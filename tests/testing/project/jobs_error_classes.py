@@ -1,8 +1,11 @@
 """Jobs that conclude from an error's class whether a call took effect."""
 
+import errno
+import shutil
 import smtplib
 import sqlite3
-from contextlib import suppress
+from contextlib import closing, suppress
+from pathlib import Path
 
 import boto3
 import fakeredis
@@ -10,12 +13,17 @@ import httpx
 import pytest
 import redis
 import requests
+import responses
 import rq
 from botocore import exceptions as aws
+from botocore import xform_name
+from botocore.config import Config
+from django.core import mail
 from django.core.cache import cache
-from django.core.mail import send_mail
+from django.core.mail import get_connection, send_mail, send_mass_mail
 from moto import mock_aws
-from verdicts import safe, unsafe
+from urllib3.exceptions import NewConnectionError
+from verdicts import injected, safe, unsafe
 
 CHARGES = "http://bank.test/charges"
 
@@ -150,7 +158,8 @@ def test_sqlite_locks_a_writer_out_only_at_a_commit_without_wal(journal, verdict
 @pytest.mark.parametrize(
     ("error", "verdict"),
     [
-        (TimeoutError, unsafe("can raise TimeoutError without any effect")),
+        (OSError, unsafe("missing: file")),
+        (TimeoutError, safe()),
         (PermissionError, safe(r"Warning.*PermissionError at jobs_error_classes.py:\d+")),
         (FileExistsError, safe()),
     ],
@@ -175,4 +184,264 @@ def test_a_job_can_log_an_errors_details(trial, call):
             print(error.response["ResponseMetadata"]["RequestId"])
             raise
 
+    trial.run(job)
+
+
+# -- HTTP and AWS --------------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("library", ["requests", "httpx", "boto3"])
+def test_a_reply_that_is_cut_short_has_had_its_effect(library, cutting_server):
+    once = Config(retries={"total_max_attempts": 1})
+    client = boto3.client("sqs", endpoint_url=cutting_server.url, config=once)
+    call = {
+        "requests": lambda: requests.post(cutting_server.url, timeout=60).raise_for_status(),
+        "httpx": lambda: httpx.post(cutting_server.url, timeout=60).raise_for_status(),
+        "boto3": lambda: client.send_message(QueueUrl=cutting_server.url, MessageBody="{}"),
+    }[library]
+    with pytest.raises((requests.RequestException, httpx.HTTPError, aws.BotoCoreError)) as real:
+        call()
+    cutting_server.cuts = False
+
+    def body(trial):
+        trial.run(lambda: resending(call, real.type), retry=False)
+
+    unsafe(rf"{real.typename} after it took effect", faults=["lost_reply"])(body)()
+
+
+@pytest.mark.parametrize(
+    ("method", "stream", "can_be_cut"), [("POST", False, True), ("POST", True, False), ("HEAD", False, False)]
+)
+def test_only_a_call_that_reads_a_body_finds_it_cut(method, stream, can_be_cut):
+    with responses.RequestsMock() as mock:
+        mock.add(method, CHARGES)
+        errors = injected(lambda _: requests.request(method, CHARGES, stream=stream, timeout=5))
+    assert (requests.exceptions.ChunkedEncodingError in map(type, errors)) == can_be_cut
+
+
+@pytest.mark.parametrize("library", ["requests"])
+def test_a_refused_connection_differs_from_a_broken_one_by_its_cause(call):
+    def reasons(fault):
+        errors = injected(lambda _: call(), faults=[fault])
+        return {type(getattr(error.args[0], "reason", None)) for error in errors}
+
+    assert NewConnectionError in reasons("error")
+    assert NewConnectionError not in reasons("lost_reply")
+
+
+@pytest.mark.parametrize("library", ["requests", "httpx"])
+def test_an_error_has_its_request(call):
+    for error in injected(lambda _: call()):
+        if isinstance(error, requests.exceptions.ChunkedEncodingError):
+            assert error.request is None
+        else:
+            assert error.request.url == CHARGES
+
+
+@pytest.mark.parametrize("library", ["requests", "httpx"])
+@pytest.mark.usefixtures("api")
+def test_an_error_of_a_client_that_is_watched_by_hand_has_a_request(library):
+    clients = {
+        "requests": requests.Session(),
+        "httpx": httpx.Client(transport=httpx.MockTransport(lambda _: httpx.Response(200))),
+    }
+    errors = injected(lambda trial: trial.watch(clients[library]).post(CHARGES, json={}))
+    without = {type(error) for error in errors if error.request is None}
+    assert without == ({requests.exceptions.ChunkedEncodingError} if library == "requests" else set())
+
+
+@pytest.mark.parametrize("timeout", [5, None])
+def test_a_pool_times_out_only_with_a_timeout(timeout):
+    client = httpx.Client(transport=httpx.MockTransport(lambda _: httpx.Response(200)), timeout=timeout)
+    errors = injected(lambda _: client.post(CHARGES))
+    assert (httpx.PoolTimeout in map(type, errors)) == (timeout is not None)
+
+
+@pytest.mark.parametrize(
+    ("service", "operation", "parameters", "code"),
+    [
+        ("dynamodb", "ListTables", {}, "InternalServerError"),
+        ("lambda", "ListFunctions", {}, "ServiceException"),
+        ("s3", "ListBuckets", {}, "InternalError"),
+        ("s3", "HeadBucket", {"Bucket": "shop"}, "500"),
+    ],
+)
+@pytest.mark.usefixtures("sqs")
+def test_a_500_has_the_services_own_code_and_class(service, operation, parameters, code):
+    boto3.client("s3").create_bucket(Bucket="shop")
+    client = boto3.client(service)
+    errors = injected(lambda _: getattr(client, xform_name(operation))(**parameters))
+    replies = {
+        (type(error), error.operation_name, error.response["Error"]["Code"])
+        for error in errors
+        if isinstance(error, aws.ClientError)
+    }
+    assert replies == {(client.exceptions.from_code(code), operation, code)}
+    endpoints = {error.kwargs["endpoint_url"] for error in errors if isinstance(error, aws.BotoCoreError)}
+    assert endpoints == {client.meta.endpoint_url}
+
+
+# -- Redis, the cache and mail -------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(("watches", "verdict"), [(True, safe), (False, unsafe)])
+def test_after_watch_a_broken_connection_has_another_class(watches, verdict):
+    store = fakeredis.FakeRedis()
+
+    def increment():
+        with store.pipeline() as pipeline:
+            if watches:
+                pipeline.watch("count")
+                pipeline.multi()
+            pipeline.incr("count").execute()
+
+    verdict()(lambda trial: trial.run(lambda: resending(increment, redis.ConnectionError), retry=False))()
+
+
+@pytest.mark.parametrize(("library", "code"), [("cache", errno.ECONNRESET), ("mail", errno.ECONNREFUSED)])
+def test_a_broken_connection_has_an_errno(call, code):
+    codes = {error.errno for error in injected(lambda _: call()) if isinstance(error, ConnectionError)}
+    assert codes == {code}
+
+
+def send_two():
+    send_mass_mail([("Hello", "", "shop@example.org", [f"{name}@example.org"]) for name in ("al", "bo")])
+
+
+def test_a_mail_server_refuses_no_connection_between_two_mails():
+    already_sent = set()
+
+    def job(_):
+        mail.outbox.clear()
+        try:
+            send_two()
+        except ConnectionRefusedError:
+            already_sent.add(len(mail.outbox))
+
+    injected(job)
+    assert already_sent == {0}
+
+
+@pytest.mark.parametrize(
+    ("is_open", "verdict"),
+    [(False, unsafe(faults=["error"])), (True, safe("Warning.*ConnectionRefusedError at", faults=["error"]))],
+)
+def test_a_refusal_of_an_open_mail_connection_only_warns(is_open, verdict):
+    def job():
+        connection = get_connection()
+        connection.open()
+        if not is_open:
+            connection.close()
+        send_mail("Hello", "", "shop@example.org", ["bo@example.org"], connection=connection)
+
+    verdict(lambda trial: trial.run(lambda: trusting(job, ConnectionRefusedError)))()
+
+
+# -- files ---------------------------------------------------------------------------------------------------
+
+
+def test_a_files_errors_have_the_systems_details(tmp_path):
+    draft, report = str(tmp_path / "draft"), str(tmp_path / "report")
+
+    def job(_):
+        Path(draft).write_text("done")
+        Path(draft).replace(report)
+
+    assert {(type(error), error.errno, error.filename, error.filename2) for error in injected(job)} == {
+        (OSError, errno.EIO, draft, None),
+        (PermissionError, errno.EACCES, draft, None),
+        (OSError, errno.EIO, None, None),  # a write to an open file
+        (OSError, errno.EIO, draft, report),
+        (PermissionError, errno.EACCES, draft, report),
+    }
+
+
+@pytest.mark.parametrize("ignore_errors", [True, False])
+def test_rmtree_can_ignore_errors(tmp_path, ignore_errors):
+    def job(_):
+        (tmp_path / "scratch").mkdir(exist_ok=True)
+        shutil.rmtree(tmp_path / "scratch", ignore_errors=ignore_errors)
+
+    assert bool(injected(job)) != ignore_errors
+
+
+# -- SQLite's locks ------------------------------------------------------------------------------------------
+
+READ = "SELECT count(*) FROM paid"
+WRITE = "INSERT OR IGNORE INTO paid VALUES (1)"
+
+
+@pytest.mark.parametrize(
+    ("journal", "earlier", "statement", "is_locked"),
+    [
+        ("DELETE", [], WRITE, True),
+        ("WAL", [], WRITE, True),
+        ("WAL", ["BEGIN", READ], WRITE, True),
+        ("DELETE", ["BEGIN", READ], WRITE, True),
+        ("WAL", ["BEGIN", WRITE, "COMMIT"], WRITE, True),
+        ("WAL", ["BEGIN", "CREATE TEMP TABLE mine (id)", "INSERT INTO mine VALUES (1)"], WRITE, True),
+        ("DELETE", ["BEGIN", f"/* claim */ {WRITE}"], WRITE, False),
+        ("DELETE", ["BEGIN", f"WITH one AS (SELECT 1) {WRITE}"], WRITE, False),
+        ("DELETE", ["SAVEPOINT all_of_it", "CREATE TABLE IF NOT EXISTS audit (what)"], WRITE, False),
+        ("WAL", ["begin /* now */ immediate"], WRITE, False),
+        ("DELETE", ["PRAGMA locking_mode = EXCLUSIVE", WRITE], WRITE, False),
+        ("DELETE", [], READ, True),
+        ("WAL", [], READ, False),
+        ("DELETE", ["BEGIN", READ], READ, False),
+        ("DELETE", [], "BEGIN IMMEDIATE", True),
+        ("DELETE", [], "BEGIN", False),
+        ("DELETE", ["BEGIN", WRITE], "ROLLBACK", False),
+        ("DELETE", ["SAVEPOINT all_of_it", WRITE], "RELEASE all_of_it", True),
+        ("DELETE", ["BEGIN", WRITE], "-- done\nCOMMIT", True),
+        ("WAL", ["BEGIN", WRITE], "-- done\nCOMMIT", False),
+        ("WAL", ["ATTACH '{folder}/other.db' AS other"], "CREATE TABLE IF NOT EXISTS other.log (id)", True),
+    ],
+)
+def test_sqlite_is_locked_only_for_a_statement_that_lacks_a_lock(journal, earlier, statement, is_locked):
+    codes = set()
+
+    def job(db, folder):
+        (folder / "begun").touch()  # a job without an effect is refused
+        db.row_factory = lambda _, row: {"row": row}
+        for sql in earlier:
+            db.execute(sql.format(folder=folder)).fetchall()
+        try:
+            db.execute(statement).fetchall()
+        except sqlite3.OperationalError as error:
+            codes.add(error.sqlite_errorcode)
+            raise
+
+    def body(trial):
+        connect = trial.connect(lambda: sqlite3.connect(trial.folder / "test.db", isolation_level=None))
+        with closing(connect()) as db:
+            db.executescript(f"PRAGMA journal_mode = {journal}; CREATE TABLE paid (id PRIMARY KEY)")
+        trial.run(lambda: job(connect(), trial.folder))
+
+    safe(faults=["error"])(body)()
+    assert codes == ({sqlite3.SQLITE_BUSY} if is_locked else set())
+
+
+@safe(faults=["error"])
+def test_a_job_that_sets_a_busy_timeout_waits_for_no_injected_lock(trial):
+    def job(db):
+        db.executescript(f"PRAGMA busy_timeout = 3600000; {WRITE}")
+        db.execute("INSERT OR IGNORE INTO paid VALUES (2)")
+        db.execute("PRAGMA busy_timeout = 3600000")
+        db.commit()
+
+    connect = trial.connect(lambda: sqlite3.connect(trial.folder / "test.db"))
+    connect().execute("CREATE TABLE paid (id PRIMARY KEY)")
+    trial.run(lambda: job(connect()))
+
+
+@safe("Warning.*error handling itself raises AttributeError", faults=["error"])
+def test_a_handler_that_breaks_on_a_locked_database_is_named(trial):
+    def job():
+        try:
+            connect().execute(WRITE)
+        except sqlite3.OperationalError as error:
+            print(error.pgcode)
+
+    connect = trial.connect(lambda: sqlite3.connect(trial.folder / "test.db", isolation_level=None))
+    connect().execute("CREATE TABLE paid (id PRIMARY KEY)")
     trial.run(job)

@@ -3,16 +3,18 @@
 import asyncio
 import datetime
 import os
+import sqlite3
 from contextlib import suppress
 
 import httpx
+import psycopg
 import pytest
 import respx
 import sqlalchemy as sa
 from settings import POSTGRES
 from sqlalchemy import orm
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
-from verdicts import refused, safe, unsafe
+from verdicts import injected, refused, safe, unsafe
 
 
 class Base(orm.DeclarativeBase):
@@ -275,3 +277,71 @@ def test_a_closed_connection_stores_nothing(trial, engine):
 @safe(r"Warning.*sqlalchemy.TimeoutError at", faults=["error"])
 def test_a_swallowed_pool_timeout_is_named(trial, engine):
     trial.run(lambda: update_despite(sa.exc.TimeoutError, engine))
+
+
+@safe(faults=["error"])
+def test_without_a_pool_there_is_no_pool_timeout(trial, engine):
+    unpooled = sa.create_engine(engine.url, poolclass=sa.NullPool)
+    trial.run(lambda: update_despite(sa.exc.TimeoutError, unpooled))
+
+
+def test_an_error_has_its_drivers_details(async_engine):
+    async def update():
+        async with async_engine.begin() as connection:
+            await connection.execute(sa.text("UPDATE wallet SET balance = 5"))
+
+    errors = injected(lambda _: asyncio.run(update()))
+    details = {
+        (error.connection_invalidated, getattr(error.orig, "sqlstate" if POSTGRES else "sqlite_errorcode"))
+        for error in errors
+        if isinstance(error, sa.exc.OperationalError)
+    }
+    real = {"asyncpg": (True, "08003"), "psycopg": (True, None), "aiosqlite": (False, sqlite3.SQLITE_IOERR)}
+    assert details == {real[async_engine.driver]}
+
+
+def test_a_jobs_own_error_is_no_disconnect(engine):
+    disconnects = set()
+
+    def job(_):
+        try:
+            run(engine, "INSERT INTO wallet (id, balance) VALUES (1, 0)")
+        except sa.exc.IntegrityError as error:
+            disconnects.add(error.connection_invalidated)
+
+    injected(job)
+    assert disconnects == {False}
+
+
+def driver_connect(trial, engine):
+    return trial.connect(lambda: psycopg.connect(POSTGRES, dbname=engine.url.database))
+
+
+@pytest.mark.skipif(not POSTGRES, reason="it tests psycopg")
+@pytest.mark.parametrize(("carries_on", "verdict"), [(True, safe), (False, unsafe)])
+def test_psycopgs_error_aborts_the_transaction(engine, carries_on, verdict):
+    def job(db):
+        with suppress(psycopg.OperationalError):
+            db.execute("UPDATE wallet SET balance = 5")
+        if carries_on:  # this raises, so the job is retried
+            db.execute("INSERT INTO done VALUES ('a') ON CONFLICT DO NOTHING")
+        db.commit()
+
+    def body(trial):
+        connect = driver_connect(trial, engine)
+        trial.run(lambda: job(connect()))
+
+    verdict()(body)()
+
+
+@pytest.mark.skipif(not POSTGRES, reason="it tests psycopg")
+@pytest.mark.parametrize("has_transaction", [True, False])
+def test_psycopg_fails_a_commit_only_in_a_transaction(engine, has_transaction):
+    def job(trial):
+        db = driver_connect(trial, engine)()
+        if has_transaction:
+            with suppress(Exception):
+                db.execute("SELECT 1")
+        db.commit()
+
+    assert (psycopg.OperationalError in map(type, injected(job))) == has_transaction
