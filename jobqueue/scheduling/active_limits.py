@@ -8,10 +8,11 @@ In a database, other processes run jobs too. So there `LanePicker` replaces the 
 pick, and passes `closed` to its queries. The settings are in `limits.py` and `jobqueue/retry.py`.
 
     number          a job's integer key, 7 for "J7"
-    order           a hand-out's place among all hand-outs of this queue object, from 1; 0 for another's
+    order           a hand-out's place among all hand-outs, as far as this queue object can tell
     retry budget    how many retries of a type can run, given its running first attempts
     dispatch limit  how many jobs of a type can run. It starts at its ceiling, and a failure halves it, down to
                     its floor. It rises by one after as many successes in a row as the limit itself.
+    troubled        a type whose jobs have failed lately; its limit then learns from other processes' jobs too
 """
 
 from collections import Counter
@@ -24,6 +25,9 @@ from jobqueue.retry import RetryBudget
 from jobqueue.scheduling.lanes import GroupKey
 from jobqueue.scheduling.limits import DispatchLimit, Limits
 
+CALM_ROUNDS = 4
+"""A type stays troubled until this many times its ceiling of jobs have succeeded at the ceiling."""
+
 
 @dataclass(slots=True)
 class _Dispatch:
@@ -32,10 +36,11 @@ class _Dispatch:
     limit: int
     successes: int = 0  # in a row, since the limit last changed
     halved_at: int = 0  # the `order` of the latest hand-out when the limit was last halved
+    until_calm: int = 0  # how many more successes at the ceiling end the type's trouble
 
 
 class DispatchSnapshot(NamedTuple):
-    """What the adaptive dispatch limits have learnt: the number of hand-outs, and each type's limit."""
+    """What the adaptive dispatch limits have learnt: the latest `order`, and each type's limit."""
 
     order: int
     by_type: dict[str, _Dispatch]
@@ -52,11 +57,12 @@ class Closed(NamedTuple):
 
 
 class Running(NamedTuple):
-    """A running job: the group and tenant that it counts against, and its hand-out's sequence number."""
+    """A running job: the group and tenant that it counts against, its `order`, and whose it is."""
 
     group: GroupKey
     tenant: str
     order: int
+    is_own: bool = True  # this queue object handed it out
 
 
 @dataclass(slots=True)
@@ -71,7 +77,7 @@ class ActiveLimits:
     by_tenant: Counter[str] = field(default_factory=Counter)
     by_band: Counter[str] = field(default_factory=Counter)
     by_type: Counter[tuple[str, bool]] = field(default_factory=Counter)  # by (type, is_retry)
-    _order: int = 0  # the number of hand-outs so far
+    _order: int = 0  # of the latest hand-out
     _dispatched: dict[str, _Dispatch] = field(default_factory=dict)  # a type that isn't here is at the ceiling
 
     @property
@@ -125,12 +131,16 @@ class ActiveLimits:
         type_ = job.group.type
         state = self._dispatched.setdefault(type_, _Dispatch(self.dispatch.ceiling))
         if outcome is Outcome.SUCCEEDED:
+            if state.until_calm and state.limit == self.dispatch.ceiling:
+                state.until_calm -= 1
             state.successes += 1
             if state.successes >= state.limit:
                 state.limit = min(self.dispatch.ceiling, state.limit + 1)
                 state.successes = 0
         elif outcome is not Outcome.RELEASED and not permanent:
             state.successes = 0
+            if self.dispatch.floor < self.dispatch.ceiling:
+                state.until_calm = CALM_ROUNDS * self.dispatch.ceiling
             # One outage fails all jobs that run during it. So halve again only for a job that started after the
             # last halving.
             if job.order > state.halved_at:
@@ -239,6 +249,18 @@ class ActiveLimits:
     def is_lowered(self, type_: str) -> bool:
         """Return whether a type's dispatch limit is below its ceiling."""
         return self.dispatch is not None and self.dispatch_limit(type_) < self.dispatch.ceiling
+
+    def is_troubled(self, type_: str) -> bool:
+        """Return whether a type's limit is lowered, or was until lately."""
+        return type_ in self._dispatched and self._dispatched[type_].until_calm > 0
+
+    def next_order(self) -> int:
+        """Return the `order` for the jobs that other processes hand out from now on.
+
+        They count as started now, so a later halving covers their failures.
+        """
+        self._order += 1
+        return self._order
 
     def learn(self, ended: Sequence[tuple[Running, Outcome]]) -> None:
         """Adjust the dispatch limits to jobs that ran at the same time, and that other processes have ended."""

@@ -1,18 +1,23 @@
 """A dispatch limit in several queue objects: each falls in an outage, and rises when jobs succeed anywhere."""
 
+import random
+from collections import Counter
+
 import pytest
 
-from jobqueue import DispatchLimit, RetryPolicy
+from jobqueue import DispatchLimit, JobQueue, ManualClock, RetryPolicy
+from tests.databases import sqlite_place
 from tests.durable.test_statements import statements_of
 
 POLICY = RetryPolicy(99, 0, 0)
+BACKING_OFF = RetryPolicy(99, 1000, 60_000)
 
 
 @pytest.fixture
 def fleet(place, clock):
-    def open_fleet(size, ceiling=8, floor=1, **options):
+    def open_fleet(size, ceiling=8, floor=1, policy=POLICY, **options):
         limit = DispatchLimit(ceiling, floor)
-        queues = [place.open(clock, POLICY, dispatch_limit=limit, **options) for _ in range(size)]
+        queues = [place.open(clock, policy, dispatch_limit=limit, **options) for _ in range(size)]
         queues[0].submit_many(["mail"] * 150)
         return queues
 
@@ -101,3 +106,125 @@ def test_at_the_ceiling_a_poll_reads_no_outcomes_of_others(fleet):
     queue.complete_many(take(queue, 1))
     other.complete_many(running)
     assert not any("FROM past_attempts" in text for text in statements_of(queue, lambda: take(queue, 1)))
+
+
+def limit_of(queue):
+    """Return the limit for mail, after the queue has counted the running jobs."""
+    queue.next_up(1)
+    return queue._session.schedule.active.dispatch_limit("mail")
+
+
+def test_jobs_of_others_that_fail_together_halve_a_limit_once(fleet):
+    queue, other = fleet(2, ceiling=16)
+    queue.fail_many(take(queue, 1))
+    assert limit_of(queue) == 8
+    running = take(other, 3)
+    assert limit_of(queue) == 8
+    for job in running:
+        other.fail(*job)
+        assert limit_of(queue) == 4
+
+
+def test_a_job_of_another_that_can_have_started_before_a_halving_does_not_halve_again(fleet):
+    queue, other = fleet(2)
+    own, others = take(queue, 1), take(other, 1)
+    queue.fail_many(own)
+    assert limit_of(queue) == 4
+    other.fail_many(others)
+    assert limit_of(queue) == 4
+
+
+@pytest.mark.parametrize("millis", [0, 10])
+@pytest.mark.parametrize(
+    ("failure", "limit"), [("usual", 4), ("permanent", 8), ("other type", 8), ("before those that run", 8)]
+)
+def test_a_failure_between_two_polls_counts_once(fleet, clock, millis, failure, limit):
+    queue, other = fleet(2, ceiling=16, policy=BACKING_OFF)
+    queue.fail_many(take(queue, 1))
+    assert limit_of(queue) == 8
+    clock.advance(millis)
+    if failure == "other type":
+        other.submit_many([{"type": "fax", "priority": 1}] * 2)
+    other.fail(*take(other, 1)[0], permanent=failure == "permanent")
+    if failure == "before those that run":
+        clock.advance(1)
+    take(other, 2)
+    assert [limit_of(queue) for _ in range(3)] == [limit] * 3
+    clock.advance(1)
+    assert limit_of(queue) == limit
+
+
+def test_a_rollback_loses_no_failure_between_two_polls(fleet, clock):
+    queue, other = fleet(2, policy=BACKING_OFF)
+    queue.fail_many(take(queue, 1))
+    limit_of(queue)
+    other.fail_many(take(other, 2)[1:])
+    clock.advance(1)
+    queue._database.commit = lambda: 1 / 0
+    with pytest.raises(ZeroDivisionError):
+        take(queue)
+    del queue._database.commit
+    assert limit_of(queue) == 2
+
+
+@pytest.mark.parametrize(("successes", "limit"), [(15, 2), (30, 4)])
+def test_a_limit_follows_others_for_some_rounds_after_it_has_recovered(fleet, successes, limit):
+    queue, other = fleet(2, ceiling=4)
+    take(other, 1)  # a type of which nothing runs is forgotten at the ceiling
+    queue.fail_many(take(queue, 1))
+    for _ in range(successes):
+        queue.complete_many(take(queue, 1))
+    running = take(other, 1)
+    assert limit_of(queue) == 4
+    other.fail_many(running)
+    assert limit_of(queue) == limit
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_one_queue_object_hands_out_what_the_queue_in_memory_does(place, seed):
+    def trace(open_queue):
+        dice, clock, running, found = random.Random(seed), ManualClock(), [], []  # noqa: S311 - no secret
+        queue = open_queue(clock, BACKING_OFF, dispatch_limit=DispatchLimit(16))
+        queue.submit_many(["mail"] * 300)
+        for _ in range(40):
+            running += take(queue, dice.randint(1, 6))
+            found.append(running.copy())
+            for _ in range(dice.randint(0, len(running))):
+                report = queue.fail if dice.random() < 0.1 else queue.complete
+                report(*running.pop())
+            clock.advance(dice.choice([0, 0, 20]))
+        return found
+
+    assert trace(place.open) == trace(JobQueue)
+
+
+def overload(place, workers, refusal_ticks):
+    """Return how many calls a service with room for three has served, and has refused."""
+    dice, clock, calls, counts = random.Random(5), ManualClock(), [], Counter()  # noqa: S311 - no secret
+    queues = [place.open(clock, BACKING_OFF, dispatch_limit=DispatchLimit(8)) for _ in range(workers)]
+    queues[0].submit_many(["mail"] * 900)
+    for tick in range(600):
+        clock.advance(50)
+        ending = [call for call in calls if call["ends"] == tick]
+        for call in ending:
+            calls.remove(call)
+            report = call["queue"].complete if call["is_served"] else call["queue"].fail
+            report(*call["job"])
+            if tick > 150:  # the limits have settled
+                counts[call["is_served"]] += 1
+        for queue in dice.sample(queues, workers):
+            for job in take(queue, 4):
+                is_served = sum(call["is_served"] for call in calls) < 3
+                ends = tick + (dice.randint(6, 14) if is_served else refusal_ticks)
+                calls.append({"queue": queue, "job": job, "is_served": is_served, "ends": ends})
+    place.close()
+    return counts[True], counts[False]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("refusal_ticks", [1, 10])
+def test_eight_workers_overload_a_service_hardly_more_than_one(tmp_path, refusal_ticks):
+    served_alone, refused_alone = overload(sqlite_place(tmp_path), 1, refusal_ticks)
+    served, refused = overload(sqlite_place(tmp_path), 8, refusal_ticks)
+    assert served >= 0.9 * served_alone
+    assert refused <= 1.5 * refused_alone
