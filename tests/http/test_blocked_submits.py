@@ -3,6 +3,7 @@
 import pytest
 
 from jobqueue import StoreError
+from jobqueue.stores.wait_limit import WaitLimit
 from tests.contract.together import run_together
 from tests.patience import PATIENCE, until
 from webui.live import slots
@@ -65,3 +66,15 @@ def test_a_submit_that_overtakes_a_blocked_one_succeeds_and_ends_no_stall(monkey
             pass
         with submits.taken(), pytest.raises(StoreError, match="still wait"), submits.taken():
             pass
+
+
+def test_a_submit_in_a_stall_gets_a_third_of_the_timeout_and_the_next_one_all():
+    submits = slots.SubmitSlots(1)
+    limit = WaitLimit(6000)
+    with pytest.raises(StoreError), submits.taken():
+        raise StoreError("lock timeout")
+    with submits.taken():
+        assert limit.millis_left() == 2000
+    assert limit.millis_left() == 6000
+    with submits.taken():
+        assert limit.millis_left() == 6000

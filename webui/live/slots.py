@@ -10,10 +10,12 @@ from contextlib import contextmanager
 from time import monotonic
 
 from jobqueue.errors import NOT_DONE, StoreError
+from jobqueue.stores.wait_limit import shortened_waits
 
 MOST_STREAMS = 100
 MOST_CLAIMS = 100
 STALL_SECONDS = 5  # as long as the commands wait for a lock, and well within the default lease
+SHARE_IN_A_STALL = 1 / 3
 
 
 class Slots:
@@ -43,6 +45,9 @@ class SubmitSlots:
 
     Submits share `most` threads with the requests in `beside`; None means no limit. Further submits wait.
     They are refused only in a *stall*: when no submit ends for `STALL_SECONDS`, or the store fails one.
+
+    A submit that gets a slot in a stall can have waited for a whole timeout already, unseen, in the server's
+    backlog. So it gets only a share of `busy_timeout_millis`, and has its answer before its client gives up.
     """
 
     def __init__(self, most: int | None = None, beside: tuple[Slots, ...] = ()) -> None:
@@ -73,10 +78,12 @@ class SubmitSlots:
                     self._is_stalled = True
                     self._changed.notify_all()
             self._open.append(submit)
+            share = SHARE_IN_A_STALL if self._is_stalled else 1
 
         is_answered = True
         try:
-            yield
+            with shortened_waits(share):
+                yield
         except StoreError:
             is_answered = False
             raise

@@ -9,6 +9,7 @@ from psycopg import errors
 from psycopg.pq import TransactionStatus
 from psycopg.rows import tuple_row
 
+from jobqueue.clock import MonotonicClock
 from jobqueue.errors import NEEDS_OPEN, NEEDS_WRITABLE, NOT_DONE, PERHAPS_DONE, REPEAT_TRANSACTION, StoreError
 from jobqueue.stores.database import Read, Row, other_database
 from jobqueue.stores.lock_order import ADMISSION_LOCK
@@ -65,8 +66,10 @@ def borrowed(
                     "without these limits."
                 )
             read(_SET, {**envelope.access_settings, "client_encoding": "UTF8"})
+            clock = MonotonicClock()
+            ends = clock.now() + envelope.busy_timeout_millis
             for name in locks:
-                read(envelope.locking(name))
+                read(envelope.locking(name, within_millis=ends - clock.now()))
             yield read
             read(envelope.sure_notice)
             read(_SET, dict(zip(_OVERRIDDEN, settings, strict=True)))

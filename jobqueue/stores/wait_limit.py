@@ -1,0 +1,66 @@
+"""Makes `busy_timeout_millis` cover a call's wait for its connection, too.
+
+Threads take turns on a connection. If another program holds a lock, each turn would take a whole timeout, and
+the last thread would wait for all of them. So once a turn has timed out, the calls that waited behind it get
+only the rest of their time. Behind turns that succeed, a call keeps its whole timeout: the queue is only busy.
+"""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from threading import RLock
+from time import monotonic
+
+from jobqueue.errors import NOT_DONE, StoreError
+
+_SLACK_SECONDS = 0.25
+"""How long a call waits for its connection beyond its timeout. The overdue calls before it fail quickly."""
+
+_SHARE = ContextVar("share", default=1.0)
+
+
+@contextmanager
+def shortened_waits(share: float) -> Iterator[None]:
+    """Give this thread's calls only a share of their timeout during the block."""
+    token = _SHARE.set(share)
+    try:
+        yield
+    finally:
+        _SHARE.reset(token)
+
+
+class WaitLimit:
+    """Says how long the call on one connection can wait for the database's locks."""
+
+    def __init__(self, timeout_millis: int) -> None:
+        self._timeout_millis = timeout_millis
+        # Readings of `monotonic`.
+        self._began = monotonic()  # when the present call began to wait
+        self._timed_out_at = float("-inf")
+
+    def take_turn(self, lock: RLock, began: float, *, can_give_up: bool) -> None:
+        """Acquire the connection's lock for a call that has been waiting since `began`.
+
+        A lock isn't fair. A later call can overtake this one, and then block the connection for a whole
+        timeout. With `can_give_up`, that raises `StoreError`.
+        """
+        seconds = self._timeout_millis / 1000 + _SLACK_SECONDS
+        while not lock.acquire(timeout=seconds):
+            if can_give_up and self._timed_out_at > began:
+                raise StoreError(
+                    f"cannot begin: blocked calls kept the connection busy for {self._timeout_millis} ms; "
+                    f"{NOT_DONE}"
+                )
+            seconds = _SLACK_SECONDS
+        self._began = began
+
+    def note_timeout(self) -> None:
+        """Record that the present call has waited in vain."""
+        self._timed_out_at = monotonic()
+
+    def millis_left(self) -> int:
+        """Return how long the present call can wait for a lock; with 0, it still gets a free one."""
+        millis = self._timeout_millis * _SHARE.get()
+        if self._timed_out_at > self._began:
+            millis -= (monotonic() - self._began) * 1000
+        return max(0, round(millis))
