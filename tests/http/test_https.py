@@ -1,0 +1,128 @@
+"""The client over TLS: it loads the trusted certificates once, and trusts only what they say now."""
+
+import os
+import pickle
+import shutil
+import ssl
+import subprocess
+import threading
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
+
+from jobqueue import ManualClock, StoreError
+from jobqueue.client import QueueClient, transport
+from tests.contract.together import run_together
+from tests.systems import need_program
+
+
+class Accepting(BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        body = b'{"jobId": "J1", "replayed": false}'
+        self.send_response(201)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+def certificate(folder, name, address="127.0.0.1"):
+    """Make a self-signed certificate, with its key beside it, and return its path."""
+    flags = f"""req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout {name}.key
+        -out {name}.crt -subj /CN={name} -addext subjectAltName=IP:{address}"""
+    subprocess.run([need_program("openssl"), *flags.split()], cwd=folder, check=True, capture_output=True)
+    return folder / f"{name}.crt"
+
+
+@contextmanager
+def serving(path):
+    """Yield the URL of a server that has this certificate, and accepts every submit."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(path, path.with_suffix(".key"))
+    with ThreadingHTTPServer(("127.0.0.1", 0), Accepting) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield f"https://127.0.0.1:{server.server_port}/"
+        finally:
+            server.shutdown()
+
+
+@pytest.fixture
+def client(tmp_path, monkeypatch):
+    """Return a client of a server whose certificate is in SSL_CERT_FILE."""
+    path = certificate(tmp_path, "ours")
+    monkeypatch.setenv("SSL_CERT_FILE", str(shutil.copy(path, tmp_path / "trusted.pem")))
+    with serving(path) as url:
+        yield QueueClient(url, "token")
+
+
+@pytest.fixture
+def loads(monkeypatch):
+    """Return a list that grows whenever the certificates are loaded."""
+    found, load = [], ssl.SSLContext.load_default_certs
+    monkeypatch.setattr(ssl.SSLContext, "load_default_certs", lambda *given: found.append(load(*given)))
+    return found
+
+
+def test_threads_and_pickled_copies_share_one_load_and_use_no_proxy(client, loads, monkeypatch):
+    monkeypatch.setenv("HTTPS_PROXY", "http://127.0.0.1:no-port")
+    run_together(4, lambda _: client.submit("mail"))
+    assert pickle.loads(pickle.dumps(client)).submit("mail") == "J1"
+    assert len(loads) == 1
+
+
+@pytest.mark.parametrize("change", ["the variable", "the file", "no file"])
+def test_a_certificate_that_is_no_longer_trusted_is_refused(client, tmp_path, monkeypatch, change):
+    client.submit("mail")
+    other = certificate(tmp_path, "another")
+    if change == "the variable":
+        monkeypatch.setenv("SSL_CERT_FILE", str(other))
+    elif change == "the file":
+        shutil.copy(other, tmp_path / "trusted.pem")
+    else:
+        (tmp_path / "trusted.pem").unlink()
+    with pytest.raises(StoreError, match="CERTIFICATE_VERIFY_FAILED"):
+        client.submit("mail")
+
+
+def test_a_trusted_certificate_for_another_host_is_refused(tmp_path, monkeypatch):
+    path = certificate(tmp_path, "elsewhere", "127.0.0.2")
+    monkeypatch.setenv("SSL_CERT_FILE", str(path))
+    with serving(path) as url, pytest.raises(StoreError, match="mismatch"):
+        QueueClient(url, "token").submit("mail")
+
+
+def test_a_programs_own_default_context_is_used(client, monkeypatch):
+    client.submit("mail")
+    monkeypatch.setattr(ssl, "_create_default_https_context", lambda: ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
+    with pytest.raises(StoreError, match="CERTIFICATE_VERIFY_FAILED"):
+        client.submit("mail")
+
+
+def test_old_certificates_are_loaded_again(client, loads, monkeypatch):
+    clock = ManualClock()
+    monkeypatch.setattr(transport._CERTIFICATES, "_clock", clock)
+    for millis, count in [(0, 1), (transport.RELOAD_MILLIS - 1, 1), (1, 2)]:
+        clock.advance(millis)
+        client.submit("mail")
+        assert len(loads) == count
+
+
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="this system can't fork")
+@pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
+def test_a_child_that_is_forked_during_a_load_loads_its_own(client, loads):
+    client.submit("mail")
+    with transport._CERTIFICATES._lock:
+        pid = os.fork()
+        if pid == 0:
+            try:
+                if not transport._CERTIFICATES._lock.locked():
+                    client.submit("mail")
+            finally:
+                os._exit(len(loads))
+    assert os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) == 2
