@@ -34,13 +34,14 @@ def stop_politely() -> None:
         signal.signal(number, stop)
 
 
-def call_on_stop_signals(stop: Callable[[], object]) -> None:
-    """Call `stop` on each stop signal, in place of raising. Forked children get the earlier signal handlers.
+def call_on_stop_signals(stop: Callable[[int], object]) -> None:
+    """Call `stop` with the number of each stop signal, in place of raising.
 
-    A job's child processes must still end on SIGTERM, because that is how a process pool stops them.
+    Forked children get the earlier signal handlers. A job's child processes must still end on SIGTERM, because
+    that is how a process pool stops them.
     """
     numbers = stop_signals()
-    earlier_handlers = {number: signal.signal(number, lambda *_: stop()) for number in numbers}
+    earlier_handlers = {number: signal.signal(number, lambda caught, _: stop(caught)) for number in numbers}
     if not hasattr(os, "register_at_fork"):  # Windows can't fork
         return
 

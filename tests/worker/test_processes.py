@@ -63,7 +63,7 @@ def test_sigterm_lets_the_running_job_finish_and_gives_the_rest_back(board) -> N
         ("PENDING", 0),
         ("PENDING", 0),
     ]
-    said = [line for line in output.splitlines() if not line.endswith("renewed")]
+    said = [line for line in output.splitlines() if not line.endswith("renewed") and "stopping" not in line]
     assert said == ["w: J2 released", "w: J3 released", "w: J1 done", "w: stopped"]
 
 

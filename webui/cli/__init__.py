@@ -22,6 +22,7 @@ queue.py           the options that choose a live queue
 worker.py          worker
 worker_log.py      its log; untaken_types.py and worker_warnings.py add to it, and backlog.py prints it
 worker_output.py   keeps a closed stream from failing its jobs
+worker_stop.py     stops it on a signal, and says what it waits for
 leftovers.py       ends a worker whose jobs have left threads or processes behind
 
 bench.py, compare.py, copy.py, demo_load.py, lite.py, new_exercise.py, postgres.py, review.py,

@@ -1,0 +1,78 @@
+"""Stops `jobkit worker` on a signal, says what it waits for, and ends that wait at a second Ctrl-C."""
+
+import signal
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from queue import SimpleQueue
+from time import monotonic
+
+from jobqueue.worker import Worker
+from webui.cli.worker_log import WorkerLog
+
+ECHO_SECONDS = 0.1
+"""A Ctrl-C this soon after the first is the same one: a parent such as `timeout` passes the terminal's on."""
+
+MOST_NAMED = 10
+
+
+class WorkerStop:
+    """Handles a worker's stop signals. A thread writes the log's lines, since a signal handler can't lock."""
+
+    def __init__(self, worker: Worker, log: WorkerLog) -> None:
+        self._worker = worker
+        self._log = log
+        self._is_stopping = False
+        self._first_ctrl_c_at: float | None = None
+        self._is_cut_short = False
+        self._changes: SimpleQueue[None] = SimpleQueue()  # its `put` is safe in a signal handler
+
+    def on_signal(self, number: int) -> None:
+        """Stop the worker; at a second Ctrl-C, end its grace period."""
+        if number != signal.SIGINT:
+            if self._is_stopping:
+                return
+        elif self._first_ctrl_c_at is None:
+            self._first_ctrl_c_at = monotonic()
+        elif self._is_cut_short or monotonic() < self._first_ctrl_c_at + ECHO_SECONDS:
+            return
+        else:
+            self._is_cut_short = True
+            self._worker.end_grace_period()
+        self._is_stopping = True
+        self._worker.stop()
+        self._changes.put(None)
+
+    @contextmanager
+    def announcing(self) -> Iterator[None]:
+        """Log what each signal has changed, in a background thread, until the end of the block."""
+        has_ended = threading.Event()
+
+        def announce() -> None:
+            while not has_ended.is_set():
+                self._changes.get()
+                if self._is_cut_short:
+                    self._log.say("stopping now: the second Ctrl-C has ended the grace period")
+                    return
+                # Ask for a second Ctrl-C only once it would count.
+                if not has_ended.wait(ECHO_SECONDS):
+                    self._say_what_it_waits_for()
+
+        threading.Thread(target=announce, name="stop", daemon=True).start()
+        try:
+            yield
+        finally:
+            has_ended.set()
+            self._changes.put(None)
+
+    def _say_what_it_waits_for(self) -> None:
+        leases, millis = self._worker.waiting_for()
+        if not leases or not millis:
+            return
+        jobs = ", ".join(f"{lease.job_id} ({lease.type})" for lease in leases[:MOST_NAMED])
+        if len(leases) > MOST_NAMED:
+            jobs += f" and {len(leases) - MOST_NAMED} more"
+        how_often = "twice" if self._first_ctrl_c_at is None else "again"
+        self._log.say(
+            f"stopping: waits up to {millis / 1000:.1f} s for {jobs}; press Ctrl-C {how_often} to stop now"
+        )
