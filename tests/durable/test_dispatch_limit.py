@@ -114,8 +114,9 @@ def limit_of(queue):
     return queue._session.schedule.active.dispatch_limit("mail")
 
 
-def test_jobs_of_others_that_fail_together_halve_a_limit_once(fleet):
-    queue, other = fleet(2, ceiling=16)
+@pytest.mark.parametrize("policy", [POLICY, BACKING_OFF])
+def test_jobs_of_others_that_fail_together_halve_a_limit_once(fleet, policy):
+    queue, other = fleet(2, ceiling=16, policy=policy)
     queue.fail_many(take(queue, 1))
     assert limit_of(queue) == 8
     running = take(other, 3)
@@ -152,6 +153,14 @@ def test_a_failure_between_two_polls_counts_once(fleet, clock, millis, failure, 
     assert [limit_of(queue) for _ in range(3)] == [limit] * 3
     clock.advance(1)
     assert limit_of(queue) == limit
+    assert not queue._session.schedule.active.is_lowered("fax")
+
+
+@pytest.mark.parametrize(("floor", "looks"), [(1, True), (8, False)])
+def test_a_limit_that_cannot_move_looks_for_no_failures(fleet, floor, looks):
+    (queue,) = fleet(1, floor=floor)
+    queue.fail_many(take(queue, 2)[1:])
+    assert any("'expired')" in text for text in statements_of(queue, lambda: take(queue, 1))) == looks
 
 
 def test_a_rollback_loses_no_failure_between_two_polls(fleet, clock):

@@ -83,6 +83,15 @@ def test_a_change_of_aging_ranks_the_backlog_without_them(url, monkeypatch):
         assert_ordinary_calls_keep_the_timeouts(url, queue)
 
 
+def test_patience_covers_a_transaction_whose_begin_is_not_sent_yet(url):
+    with open_queue(url) as queue:
+        queue._database.begin()
+        with queue._database.patiently():
+            queue._database.write(NOTE, {})
+        queue._database.commit()
+    assert seen(url) == {"0"}
+
+
 def test_a_statement_timeout_ends_a_blocked_call_and_counts_for_those_behind_it(database):  # noqa: F811
     with open_queue(url_of(database), ManualClock(), POLICY) as queue, psycopg.connect(url_of(database)) as own:
         queue.submit_once("k", "mail", connection=own)

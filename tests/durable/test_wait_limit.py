@@ -7,6 +7,7 @@ from contextlib import ExitStack, closing, contextmanager
 from uuid import uuid4
 
 import pytest
+from psycopg.conninfo import make_conninfo
 
 from jobqueue import Limits, StoreError
 from jobqueue.stores import wait_limit
@@ -77,6 +78,7 @@ def test_calls_behind_a_blocked_one_do_not_each_wait_a_whole_timeout(place, time
     queue = place.open(busy_timeout_millis=LONGEST, **options)
     call(queue)
     queue.resume("mail")
+    queue._session.ranking.moves_ahead = 7  # so some calls begin by moving due jobs
     with ThreadPoolExecutor(12) as threads, locked(place):
         with held_connections(queue, monkeypatch, 12) as wait_for_calls:
             calls = [threads.submit(call, queue) for _ in range(12)]
@@ -141,15 +143,30 @@ def test_a_write_that_is_overtaken_gives_up_and_a_read_waits(sqlite, monkeypatch
     assert read.result().status == "PENDING"
 
 
-def test_a_busy_connection_is_waited_for_beyond_the_timeout():
+@pytest.mark.parametrize("is_read_behind_a_timeout", [False, True])
+def test_a_busy_connection_is_waited_for_beyond_the_timeout(time, is_read_behind_a_timeout):
     class BusyLock:
         answers = iter([False, False, False, True])
 
         def acquire(self, **_):
             return next(self.answers)
 
-    WaitLimit(0).take_turn(BusyLock(), wait_limit.monotonic(), can_give_up=True)
+    limit, began = WaitLimit(0), wait_limit.monotonic()
+    time.append(1)
+    if is_read_behind_a_timeout:
+        limit.note_timeout()
+    limit.take_turn(BusyLock(), began, can_give_up=not is_read_behind_a_timeout)
     assert list(BusyLock.answers) == []
+
+
+def test_a_failed_connection_counts_as_a_timeout(postgres, time):
+    queue = postgres.open(connections=1)
+    queue.close()
+    queue._database._url = make_conninfo(postgres.url, dbname="no_such_database")
+    with pytest.raises(StoreError):
+        queue.submit("mail")
+    time.append(30)
+    assert queue._database.wait_limit.millis_left() == 0
 
 
 @pytest.mark.parametrize("is_joined", [False, True])
