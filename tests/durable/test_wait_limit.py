@@ -192,3 +192,19 @@ def test_the_wait_for_a_request_key_counts_against_the_wait_for_admission(postgr
         finally:
             own._connection.execute("ALTER TABLE jobs DROP COLUMN time_left")
     assert left.endswith("s")  # the whole timeout reads "10min"
+
+
+@pytest.mark.parametrize("name", ["submit", "submit_once"])
+def test_the_wait_for_the_pool_counts_too(postgres, time, name):
+    queue = postgres.open()
+    take = queue._connections._take
+
+    def take_behind_a_timeout(*arguments, **options):
+        note_timeouts(queue)
+        return take(*arguments, **options)
+
+    queue._connections._take = take_behind_a_timeout
+    call, _ = CALLS[name]
+    call(queue)
+    time.append(30)
+    assert queue._database.wait_limit.millis_left() == 0
