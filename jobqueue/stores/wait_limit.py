@@ -9,9 +9,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from threading import RLock
-from time import monotonic
 
+from jobqueue.clock import MonotonicClock
 from jobqueue.errors import NOT_DONE, StoreError
+
+REAL_TIME = MonotonicClock()
+"""The clock for these waits; the queue's own can be a manual one."""
 
 _SLACK_SECONDS = 0.25
 """How long a call waits for its connection beyond its timeout. The overdue calls before it fail quickly."""
@@ -34,11 +37,11 @@ class WaitLimit:
 
     def __init__(self, timeout_millis: int) -> None:
         self._timeout_millis = timeout_millis
-        # Readings of `monotonic`.
-        self._began = monotonic()  # when the present call began to wait
-        self._timed_out_at = float("-inf")
+        # Readings of `REAL_TIME`.
+        self._began = REAL_TIME.now()  # when the present call began to wait
+        self._timed_out_at = 0  # stays 0 until the first timeout
 
-    def take_turn(self, lock: RLock, began: float, *, can_give_up: bool) -> None:
+    def take_turn(self, lock: RLock, began: int, *, can_give_up: bool) -> None:
         """Acquire the connection's lock for a call that has been waiting since `began`.
 
         A lock isn't fair. A later call can overtake this one, and then block the connection for a whole
@@ -56,11 +59,11 @@ class WaitLimit:
 
     def note_timeout(self) -> None:
         """Record that the present call has waited in vain."""
-        self._timed_out_at = monotonic()
+        self._timed_out_at = REAL_TIME.now()
 
     def millis_left(self) -> int:
         """Return how long the present call can wait for a lock; with 0, it still gets a free one."""
         millis = self._timeout_millis * _SHARE.get()
         if self._timed_out_at > self._began:
-            millis -= (monotonic() - self._began) * 1000
+            millis -= REAL_TIME.now() - self._began
         return max(0, round(millis))

@@ -10,8 +10,7 @@ import pytest
 from psycopg.conninfo import make_conninfo
 
 from jobqueue import Limits, StoreError
-from jobqueue.stores import wait_limit
-from jobqueue.stores.wait_limit import WaitLimit
+from jobqueue.stores.wait_limit import REAL_TIME, WaitLimit
 from tests.contract.observations import outcome
 from tests.durable.stranger import stranger
 from tests.patience import PATIENCE, until
@@ -42,9 +41,9 @@ def locked(place):
 
 @pytest.fixture
 def time(monkeypatch):
-    """Return a list whose sum is added to the limits' clock, in seconds."""
-    skipped, real = [], wait_limit.monotonic
-    monkeypatch.setattr(wait_limit, "monotonic", lambda: real() + sum(skipped))
+    """Return a list whose sum is added to the limits' clock, in milliseconds."""
+    skipped, real = [], REAL_TIME.now
+    monkeypatch.setattr(REAL_TIME, "now", lambda: real() + sum(skipped))
     return skipped
 
 
@@ -67,7 +66,8 @@ def held_connections(queue, monkeypatch, calls):
         yield lambda: until(lambda: len(waiting) == calls)
 
 
-def note_timeouts(queue):
+def note_timeouts(queue, time):
+    time.append(1)
     for connection in queue._connections.all:
         connection.session.database.wait_limit.note_timeout()
 
@@ -83,8 +83,8 @@ def test_calls_behind_a_blocked_one_do_not_each_wait_a_whole_timeout(place, time
         with held_connections(queue, monkeypatch, 12) as wait_for_calls:
             calls = [threads.submit(call, queue) for _ in range(12)]
             wait_for_calls()
-            time.append(LONGEST / 1000)
-            note_timeouts(queue)
+            time.append(LONGEST)
+            note_timeouts(queue, time)
         errors = [call.exception(PATIENCE) for call in calls]
     assert all(isinstance(error, StoreError) and "nothing was changed" in str(error) for error in errors)
 
@@ -114,9 +114,9 @@ def test_overdue_submits_succeed_if_nobody_has_the_lock(place, time, monkeypatch
     with ThreadPoolExecutor(count) as threads, held_connections(queue, monkeypatch, count) as wait_for_calls:
         calls = [threads.submit(queue.submit, "mail") for _ in range(count)]
         wait_for_calls()
-        time.append(2 * LONGEST / 1000)
+        time.append(2 * LONGEST)
         if has_timed_out:
-            note_timeouts(queue)
+            note_timeouts(queue, time)
     assert len({call.result() for call in calls}) == count
 
 
@@ -124,20 +124,20 @@ def test_a_long_wait_behind_calls_that_succeed_leaves_the_whole_timeout(time):
     limit = WaitLimit(2000)
     limit.note_timeout()
     time.append(1)
-    began = wait_limit.monotonic()
-    time.append(60)
+    began = REAL_TIME.now()
+    time.append(60_000)
     limit.take_turn(threading.RLock(), began, can_give_up=True)
     assert limit.millis_left() == 2000
 
 
-def test_a_write_that_is_overtaken_gives_up_and_a_read_waits(sqlite, monkeypatch):
+def test_a_write_that_is_overtaken_gives_up_and_a_read_waits(sqlite, time, monkeypatch):
     queue = sqlite.open(busy_timeout_millis=0)
     queue.submit("mail")
     with ThreadPoolExecutor(3) as threads, held_connections(queue, monkeypatch, 3) as wait_for_calls:
         read = threads.submit(queue.view, "J1")
         writes = [threads.submit(queue.submit, "mail"), threads.submit(queue.cancel, "J1")]
         wait_for_calls()
-        note_timeouts(queue)
+        note_timeouts(queue, time)
         for write in writes:
             assert "kept the connection busy" in str(write.exception(PATIENCE))
     assert read.result().status == "PENDING"
@@ -151,7 +151,7 @@ def test_a_busy_connection_is_waited_for_beyond_the_timeout(time, is_read_behind
         def acquire(self, **_):
             return next(self.answers)
 
-    limit, began = WaitLimit(0), wait_limit.monotonic()
+    limit, began = WaitLimit(0), REAL_TIME.now()
     time.append(1)
     if is_read_behind_a_timeout:
         limit.note_timeout()
@@ -165,7 +165,7 @@ def test_a_failed_connection_counts_as_a_timeout(postgres, time):
     queue._database._url = make_conninfo(postgres.url, dbname="no_such_database")
     with pytest.raises(StoreError):
         queue.submit("mail")
-    time.append(30)
+    time.append(30_000)
     assert queue._database.wait_limit.millis_left() == 0
 
 
@@ -200,11 +200,11 @@ def test_the_wait_for_the_pool_counts_too(postgres, time, name):
     take = queue._connections._take
 
     def take_behind_a_timeout(*arguments, **options):
-        note_timeouts(queue)
+        note_timeouts(queue, time)
         return take(*arguments, **options)
 
     queue._connections._take = take_behind_a_timeout
     call, _ = CALLS[name]
     call(queue)
-    time.append(30)
+    time.append(30_000)
     assert queue._database.wait_limit.millis_left() == 0
