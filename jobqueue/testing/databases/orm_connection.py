@@ -87,18 +87,6 @@ def driver_error(driver: Any, vendor: str) -> Exception:
     return cast("Exception", error)
 
 
-def statement_errors(driver_name: str, failed: Exception, closed: Exception) -> FaultErrors:
-    """Return a statement's errors, given its `OperationalError` and its `InterfaceError`.
-
-    Neither sqlite3 nor psycopg 3 raises an `InterfaceError` for a closed connection. There it only warns,
-    since production can have another driver.
-    """
-    errors = FaultErrors.both(failed)
-    if driver_name in {"asyncpg", "psycopg2"}:
-        return errors._replace(before=(closed,))
-    return errors._replace(doubtful=(closed,))
-
-
 def orm_connections(world: World) -> list[OrmConnection]:
     """Return this run's own list of its connections, which starts empty and which callers add to."""
     return world.per_run("ORM connections", list[OrmConnection])

@@ -29,7 +29,7 @@ from jobqueue.testing import guesses
 from jobqueue.testing.databases import statements
 from jobqueue.testing.databases.database import Database
 from jobqueue.testing.databases.locks import POSTGRES, SQLITE
-from jobqueue.testing.databases.orm_connection import OrmConnection, driver_error, statement_errors
+from jobqueue.testing.databases.orm_connection import OrmConnection, driver_error
 from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.databases.sql import parsed
 from jobqueue.testing.outside.hooks import Hooks
@@ -236,7 +236,7 @@ def _errors(wrapper: Any) -> FaultErrors:
     """Return the errors of a wrapper's statements."""
     failed = _caused_by(driver_error(wrapper.Database, wrapper.vendor), OperationalError)
     closed = _caused_by(wrapper.Database.InterfaceError("connection already closed"), InterfaceError)
-    return statement_errors(wrapper.Database.__name__, failed, closed)
+    return FaultErrors.both(failed)._replace(before=(closed,))
 
 
 def _caused_by(cause: Exception, kind: type[Exception]) -> Exception:

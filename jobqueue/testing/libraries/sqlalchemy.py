@@ -25,12 +25,7 @@ from sqlalchemy.util import greenlet_spawn
 from jobqueue.testing.databases import statements
 from jobqueue.testing.databases.database import ONE_CONNECTION_PROBLEM, Database, scratch_problem, watch_tables
 from jobqueue.testing.databases.locks import SQLITE
-from jobqueue.testing.databases.orm_connection import (
-    OrmConnection,
-    connections_of,
-    driver_error,
-    statement_errors,
-)
+from jobqueue.testing.databases.orm_connection import OrmConnection, connections_of, driver_error
 from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on, hooks_off
@@ -202,7 +197,7 @@ def _errors(dialect: Dialect, *, can_wait_for_pool: bool) -> FaultErrors:
         _add_asyncpg_details(failed)
     errors = FaultErrors.both(failed)
     if hasattr(driver, "InterfaceError"):  # the adapter for aiosqlite has none
-        errors = statement_errors(dialect.driver, failed, driver.InterfaceError("connection is closed"))
+        errors = errors._replace(before=(driver.InterfaceError("connection is closed"),))
     if can_wait_for_pool:  # it's raised at the first statement, but a real pool can raise it at an earlier line
         errors = errors._replace(doubtful=(*errors.doubtful, PoolTimeoutError))
     return errors

@@ -773,8 +773,8 @@ def test_callproc_is_a_step(trial):
     trial.run(job)
 
 
-@safe("Warning.*django.InterfaceError at", faults=["error"])
-def test_an_error_that_only_other_drivers_raise_is_named(trial):
+@unsafe("can raise django.InterfaceError without any effect", faults=["error"])
+def test_a_closed_connection_stores_nothing(trial):
     def job():
         with suppress(InterfaceError):
             first_time("paid")

@@ -269,21 +269,9 @@ def update_despite(error, engine):
         run(engine, "UPDATE wallet SET balance = 5")
 
 
-@safe(r"Warning.*InterfaceError at", faults=["error"])
-def test_an_error_that_only_other_drivers_raise_is_named(trial, engine):
-    trial.run(lambda: update_despite(sa.exc.InterfaceError, engine))
-
-
-@pytest.mark.skipif(not POSTGRES, reason="it tests asyncpg")
-@pytest.mark.parametrize("async_engine", ["asyncpg"], indirect=True)
 @unsafe(r"can raise [\w.]+ without any effect", faults=["error"])
-def test_a_closed_connection_stores_nothing(trial, async_engine):
-    async def job():
-        with suppress(sa.exc.InterfaceError):
-            async with async_engine.begin() as connection:
-                await connection.execute(sa.text("UPDATE wallet SET balance = 5"))
-
-    trial.run(job)
+def test_a_closed_connection_stores_nothing(trial, engine):
+    trial.run(lambda: update_despite(sa.exc.InterfaceError, engine))
 
 
 @safe(r"Warning.*sqlalchemy.TimeoutError at", faults=["error"])
