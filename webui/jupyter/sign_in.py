@@ -2,7 +2,7 @@
 
 Jupyter sets its cookie when it sees the token. The redirect drops the token, so the board never gets it.
 JupyterLab's own tab for the board opens the same link, and so does a lesson's link to its task, with a `page`.
-Whoever is signed in to Jupyter can run code already, so the redirect adds the key to the board's editor.
+A browser that is signed in to Jupyter can run code already, so the redirect adds the key to the board's editor.
 """
 
 import os

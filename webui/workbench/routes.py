@@ -96,7 +96,7 @@ def start_answer() -> None:
 
 
 def current_revision(*, again: bool) -> Revision:
-    """Return the revision of what is in the file now. With `again`, check even an unchanged file anew."""
+    """Return the revision of what is in the file now. With `again`, even an unchanged file is checked."""
     revisions: Revisions = current_app.extensions["revisions"]
     return revisions.current(own_queue(), answer_file(), in_cell="bare" in request.args, again=again)
 

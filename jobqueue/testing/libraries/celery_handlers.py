@@ -67,4 +67,4 @@ def _report(world: World, attempt: Attempt, task_name: str, name: str, error: Ex
     words = f"The hook {name} of {task_name} raises {error_text(error)}, at {line_of(error)}."
     if world.auto and name in _ERROR_HANDLERS and world.delivery.live.has_lease(attempt):
         world.mark_unsafe(f"{words} So the task's error handling never finishes.")
-    world.findings.warn(f"{words} Mend it, or replace what it uses with a fake.", about=f"{task_name}.{name}")
+    world.findings.warn(f"{words} Fix it, or replace what it uses with a fake.", about=f"{task_name}.{name}")

@@ -107,5 +107,5 @@ def _check_error_handling(world: World) -> None:
             error = error.__cause__
         if error is not None and (bug := handler_bug_in(error, attempt)) and bug.is_certain:
             world.findings.warn(
-                f"{bug.words} Mend that: the rest of that block never runs.", about=line_of(error)
+                f"{bug.words} Fix that: the rest of that block never runs.", about=line_of(error)
             )
