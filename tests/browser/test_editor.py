@@ -163,6 +163,68 @@ def test_an_edit_from_elsewhere_is_shown_and_beside_a_draft_both_are_kept(  # no
     assert (answer.read_text(), answer.with_suffix(".backup-1.py").read_text()) == (f"# {saved}", f"# {kept}")
 
 
+def test_undo_reaches_past_a_reload_and_spares_an_edit_from_elsewhere(tab, board, answer):
+    answer.write_text("# first\n")
+    tab.goto(with_key(f"{board}build"))
+    type_at_the_end(tab, "# mine")
+    tab.keyboard.press("Control+a")
+    tab.keyboard.type("x")
+    tab.reload()
+    tab.locator(".cm-content").press("Control+z")
+    run(tab)
+    assert answer.read_text() == "# first\n# mine"
+
+    answer.write_text("# theirs\n# first\n# mine")
+    expect(tab.locator(".cm-content")).to_contain_text("theirs")
+    tab.keyboard.press("Control+z")
+    run(tab)
+    assert answer.read_text() == "# theirs\n# first\n"
+
+
+def test_the_text_of_a_deleted_file_stays_in_the_editor(tab, board, answer):
+    answer.write_text("# mine\n")
+    tab.goto(with_key(f"{board}build"))
+    expect(tab.locator("#verdict")).to_contain_text("0 of 5")
+    answer.unlink()
+    expect(tab.locator("#code-state")).to_contain_text("The file is gone")
+    tab.reload()
+    tab.locator(".cm-content").click()
+    run(tab)
+    assert answer.read_text() == "# mine\n"
+
+
+@pytest.mark.parametrize("reloads", [False, True])
+def test_an_edit_during_a_save_stays_and_is_no_conflict(tab, board, answer, reloads):
+    answer.write_text("# a")
+    tab.goto(with_key(f"{board}build"))
+    type_at_the_end(tab, "b")
+    held = []
+    tab.route("**/build/save", lambda route: held.append(route), times=1)  # noqa: PLW0108 - it reads the signature
+    tab.keyboard.press("Control+Enter")
+    until(lambda: tab.title() and held)
+    tab.keyboard.press("Backspace")
+    reply = held[0].fetch()
+    if reloads:
+        tab.reload()
+    else:
+        held[0].fulfill(response=reply)
+    expect(tab.locator("#code-state")).to_have_text("Not saved yet")
+    expect(tab.get_by_text("Press Run to check your edit")).to_be_visible()
+    run(tab)
+    assert answer.read_text() == "# a"
+
+
+def test_an_old_link_and_an_oversized_paste_leave_the_editor_working(tab, board, answer):
+    answer.write_text("if mine:\n\tpass")
+    tab.goto(with_key(f"{board}course"))
+    tab.goto(f"{board}build#key=of-an-earlier-board")
+    type_at_the_end(tab, ";x\ny")
+    tab.keyboard.insert_text("#" * 256_000)
+    expect(tab.locator("#code-problem")).to_contain_text("larger than 256 KB")
+    run(tab)
+    assert answer.read_text() == "if mine:\n\tpass;x\n\ty"
+
+
 def test_after_a_restart_the_tab_keeps_its_draft_for_its_own_folder(tab, answer, tmp_path):
     with own_board(tmp_path) as board:
         tab.goto(with_key(f"{board}build"))

@@ -165,9 +165,10 @@ def test_an_example_prints_what_its_comments_say(task):
         (after_task(2), 3, "True\nqueue.complete(job, a) raised nothing\n", "", ""),
         (changed(1, "= JobStatus.SUCCEEDED", "= done"), 1, "J1 1\n", "NameError: name 'done'", "job.status"),
         (changed(1, "job.attempts += 1", "while True: print(7)"), 1, "7\n7\n", "Your code ", ""),
+        (after_task(1), 2, "1\n", '`print(queue.poll("B", 5_000).attempt)  # 2` raised AttributeError', ""),
         ("def (", 1, "", "Python cannot read the file", "def ("),
     ],
-    ids=["stub", "no refusal", "error", "endless loop", "typo"],
+    ids=["stub", "no refusal", "error", "endless loop", "in the example", "typo"],
 )
 def test_an_example_on_a_wrong_answer_says_what_happened(source, task, printed, problem, line):
     output = run_example(EXERCISE, Answer(source, FILE), task)
@@ -250,6 +251,20 @@ def test_a_learner_who_follows_the_lessons_goes_on_to_the_next_one(tmp_path, fin
     tab.post(re.search(r"press \d+", tab.html)[0])
     tab.wait_for("Go on to ")
     assert f"Go on to {way_on}" in tab.html
+
+
+def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path, monkeypatch):
+    may_save = Event()
+    monkeypatch.setattr("webui.cli.checking.way_on", lambda *_: may_save.wait(PATIENCE) and [])
+    tab = Tab(tmp_path)
+    tab.client.post("/progress/finished", data={"lesson": "01"})
+    tab.save(after_task(1))
+    tab.wait_for("Task 1 passes")
+    meanwhile = tab.html
+    may_save.set()
+    assert "Next" not in meanwhile
+    tab.wait_for("Next lesson")
+    assert Progress.read(tmp_path).has_built(1)
 
 
 def test_the_front_page_continues_with_the_task_of_a_finished_lesson(tmp_path):

@@ -92,9 +92,13 @@ def _too_large(_: Exception) -> Reply:
 
 
 @editor.errorhandler(ExerciseError)
-@editor.errorhandler(OSError)
 def _problem(error: Exception) -> Reply:
     return {"problem": str(error)}, 422
+
+
+@editor.errorhandler(OSError)
+def _system_problem(error: OSError) -> Reply:
+    return {"problem": f"{error.strerror or error}, in the folder {answer_file().path.parent}."}, 422
 
 
 def _field(name: str) -> str | None:

@@ -14,7 +14,7 @@ from markupsafe import Markup, escape
 
 from exercises.course import OWN_QUEUE_ID, idea_for_task
 from exercises.grader import ExerciseError
-from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
 from exercises.grader.judging.records import Verdict
 from exercises.grader.progress.outlook import lesson_before_task
@@ -128,6 +128,7 @@ def _render(template: str, revision: Revision | None, problem: str = "") -> str:
         example_output=revision.example_output(task) if revision and shows_example else None,
         main_output=revision.main_output() if revision else None,
         types=revision.types if revision else _starter_types(),
+        most_bytes=LARGEST_ANSWER_BYTES,
         first_method=FIRST_METHODS[task],
         idea=idea_for_task(task),
         next_lesson=lesson_before_task(progress, task + 1) if task < len(exercise.tasks) else None,

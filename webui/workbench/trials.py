@@ -15,6 +15,7 @@ from exercises.grader.reports import tasks
 from exercises.playback.limited_run import LIMITS
 
 _EXAMPLE_PATH = "<example>"
+_MAIN_TESTS = {"__name__ == '__main__'", "'__main__' == __name__"}
 _SHOULD_RAISE = "# raises "  # how an example's comment begins on a line that has to raise
 
 
@@ -51,7 +52,7 @@ def run_main(exercise: Exercise, answer: Answer) -> Output:
     lines = lines_of(answer.source)
     statements = []
     for node in nodes:
-        if isinstance(node, ast.If) and ast.unparse(node.test) == "__name__ == '__main__'":
+        if isinstance(node, ast.If) and ast.unparse(node.test) in _MAIN_TESTS:
             above = "\n" * (node.lineno - 1)  # so that an error has its line's number in the file
             source = above + "\n".join(lines[node.lineno - 1 : node.end_lineno])
             statements.append(_Statement(source, str(answer.path)))
@@ -89,6 +90,8 @@ def _run_statement(session: AnswerSession, statement: _Statement) -> Output:
         return Output(printed, problem.reason, line)
 
     error = f"{reply['error']}: {reply['message']}".removesuffix(": ") if reply["kind"] == "raised" else ""
+    if error and line is None and not statement.should_raise:
+        return Output(printed, f"`{statement.source}` raised {error}")
     if not statement.should_raise:
         return Output(printed, error, line if error else None)
     call, _, _ = statement.source.partition(_SHOULD_RAISE)

@@ -1,13 +1,15 @@
 // Takes the editor's key out of the learner's own link, on whichever page of the board that opens, and keeps it.
 
 const NAME = "editor key";
-let unstored = ""; // where storage is forbidden, the key lasts as long as this page
+const MOST_KEYS = 5; // an old link from the terminal must not push out the key that works
+let unstored = []; // where storage is forbidden, a key lasts as long as this page
 
-export function editorKey() {
+/** Return the keys of the latest links, the last one first. */
+export function editorKeys() {
   try {
-    return unstored || (localStorage.getItem(NAME) ?? "");
+    return [...unstored, ...(localStorage.getItem(NAME)?.split(" ") ?? [])];
   } catch {
-    return "";
+    return unstored;
   }
 }
 
@@ -16,9 +18,9 @@ function takeKey() {
   if (!key) return;
   history.replaceState(null, "", location.pathname + location.search);
   try {
-    localStorage.setItem(NAME, key);
+    localStorage.setItem(NAME, [...new Set([key, ...editorKeys()])].slice(0, MOST_KEYS).join(" "));
   } catch {
-    unstored = key;
+    unstored = [key, ...unstored];
   }
   dispatchEvent(new StorageEvent("storage", { key: NAME })); // the browser tells only the other tabs
 }

@@ -1,4 +1,4 @@
-// "Build your own queue": brings the verdict on a new version into view, and the example's output.
+// "Build your own queue": brings the verdict on a new version into view, and whatever the learner asks to see.
 
 const SPACE = 8; // pixels, to the window's edge
 const byId = (id) => document.getElementById(id);
@@ -27,3 +27,6 @@ document.addEventListener("htmx:after:swap", () => {
     if (document.activeElement === byId("run-example")) output.scrollIntoView({ block: "nearest" });
   }
 });
+
+// A hint or a list that opens at the panel's lower edge would be out of sight.
+document.addEventListener("toggle", ({ target }) => target.matches("#checks [open]") && target.scrollIntoView({ block: "nearest" }), true);

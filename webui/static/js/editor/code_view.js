@@ -3,7 +3,7 @@
 import * as cm from "../../vendor/codemirror.min.js";
 
 const PARSE_MILLIS = 2000;
-const LINES_ABOVE = 3; // in view, above the line that the editor scrolls to
+const LINES_ABOVE = 3; // in view, above the method at which the editor opens
 const fromOutside = cm.Annotation.define();
 
 const setMarks = cm.StateEffect.define();
@@ -47,10 +47,13 @@ const theme = cm.EditorView.theme({
 
 // A jump to a line scrolls only the editor. CodeMirror would move a phone's page, too.
 const scrollsByItself = cm.EditorView.scrollHandler.of((view, range, { y }) => {
-  if (y !== "start") return false;
-  view.scrollDOM.scrollTop = view.lineBlockAt(range.head).top - LINES_ABOVE * view.defaultLineHeight;
+  if (y === "nearest") return false; // the cursor, while typing
+  const above = y === "start" ? LINES_ABOVE * view.defaultLineHeight : view.scrollDOM.clientHeight / 2;
+  view.scrollDOM.scrollTop = view.lineBlockAt(range.head).top - above;
   return true;
 });
+
+const usualIndent = cm.indentUnit.compute(["doc"], ({ doc }) => (/^\t/m.test(doc.toString()) ? "\t" : "    "));
 
 const parseAll = (view) => cm.forceParsing(view, view.state.doc.length, PARSE_MILLIS);
 // Indenting needs the syntax tree, which a busy machine may not have yet. The key goes on to its usual command.
@@ -59,10 +62,18 @@ const parsesBeforeEnter = { key: "Enter", run: (view) => parseAll(view) && false
 export class CodeView {
   #view;
 
-  /** Show a text in `host`, and call `onEdit` with the new text after each of the learner's edits. */
-  constructor(host, text, onEdit) {
+  /**
+   * Show a text in `host`, and call `onEdit` with the new text after each of the learner's edits. An edit that would make it
+   * longer than `mostLength` is refused, and calls `onTooLong`. With the `snapshot` of an earlier page, Undo reaches into that.
+   */
+  constructor(host, text, { snapshot, mostLength, onEdit, onTooLong }) {
+    const refusesTooLong = cm.EditorState.changeFilter.of(({ newDoc, startState }) => {
+      const fits = newDoc.length <= Math.max(mostLength, startState.doc.length);
+      if (!fits) onTooLong();
+      return fits;
+    });
     const extensions = [
-      [cm.pythonLanguage, cm.indentUnit.of(/^\t/m.test(text) ? "\t" : "    "), cm.indentOnInput(), cm.bracketMatching()],
+      [cm.pythonLanguage, usualIndent, cm.indentOnInput(), cm.bracketMatching(), refusesTooLong],
       [cm.lineNumbers(), cm.highlightActiveLineGutter(), cm.codeFolding(), cm.foldGutter(), cm.history()],
       [cm.EditorView.lineWrapping, hangingIndents, marks, cm.syntaxHighlighting(colours), theme, scrollsByItself],
       cm.keymap.of([{ key: "Mod-Enter", run: () => true }, parsesBeforeEnter, cm.indentWithTab]), // the page runs on Mod-Enter
@@ -74,15 +85,26 @@ export class CodeView {
     ];
     // In a shadow root, CodeMirror adopts its style sheet. Elsewhere it adds an element, which the board's policy refuses.
     const parent = host.attachShadow({ mode: "open" });
-    this.#view = new cm.EditorView({ parent, state: cm.EditorState.create({ doc: text, extensions }) });
+    const state =
+      snapshot?.doc === text
+        ? cm.EditorState.fromJSON(snapshot, { extensions }, { history: cm.historyField })
+        : cm.EditorState.create({ doc: text, extensions });
+    this.#view = new cm.EditorView({ parent, state });
+  }
+
+  get snapshot() {
+    return this.#view.state.toJSON({ history: cm.historyField });
   }
 
   get text() {
     return this.#view.state.doc.toString();
   }
 
-  /** Show another text. Only the part that differs changes, so the cursor and the folds stay. Undo takes it back. */
-  show(text) {
+  /**
+   * Show another text. Only the part that differs changes, so the cursor and the folds stay.
+   * Undo takes it back only if it `isOwn`: a Ctrl+Z that is meant for the learner's typing must not erase an edit from elsewhere.
+   */
+  show(text, { isOwn = false } = {}) {
     const old = this.text;
     if (text === old) return;
     const shorter = Math.min(old.length, text.length);
@@ -90,7 +112,8 @@ export class CodeView {
     while (start < shorter && old[start] === text[start]) start++;
     while (end < shorter - start && old.at(-1 - end) === text.at(-1 - end)) end++;
     const changes = { from: start, to: old.length - end, insert: text.slice(start, text.length - end) };
-    this.#view.dispatch({ changes, annotations: [fromOutside.of(true), cm.isolateHistory.of("full")] });
+    const inHistory = isOwn ? cm.isolateHistory.of("full") : cm.Transaction.addToHistory.of(false);
+    this.#view.dispatch({ changes, annotations: [fromOutside.of(true), inHistory], filter: false });
   }
 
   /** Fold the given types, but not Job, which gets more fields. Then go to a method of JobQueue. */
@@ -137,6 +160,6 @@ export class CodeView {
     const { top, bottom } = view.lineBlockAt(line.from);
     const { scrollTop, clientHeight } = view.scrollDOM;
     const isInView = !effects.length && top >= scrollTop && bottom + view.defaultLineHeight <= scrollTop + clientHeight;
-    if (!isInView) view.dispatch({ effects: [...effects, cm.EditorView.scrollIntoView(line.from, { y: "start" })] });
+    if (!isInView) view.dispatch({ effects: [...effects, cm.EditorView.scrollIntoView(line.from, { y: "center" })] });
   }
 }

@@ -1,4 +1,5 @@
 // A draft is the editor's unsaved text, with the version of the file that it was made from: { text, base }.
+// While a save is on its way, it also has the text that was `sent`.
 // There is one for each answer's path. All tabs of a browser share it, so none can overwrite another's.
 
 const unstored = new Map(); // by path, where storage is forbidden or full
@@ -23,5 +24,22 @@ export function keepDraft(path, draft) {
     unstored.delete(path);
   } catch {
     unstored.set(path, draft);
+  }
+}
+
+/** Return the editor's text and undo history as this tab's last page has left them; null if there are none. */
+export function snapshotOf(path) {
+  try {
+    return JSON.parse(sessionStorage.getItem(`snapshot ${path}`));
+  } catch {
+    return null;
+  }
+}
+
+export function keepSnapshot(path, snapshot) {
+  try {
+    sessionStorage.setItem(`snapshot ${path}`, JSON.stringify(snapshot));
+  } catch {
+    /* then Undo begins afresh on the next page */
   }
 }

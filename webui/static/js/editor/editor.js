@@ -2,20 +2,24 @@
 //
 // It shows the draft if there is one, and else the file. Only the learner's own edits and presses change either.
 
-import { editorKey } from "../key.js";
+import { editorKeys } from "../key.js";
 import { request } from "../request.js";
-import { draftOf, isStored, keepDraft } from "./drafts.js";
+import { draftOf, isStored, keepDraft, keepSnapshot, snapshotOf } from "./drafts.js";
 
 const [FORBIDDEN, CONFLICT] = [403, 409];
 const KEPT = "Your text is kept in this browser.";
 const byId = (id) => document.getElementById(id);
 const [pane, world] = [byId("code"), byId("world")];
 const { path } = pane.dataset;
+const MOST_LENGTH = Number(pane.dataset.mostBytes);
+const TOO_LONG = `That wasn't inserted: an answer can't be larger than ${MOST_LENGTH / 1000} KB.`;
 
 let file = null; // as the board last sent it: { text, version, earlier }
 let view = null;
 let problem = ""; // why the latest request has failed
-let isSaving = false;
+let saves = 0; // that wait, or are on their way
+
+const hasKey = () => editorKeys().length > 0;
 
 class Refusal extends Error {
   constructor(message, status) {
@@ -26,21 +30,22 @@ class Refusal extends Error {
 
 /** Send a request to the board, and keep the file that it returns. */
 async function ask(action, fields = {}) {
-  const headers = { "Editor-Key": editorKey(), "Content-Type": "application/json" };
   const body = JSON.stringify({ path, ...fields });
-  let response, reply;
-  try {
-    response = await request(pane.dataset[action], null, { method: "POST", headers, body });
-    reply = await response.json();
-  } catch {
-    throw new Refusal(`The board doesn't respond. ${KEPT} Start the board again, and open its new link.`);
+  for (const key of editorKeys()) {
+    const headers = { "Editor-Key": key, "Content-Type": "application/json" };
+    let response, reply;
+    try {
+      response = await request(pane.dataset[action], null, { method: "POST", headers, body });
+      reply = await response.json();
+    } catch {
+      throw new Refusal(`The board doesn't respond. ${KEPT} Start the board again, and open its new link.`);
+    }
+    if (response.status === FORBIDDEN) continue;
+    if (!response.ok) throw new Refusal(reply.problem, response.status);
+    file = reply;
+    return;
   }
-  if (response.status === FORBIDDEN) {
-    throw new Refusal(`The board was restarted. ${KEPT} To save it, open the new link from the board's terminal.`, FORBIDDEN);
-  }
-  if (!response.ok) throw new Refusal(reply.problem, response.status);
-  file = reply;
-  if (action === "open" && draftOf(path)?.text === file.text) keepDraft(path, null);
+  throw new Refusal(`The board was restarted. ${KEPT} To save it, open the new link from the board's terminal.`, FORBIDDEN);
 }
 
 /** Do one step at a time, so that each builds on the last one's version. */
@@ -58,27 +63,41 @@ function inTurn(step) {
 }
 
 async function open() {
+  const before = file;
   try {
     await ask("open", { creates: !file && !draftOf(path) ? "yes" : "" });
   } catch (error) {
     const isOldKey = error.status === FORBIDDEN && !file && !draftOf(path);
-    if (!isOldKey) throw error; // with an old key and nothing to lose, the page only says how to get the editor
+    if (isOldKey) return; // with nothing to lose, the page only says how to get the editor
+    throw error;
   }
+  const draft = draftOf(path);
+  const isDeleted = !file.version && (draft || before?.version);
+  if (isDeleted) keepDraft(path, { text: (draft ?? before).text, base: file.version }); // this can be the only copy
+  else if (draft && [draft.text, draft.sent].includes(file.text)) noteSaved();
+}
+
+/** The file has the draft's text, or the one that was sent. The learner may have typed on since. */
+function noteSaved() {
+  const text = draftOf(path)?.text ?? file.text;
+  keepDraft(path, text === file.text ? null : { text, base: file.version });
 }
 
 function save({ replaces = false } = {}) {
-  isSaving = true;
+  saves += 1;
   render();
   inTurn(async () => {
     try {
-      const { text, base } = draftOf(path) ?? { text: file.text, base: file.version };
+      const draft = draftOf(path);
+      const { text, base } = draft ?? { text: file.text, base: file.version };
+      if (draft) keepDraft(path, { text, base, sent: text }); // a reload can lose the reply
       await ask("save", replaces ? { text, replace: "yes" } : { text, base });
-      noteEdit(draftOf(path)?.text ?? file.text, file.version); // the learner may have typed on
+      noteSaved();
     } catch (error) {
       if (error.status !== CONFLICT) throw new Error(`Not saved. ${error.message}`);
       await open();
     } finally {
-      isSaving = false;
+      saves -= 1;
     }
   });
 }
@@ -88,18 +107,23 @@ function goBack(name) {
   inTurn(async () => {
     const draft = draftOf(path)?.text;
     await ask("goBack", { name, draft });
-    if (draftOf(path)?.text === draft) keepDraft(path, null);
+    if (draftOf(path)?.text !== draft) return; // the learner has typed meanwhile
+    keepDraft(path, null);
+    view.show(file.text, { isOwn: true });
   });
-}
-
-function noteEdit(text, base) {
-  keepDraft(path, text === file?.text ? null : { text, base });
 }
 
 let shownVersion; // of the file, when the editor last showed it without a draft
 function onEdit(text) {
-  noteEdit(text, draftOf(path)?.base ?? shownVersion);
+  const isAsSaved = text === file?.text && !saves; // a save on its way can still change the file
+  keepDraft(path, isAsSaved ? null : { base: shownVersion, ...draftOf(path), text });
+  if (problem === TOO_LONG) problem = "";
   render();
+}
+
+function onTooLong() {
+  problem = TOO_LONG;
+  queueMicrotask(render);
 }
 
 async function render() {
@@ -110,16 +134,17 @@ async function render() {
 
   const warning = isStored(path) ? "" : "This browser can't keep unsaved text. Press Run before you leave.";
   document.body.classList.toggle("editing", Boolean(view));
+  document.body.classList.toggle("has-draft", Boolean(draft));
   byId("get-editor").hidden = Boolean(view || problem);
-  byId("conflict").hidden = !(draft && file && draft.base !== file.version) || isSaving;
+  byId("conflict").hidden = !(draft && file && draft.base !== file.version) || saves > 0;
   setText(byId("code-problem"), problem || warning);
   setText(byId("code-state"), stateOf(draft));
 }
 
 function stateOf(draft) {
-  if (isSaving) return "Saving…";
-  if (draft) return "Not saved yet";
-  return file?.version ? "Saved" : "The file is gone. Run writes this text to it.";
+  if (saves) return "Saving…";
+  if (file && !file.version) return "The file is gone. Run writes this text to it.";
+  return draft ? "Not saved yet" : "Saved";
 }
 
 /** A screen reader would announce an unchanged text again at each key. */
@@ -131,7 +156,9 @@ async function createView() {
   const { CodeView } = await import("./code_view.js");
   if (view) return;
   document.body.classList.add("editing");
-  view = new CodeView(byId("editor"), (draftOf(path) ?? file).text, onEdit);
+  const options = { snapshot: snapshotOf(path), mostLength: MOST_LENGTH, onEdit, onTooLong };
+  view = new CodeView(byId("editor"), (draftOf(path) ?? file).text, options);
+  addEventListener("pagehide", () => keepSnapshot(path, view.snapshot));
   view.openAt(pane.dataset.method);
 }
 
@@ -151,7 +178,7 @@ function listVersions() {
 let seenRevision, marked;
 function follow() {
   const { revision, version } = byId("playback").dataset;
-  if (revision !== seenRevision && editorKey() && !isSaving) inTurn(open);
+  if (revision !== seenRevision && hasKey() && !saves) inTurn(open);
   seenRevision = revision;
   if (!view || draftOf(path) || version !== file?.version) return; // the lines are those of the checked text
 
@@ -194,14 +221,14 @@ function start() {
     const draft = draftOf(path);
     const hasOnlyTyped = draft && draft.base === file?.version && !problem;
     if (draft) render();
-    if (!hasOnlyTyped && (editorKey() || draft)) inTurn(open);
+    if (!hasOnlyTyped && (hasKey() || draft)) inTurn(open);
   };
   addEventListener("storage", catchUp);
   addEventListener("pageshow", ({ persisted }) => persisted && catchUp());
   document.addEventListener("resume", catchUp);
   addEventListener("beforeunload", (event) => isStored(path) || event.preventDefault());
 
-  if (editorKey() || draftOf(path)) {
+  if (hasKey() || draftOf(path)) {
     document.body.classList.add("editing"); // at once, or the layout would jump
     inTurn(open);
   } else render();
