@@ -68,7 +68,7 @@ def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     environment = os.environ | dict.fromkeys(places, str(folder))
     environment |= {"JUPYTER_TOKEN": TOKEN, "PYTHONPATH": os.pathsep.join(map(str, [ROOT, ROOT / "notebooks"]))}
     with (folder / "log").open("wb") as log:
-        process = Child(command, env=environment, stdout=log, stderr=log)
+        process = Child(command, cwd=folder, env=environment, stdout=log, stderr=log)
         try:
             yield wait_for(f"http://127.0.0.1:{port}/user/ada/", process, folder / "log")
         finally:

@@ -20,7 +20,7 @@ import pytest
 from tests.notebooks.conftest import Session
 from webui.cli.lite import site_app
 from webui.jupyter import copies, lite, lite_python
-from webui.jupyter.copies import NOTEBOOKS, copy_lessons
+from webui.jupyter.copies import NOTEBOOKS, copy_lessons, originals
 from webui.jupyter.lab import jupyter
 from webui.jupyter.lab_settings import settings
 from webui.jupyter.proxy import LESSONS_VARIABLE, NAME, running_lesson, server
@@ -83,6 +83,13 @@ def test_later_visits_find_their_own_tabs(tmp_path: Path, has_board: bool) -> No
     later = workspace(file.parent)[1]["data"]
     assert later["mine"] == 1
     assert ("http://127.0.0.1:8001/" in json.dumps(later)) == has_board
+
+
+def test_a_learners_notebook_beside_the_kits_is_no_lesson(tmp_path, monkeypatch):
+    for name in "01_life_of_a_job", "ex18_your_own_queue":
+        (tmp_path / f"{name}.ipynb").touch()
+    monkeypatch.setattr("webui.jupyter.copies.NOTEBOOKS", tmp_path)
+    assert originals() == [tmp_path / "01_life_of_a_job.ipynb"]
 
 
 @pytest.mark.skipif(os.name != "posix", reason="elsewhere terminals open as Jupyter opens them")

@@ -117,7 +117,7 @@ def all_exercises() -> str:
     entries = []
     for name, exercise in sorted(exercises().items(), key=lambda entry: entry[1].id != OWN_QUEUE_ID):
         idea = idea_of(name)
-        after = f" After lesson {idea.number}." if idea else ""
+        after = f" After lesson {idea.number}, {idea.title}" if idea else ""
         entries.append((name, exercise_item(exercise, progress), exercise.summary + after))
 
     # An exercise that is begun comes first, then the learner's own queue, then the others in their order.

@@ -22,7 +22,7 @@ DEFAULTS = {
 }
 
 
-def settings(folder: Path, work: Path, board_url: str) -> dict[str, str]:
+def settings(folder: Path, work: Path, board_url: str = "") -> dict[str, str]:
     """Write settings that are added to the reader's own; return the variables that lead Jupyter to them.
 
     Args:

@@ -17,7 +17,7 @@ from typing import Any
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.in_browser import missing_feature
-from webui.jupyter.copies import NOTEBOOKS
+from webui.jupyter.copies import NOTEBOOKS, originals
 from webui.jupyter.exercise_notebooks import exercise_notebook
 from webui.jupyter.lab_settings import DEFAULTS
 from webui.jupyter.lite_python import WIDGETS_EXTENSION, write_python
@@ -127,7 +127,7 @@ def _settings(packages: str, *, stands_alone: bool) -> dict[str, Any]:
 def _write_lessons(folder: Path) -> None:
     """Copy the lessons; one that a browser can't run says so below its title."""
     folder.mkdir(parents=True)
-    for path in sorted(NOTEBOOKS.glob("*.ipynb")):
+    for path in originals():
         lesson = json.loads(path.read_text(encoding="utf-8"))
         lesson["metadata"].pop("widgets", None)
         for cell in lesson["cells"]:
