@@ -155,17 +155,21 @@ class Postgres(Engine):
 
     def __init__(self, connection: Any) -> None:
         super().__init__(connection)
-        self._variant = connection.OperationalError("the connection is lost")
+        # Only a broken connection's error has no SQLSTATE, and this connection stays open.
+        self._cancelled = connection.OperationalError("the statement was cancelled")
+        self._cancelled.sqlstate = "57014"
+        self._shut_down = connection.OperationalError("the server has ended the connection")
+        self._shut_down.sqlstate = "57P01"
 
     def errors(self, *, is_commit: bool) -> FaultErrors:
         """Return what faults raise. Without a transaction, a commit sends nothing to the server."""
         if is_commit and not self.in_transaction():
             return FaultErrors()
-        return FaultErrors(either_way=(self._variant,))
+        return FaultErrors(before=(self._cancelled,), after=(self._shut_down,))
 
     def after_error(self, error: Exception) -> None:
         """Abort the transaction, as any real error does. So a job that carries on can't commit a part of it."""
-        if error is self._variant:
+        if error is self._cancelled or error is self._shut_down:
             with hooks_off(), suppress(self.connection.Error):
                 self.connection.execute("SELECT 1 / 0")
 

@@ -335,6 +335,15 @@ def test_psycopgs_error_aborts_the_transaction(engine, carries_on, verdict):
 
 
 @pytest.mark.skipif(not POSTGRES, reason="it tests psycopg")
+def test_psycopgs_errors_have_a_sqlstate(engine):
+    def job(trial):
+        driver_connect(trial, engine)().execute("SELECT 1")
+
+    errors = [error for error in injected(job) if isinstance(error, psycopg.OperationalError)]
+    assert {error.sqlstate for error in errors} == {"57014", "57P01"}
+
+
+@pytest.mark.skipif(not POSTGRES, reason="it tests psycopg")
 @pytest.mark.parametrize("has_transaction", [True, False])
 def test_psycopg_fails_a_commit_only_in_a_transaction(engine, has_transaction):
     def job(trial):
