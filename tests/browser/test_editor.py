@@ -88,6 +88,7 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
         tab.keyboard.type(code)
         run(tab)
         if method in {"view", "poll"}:  # the scene waits for a press before it polls
+            expect(tab.locator("#caption")).to_contain_text("Can three workers get them?")
             tab.get_by_role("button", name="Start workers").click()
     expect(tab.locator("#verdict")).to_contain_text("Task 1 passes")
     assert "key" not in tab.url
@@ -161,6 +162,9 @@ def test_an_edit_from_elsewhere_is_shown_and_beside_a_draft_both_are_kept(  # no
     expect(tab.locator("#code-state")).to_have_text("Saved")
     expect(tab.locator(".cm-content")).to_have_text(f"# {saved}")
     assert (answer.read_text(), answer.with_suffix(".backup-1.py").read_text()) == (f"# {saved}", f"# {kept}")
+    if saved == "theirs":
+        tab.locator(".cm-content").press("Control+z")
+        expect(tab.locator(".cm-content")).to_have_text("# theirs")
 
 
 def test_undo_reaches_past_a_reload_and_spares_an_edit_from_elsewhere(tab, board, answer):
@@ -174,11 +178,11 @@ def test_undo_reaches_past_a_reload_and_spares_an_edit_from_elsewhere(tab, board
     run(tab)
     assert answer.read_text() == "# first\n# mine"
 
-    answer.write_text("# theirs\n# first\n# mine")
+    answer.write_text("# theirs\n# first\n# mine\n# their end")
     expect(tab.locator(".cm-content")).to_contain_text("theirs")
     tab.keyboard.press("Control+z")
     run(tab)
-    assert answer.read_text() == "# theirs\n# first\n"
+    assert answer.read_text() == "# theirs\n# first\n\n# their end"
 
 
 def test_the_text_of_a_deleted_file_stays_in_the_editor(tab, board, answer):
@@ -191,6 +195,37 @@ def test_the_text_of_a_deleted_file_stays_in_the_editor(tab, board, answer):
     tab.locator(".cm-content").click()
     run(tab)
     assert answer.read_text() == "# mine\n"
+
+
+def test_a_file_that_comes_back_unchanged_is_no_conflict(tab, board, answer):
+    answer.write_text("# a")
+    tab.goto(with_key(f"{board}build"))
+    type_at_the_end(tab, "b")
+    expect(tab.locator("#verdict")).to_contain_text("0 of 5")
+    away = answer.rename(answer.with_name("away"))
+    expect(tab.locator("#code-state")).to_contain_text("The file is gone")
+    away.rename(answer)
+    expect(tab.locator("#code-state")).to_have_text("Not saved yet")
+    run(tab)
+    assert answer.read_text() == "# ab"
+
+
+def test_an_idle_tab_writes_no_draft_while_another_types_and_saves(tab, board, answer):
+    answer.write_text("")
+    tab.goto(with_key(f"{board}build"))
+    idle = tab.context.new_page()
+    idle.goto(f"{board}build")
+    expect(idle.locator("#code-state")).to_have_text("Saved")
+    idle.evaluate(
+        "() => { window.writes = 0; Storage.prototype.setItem = Storage.prototype.removeItem = () => writes++ }"
+    )
+    tab.locator(".cm-content").click()
+    for number in range(10):
+        tab.keyboard.type(f"#{number}")
+        tab.keyboard.press("Control+Enter")
+    expect(tab.locator("#code-state")).to_have_text("Saved")
+    expect(idle.locator(".cm-content")).to_have_text("#0#1#2#3#4#5#6#7#8#9")
+    assert (answer.read_text(), idle.evaluate("writes")) == ("#0#1#2#3#4#5#6#7#8#9", 0)
 
 
 @pytest.mark.parametrize("reloads", [False, True])

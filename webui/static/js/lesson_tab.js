@@ -25,6 +25,8 @@ document.addEventListener("click", (event) => {
   event.preventDefault();
   const { href, origin } = link;
   const load = () => (tab.location = href);
+  // Firefox lets a page find and raise another origin's tab only if it has opened that tab. So each opens the other.
+  if (window === top && isOwn(tab)) tab.open("", BOARD_TAB);
   tab.focus();
   if (isOwn(tab)) return load();
   clearTimeout(fallback);

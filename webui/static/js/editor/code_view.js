@@ -3,6 +3,7 @@
 import * as cm from "../../vendor/codemirror.min.js";
 
 const PARSE_MILLIS = 2000;
+const DIFF_MILLIS = 200; // after that, the diff gets coarser
 const LINES_ABOVE = 3; // in view, above the method at which the editor opens
 const fromOutside = cm.Annotation.define();
 
@@ -101,18 +102,15 @@ export class CodeView {
   }
 
   /**
-   * Show another text. Only the part that differs changes, so the cursor and the folds stay.
-   * Undo takes it back only if it `isOwn`: a Ctrl+Z that is meant for the learner's typing must not erase an edit from elsewhere.
+   * Show another text. Only the parts that differ change, so the cursor, the folds and Undo keep their places.
+   * Usually, Undo skips it: a Ctrl+Z that is meant for the learner's typing must not erase an edit from elsewhere.
    */
-  show(text, { isOwn = false } = {}) {
+  show(text, { canUndo = false } = {}) {
     const old = this.text;
     if (text === old) return;
-    const shorter = Math.min(old.length, text.length);
-    let [start, end] = [0, 0];
-    while (start < shorter && old[start] === text[start]) start++;
-    while (end < shorter - start && old.at(-1 - end) === text.at(-1 - end)) end++;
-    const changes = { from: start, to: old.length - end, insert: text.slice(start, text.length - end) };
-    const inHistory = isOwn ? cm.isolateHistory.of("full") : cm.Transaction.addToHistory.of(false);
+    const differences = cm.presentableDiff(old, text, { timeout: DIFF_MILLIS });
+    const changes = differences.map(({ fromA, toA, fromB, toB }) => ({ from: fromA, to: toA, insert: text.slice(fromB, toB) }));
+    const inHistory = canUndo ? cm.isolateHistory.of("full") : cm.Transaction.addToHistory.of(false);
     this.#view.dispatch({ changes, annotations: [fromOutside.of(true), inHistory], filter: false });
   }
 

@@ -3,9 +3,13 @@
 // There is one for each answer's path. All tabs of a browser share it, so none can overwrite another's.
 
 const unstored = new Map(); // by path, where storage is forbidden or full
+const THIS_PAGE = crypto.randomUUID();
 const nameOf = (path) => `draft ${path}`;
 
 export const isStored = (path) => !unstored.get(path);
+
+/** Return whether this page wrote the draft last. If not, it can be older than what another tab is typing. */
+export const isOwn = (draft) => draft.page === THIS_PAGE;
 
 export function draftOf(path) {
   if (unstored.has(path)) return unstored.get(path);
@@ -17,7 +21,8 @@ export function draftOf(path) {
 }
 
 /** Keep a draft; with null, drop it. */
-export function keepDraft(path, draft) {
+export function keepDraft(path, fields) {
+  const draft = fields && { ...fields, page: THIS_PAGE };
   try {
     if (draft) localStorage.setItem(nameOf(path), JSON.stringify(draft));
     else localStorage.removeItem(nameOf(path));

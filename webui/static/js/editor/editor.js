@@ -4,9 +4,10 @@
 
 import { editorKeys } from "../key.js";
 import { request } from "../request.js";
-import { draftOf, isStored, keepDraft, keepSnapshot, snapshotOf } from "./drafts.js";
+import { draftOf, isOwn, isStored, keepDraft, keepSnapshot, snapshotOf } from "./drafts.js";
 
 const [FORBIDDEN, CONFLICT] = [403, 409];
+const SAVED = "saved"; // the file's own name among the texts to go back to
 const KEPT = "Your text is kept in this browser.";
 const byId = (id) => document.getElementById(id);
 const [pane, world] = [byId("code"), byId("world")];
@@ -72,10 +73,15 @@ async function open() {
     throw error;
   }
   const draft = draftOf(path);
-  const isDeleted = !file.version && (draft || before?.version);
-  if (isDeleted) keepDraft(path, { text: (draft ?? before).text, base: file.version }); // this can be the only copy
-  else if (draft && [draft.text, draft.sent].includes(file.text)) noteSaved();
+  const isJustDeleted = before?.version && !file.version;
+  if (isJustDeleted && !draft) keepDraft(path, { text: before.text, base: before.version }); // this can be the only copy
+  if (draft && file.version && isInFile(draft) && (!before || isOwn(draft))) noteSaved();
 }
+
+const isInFile = (draft) => [draft.text, draft.sent].includes(file.text);
+
+/** Return whether saving the draft would overwrite an edit from elsewhere. */
+const isInConflict = (draft) => Boolean(draft && file?.version) && draft.base !== file.version && !isInFile(draft);
 
 /** The file has the draft's text, or the one that was sent. The learner may have typed on since. */
 function noteSaved() {
@@ -89,10 +95,11 @@ function save({ replaces = false } = {}) {
   inTurn(async () => {
     try {
       const draft = draftOf(path);
-      const { text, base } = draft ?? { text: file.text, base: file.version };
+      const { text } = draft ?? file;
+      const base = file && !isInConflict(draft) ? file.version : draft.base;
       if (draft) keepDraft(path, { text, base, sent: text }); // a reload can lose the reply
       await ask("save", replaces ? { text, replace: "yes" } : { text, base });
-      noteSaved();
+      if (draftOf(path)?.base === base) noteSaved(); // else another tab has saved since
     } catch (error) {
       if (error.status !== CONFLICT) throw new Error(`Not saved. ${error.message}`);
       await open();
@@ -105,19 +112,21 @@ function save({ replaces = false } = {}) {
 function goBack(name) {
   byId("versions").hidePopover();
   inTurn(async () => {
-    const draft = draftOf(path)?.text;
-    await ask("goBack", { name, draft });
-    if (draftOf(path)?.text !== draft) return; // the learner has typed meanwhile
+    const draft = draftOf(path);
+    const shown = draft?.base ?? shownVersion;
+    await ask("goBack", { name, draft: draft?.text });
+    if (draftOf(path)?.text !== draft?.text) return; // the learner has typed meanwhile
     keepDraft(path, null);
-    view.show(file.text, { isOwn: true });
+    const isFromElsewhere = name === SAVED && file.version !== shown;
+    view.show(file.text, { canUndo: !isFromElsewhere });
   });
 }
 
 let shownVersion; // of the file, when the editor last showed it without a draft
 function onEdit(text) {
-  const isAsSaved = text === file?.text && !saves; // a save on its way can still change the file
+  const isAsSaved = file?.version && text === file.text && !saves; // a save on its way can still change the file
   keepDraft(path, isAsSaved ? null : { base: shownVersion, ...draftOf(path), text });
-  if (problem === TOO_LONG) problem = "";
+  if (isAsSaved || problem === TOO_LONG) problem = "";
   render();
 }
 
@@ -136,7 +145,7 @@ async function render() {
   document.body.classList.toggle("editing", Boolean(view));
   document.body.classList.toggle("has-draft", Boolean(draft));
   byId("get-editor").hidden = Boolean(view || problem);
-  byId("conflict").hidden = !(draft && file && draft.base !== file.version) || saves > 0;
+  byId("conflict").hidden = !isInConflict(draft) || saves > 0;
   setText(byId("code-problem"), problem || warning);
   setText(byId("code-state"), stateOf(draft));
 }
@@ -171,14 +180,14 @@ function listVersions() {
     button.append(title, " ", Object.assign(document.createElement("small"), { textContent: when }));
     list.append(button);
   }
-  byId("back-to-saved").hidden = !draftOf(path);
+  byId("back-to-saved").hidden = !draftOf(path) || !file?.version;
 }
 
 /** After each tick: notice a change of the file, and mark the lines that the page names. */
 let seenRevision, marked;
 function follow() {
   const { revision, version } = byId("playback").dataset;
-  if (revision !== seenRevision && hasKey() && !saves) inTurn(open);
+  if (revision !== seenRevision && hasKey()) inTurn(open);
   seenRevision = revision;
   if (!view || draftOf(path) || version !== file?.version) return; // the lines are those of the checked text
 
@@ -209,7 +218,7 @@ function start() {
   });
   byId("run").onclick = () => save();
   byId("keep-mine").onclick = () => save({ replaces: true });
-  byId("take-theirs").onclick = () => goBack("saved");
+  byId("take-theirs").onclick = () => goBack(SAVED);
   byId("versions").onclick = ({ target }) => target.closest("button[value]") && goBack(target.closest("button").value);
   byId("go-back").onclick = () => {
     listVersions();
