@@ -13,6 +13,8 @@ pick, and passes `closed` to its queries. The settings are in `limits.py` and `j
     dispatch limit  how many jobs of a type can run. It starts at its ceiling, and a failure halves it, down to
                     its floor. It rises by one after as many successes in a row as the limit itself.
     troubled        a type whose jobs have failed lately; its limit then learns from other processes' jobs too
+    suspect         another process's worker whose latest job of a type failed. It can be broken, so its further
+                    failures don't count. Under an overload some of its jobs succeed, which clears it.
 """
 
 from collections import Counter
@@ -37,6 +39,20 @@ class _Dispatch:
     successes: int = 0  # in a row, since the limit last changed
     halved_at: int = 0  # the `order` of the latest hand-out when the limit was last halved
     until_calm: int = 0  # how many more successes at the ceiling end the type's trouble
+    suspects: frozenset[str] = frozenset()  # workers' ids
+
+    def count_success(self, worker: str | None, ceiling: int) -> None:
+        """Count a success towards a higher limit and the end of the trouble, and stop suspecting its worker."""
+        if worker in self.suspects:
+            self.suspects -= {worker}
+        if self.until_calm and self.limit == ceiling:
+            self.until_calm -= 1
+            if not self.until_calm:
+                self.suspects = frozenset()  # workers come and go
+        self.successes += 1
+        if self.successes >= self.limit:
+            self.limit = min(ceiling, self.limit + 1)
+            self.successes = 0
 
 
 class DispatchSnapshot(NamedTuple):
@@ -62,7 +78,12 @@ class Running(NamedTuple):
     group: GroupKey
     tenant: str
     order: int
-    is_own: bool = True  # this queue object handed it out
+    worker: str | None = None  # set only if another queue object handed it out
+
+    @property
+    def is_own(self) -> bool:
+        """Whether this queue object handed the job out."""
+        return self.worker is None
 
 
 @dataclass(slots=True)
@@ -131,16 +152,13 @@ class ActiveLimits:
         type_ = job.group.type
         state = self._dispatched.setdefault(type_, _Dispatch(self.dispatch.ceiling))
         if outcome is Outcome.SUCCEEDED:
-            if state.until_calm and state.limit == self.dispatch.ceiling:
-                state.until_calm -= 1
-            state.successes += 1
-            if state.successes >= state.limit:
-                state.limit = min(self.dispatch.ceiling, state.limit + 1)
-                state.successes = 0
-        elif outcome is not Outcome.RELEASED and not permanent:
+            state.count_success(job.worker, self.dispatch.ceiling)
+        elif outcome is not Outcome.RELEASED and not permanent and job.worker not in state.suspects:
             state.successes = 0
             if self.dispatch.floor < self.dispatch.ceiling:
                 state.until_calm = CALM_ROUNDS * self.dispatch.ceiling
+                if job.worker is not None:
+                    state.suspects |= {job.worker}
             # One outage fails all jobs that run during it. So halve again only for a job that started after the
             # last halving.
             if job.order > state.halved_at:
@@ -269,7 +287,7 @@ class ActiveLimits:
         failures = [job for job, outcome in ended if outcome in {Outcome.FAILED, Outcome.EXPIRED}]
 
         # An idle worker polls rarely, and misses most successes. But these show how many jobs can run at once.
-        failing_types = {job.group.type for job in failures}
+        failing_types = {job.group.type for job in failures if not self._is_from_suspect(job)}
         for type_, count in Counter(job.group.type for job in successes).items():
             if self.is_lowered(type_) and type_ not in failing_types:
                 state = self._dispatched[type_]
@@ -279,6 +297,10 @@ class ActiveLimits:
             self.adjust_dispatch_limit(job, Outcome.SUCCEEDED, permanent=False)
         for job in failures:
             self.adjust_dispatch_limit(job, Outcome.FAILED, permanent=False)
+
+    def _is_from_suspect(self, job: Running) -> bool:
+        state = self._dispatched.get(job.group.type)
+        return state is not None and job.worker in state.suspects
 
     def save(self) -> DispatchSnapshot:
         """Return a copy of the dispatch limits for `load`; running jobs aren't included."""

@@ -44,12 +44,13 @@ NOTHING_CLOSED: dict[str, object] = {
 # -- one lane ------------------------------------------------------------------------------------------------
 
 RUNNING = """
-    SELECT number, generation, tenant, band, type, is_retry, started_at FROM jobs WHERE status = 'RUNNING'
+    SELECT number, generation, tenant, band, type, is_retry, started_at, worker_id
+    FROM jobs WHERE status = 'RUNNING'
 """
 # No index has the failures. But a job that has just failed backs off briefly, so it's among the next ones due.
 LATEST_FAILURES = """
-    SELECT number, generation, tenant, band, type, is_retry, started_at FROM (
-        SELECT number, generation, tenant, band, type, is_retry, started_at, outcome
+    SELECT number, generation, tenant, band, type, is_retry, started_at, worker_id FROM (
+        SELECT number, generation, tenant, band, type, is_retry, started_at, worker_id, outcome
         FROM jobs WHERE due_at > :now ORDER BY due_at, number LIMIT 200
     ) AS soon
     WHERE outcome IN ('failed', 'expired') AND started_at >= :since

@@ -189,6 +189,80 @@ def test_a_limit_follows_others_for_some_rounds_after_it_has_recovered(fleet, su
     assert limit_of(queue) == limit
 
 
+def attempt(watching, queue, worker, *, succeeds=False, is_seen=True):
+    """Run one job on a worker of `queue`, and return the limit that `watching` has afterwards."""
+    lease = queue.poll(worker, 1000)
+    if is_seen:
+        limit_of(watching)
+    report = queue.complete if succeeds else queue.fail
+    report(lease.job_id, lease.token)
+    return limit_of(watching)
+
+
+@pytest.fixture
+def troubled(fleet):
+    """Return a queue whose limit has fallen from 32 to 16, and a queue whose limit can't fall."""
+    (queue,) = fleet(1, ceiling=32, policy=BACKING_OFF)
+    (other,) = fleet(1, ceiling=32, floor=32, policy=BACKING_OFF)
+    take(other, 1)  # a failure between two polls counts only beside a running job
+    assert attempt(queue, queue, "own") == 16
+    return queue, other
+
+
+@pytest.mark.parametrize("is_seen", [True, False])
+@pytest.mark.parametrize(
+    ("workers", "limits"), [("aaaa", [8, 8, 8, 8]), ("abab", [8, 4, 4, 4]), ("abcd", [8, 4, 2, 1])]
+)
+def test_each_failing_worker_of_another_process_halves_a_limit_once(troubled, is_seen, workers, limits):
+    queue, other = troubled
+    assert [attempt(queue, other, worker, is_seen=is_seen) for worker in workers] == limits
+
+
+@pytest.mark.parametrize(("succeeding", "limit"), [("a", 4), ("b", 8)])
+def test_a_workers_failures_count_again_after_its_own_success(troubled, succeeding, limit):
+    queue, other = troubled
+    assert attempt(queue, other, "a") == 8
+    attempt(queue, other, succeeding, succeeds=True)
+    assert attempt(queue, other, "a") == limit
+
+
+def test_a_broken_worker_does_not_keep_a_limit_from_rising(troubled):
+    queue, other = troubled
+    for _ in range(8):
+        assert attempt(queue, other, "broken") == 8
+        attempt(queue, other, "healthy", succeeds=True)
+    assert limit_of(queue) == 9
+
+
+def test_successes_beside_a_broken_worker_show_how_many_jobs_can_run(troubled):
+    queue, other = troubled
+    assert attempt(queue, other, "broken") == 8
+    running, lease = take(other, 12), other.poll("broken", 1000)
+    limit_of(queue)
+    other.complete_many(running)
+    other.fail(lease.job_id, lease.token)
+    assert limit_of(queue) == 13
+
+
+def test_a_queues_own_worker_halves_its_limit_every_time(troubled):
+    queue, _ = troubled
+    assert [attempt(queue, queue, "own") for _ in range(3)] == [8, 4, 2]
+
+
+def test_a_broken_worker_is_forgotten_once_the_trouble_is_over(fleet):
+    (queue,) = fleet(1, ceiling=4, policy=BACKING_OFF)
+    (other,) = fleet(1, ceiling=4, floor=4, policy=BACKING_OFF)
+    running = take(other, 1)
+    attempt(queue, queue, "own")
+    assert attempt(queue, other, "broken") == 1
+    other.complete_many(running)
+    take(other, 1)  # a type of which nothing runs is forgotten at the ceiling
+    for _ in range(30):
+        attempt(queue, queue, "own", succeeds=True)
+    assert attempt(queue, queue, "own") == 2
+    assert attempt(queue, other, "broken") == 1
+
+
 @pytest.mark.parametrize("seed", range(3))
 def test_one_queue_object_hands_out_what_the_queue_in_memory_does(place, seed):
     def trace(open_queue):
