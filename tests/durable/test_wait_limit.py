@@ -98,6 +98,29 @@ def test_a_call_that_times_out_has_no_time_left_and_the_next_one_has_all(place):
     assert queue._database.wait_limit.millis_left() == 50
 
 
+@pytest.mark.parametrize(("is_freed", "tries"), [(False, 4), (True, 3)])
+def test_sqlite_tries_until_the_time_is_up_however_long_a_try_takes(sqlite, monkeypatch, is_freed, tries):
+    queue = sqlite.open(busy_timeout_millis=2000)
+    begins = []
+    monkeypatch.setattr(REAL_TIME, "now", lambda: 1 + 500 * len(begins))
+    with ExitStack() as lock:
+        lock.enter_context(locked(sqlite))
+
+        def note_try(text):
+            if text == "BEGIN IMMEDIATE":
+                begins.append(text)
+                if is_freed and len(begins) == tries:
+                    lock.close()
+
+        queue._database.trace(note_try)
+        if is_freed:
+            assert queue.submit("mail") == "J1"
+        else:
+            with pytest.raises(StoreError, match="for 2000 ms"):
+                queue.submit("mail")
+    assert len(begins) == tries
+
+
 def test_an_index_that_is_put_off_costs_its_call_no_time(place):
     queue = place.open(busy_timeout_millis=300)
     queue._session.indexes._exists = lambda _: False
