@@ -4,6 +4,7 @@ import sqlite3
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager
+from datetime import timedelta
 from uuid import uuid4
 
 import pytest
@@ -215,6 +216,35 @@ def test_the_wait_for_a_request_key_counts_against_the_wait_for_admission(postgr
         finally:
             own._connection.execute("ALTER TABLE jobs DROP COLUMN time_left")
     assert left.endswith("s")  # the whole timeout reads "10min"
+
+
+@pytest.mark.parametrize("is_joined", [False, True])
+def test_the_wait_for_admission_counts_against_the_wait_for_the_table(postgres, is_joined):
+    queue = postgres.open(busy_timeout_millis=LONGEST, **LIMITS)
+    with ThreadPoolExecutor(1) as threads, stranger(postgres) as own, stranger(postgres) as frozen:
+        own._connection.execute("SET application_name = 'jobkit'")
+        # The default notes what is left of the timeout as the job is inserted.
+        own._connection.execute(
+            "ALTER TABLE jobs ADD COLUMN time_left interval DEFAULT current_setting('lock_timeout')::interval"
+        )
+        own._connection.commit()
+        try:
+            frozen.lock_name(f"{postgres.options['schema']}:submits")
+            call = threads.submit(queue.submit, "mail", connection=own._connection if is_joined else None)
+            frozen.wait_for(1)
+            frozen._connection.execute("SELECT pg_sleep(0.01)")  # the server's clock can't be moved
+            frozen.go()
+            call.result(PATIENCE)
+            (left,) = own._connection.execute("SELECT time_left FROM jobs").fetchone()
+        finally:
+            own._connection.execute("ALTER TABLE jobs DROP COLUMN time_left")
+    assert LONGEST / 2 < left / timedelta(milliseconds=1) <= LONGEST - 10
+
+
+def test_a_wait_for_admission_leaves_the_next_call_its_whole_timeout(postgres):
+    queue = postgres.open(busy_timeout_millis=LONGEST, connections=1, **LIMITS)
+    queue.submit("mail")
+    assert queue._database._connection.execute("SHOW lock_timeout").fetchone() == ("10min",)
 
 
 @pytest.mark.parametrize("name", ["submit", "submit_once"])
