@@ -90,6 +90,32 @@ def test_a_certificate_that_is_no_longer_trusted_is_refused(client, tmp_path, mo
         client.submit("mail")
 
 
+@pytest.mark.parametrize("folders", [["trusted"], ["empty", "missing", "trusted"], ["trusted", "empty"]])
+@pytest.mark.parametrize("change", ["deleted", "overwritten and rehashed"])
+def test_a_certificate_is_trusted_only_while_it_is_in_a_folder(tmp_path, monkeypatch, loads, folders, change):
+    path, trusted = certificate(tmp_path, "ours"), tmp_path / "trusted"
+    trusted.mkdir()
+    (tmp_path / "empty").mkdir()
+    shutil.copy(path, trusted)
+    rehash = [need_program("openssl"), "rehash", trusted]
+    subprocess.run(rehash, check=True)
+    os.utime(trusted, (0, 0))  # so that a change shows, however coarse the file system's clock is
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "no file"))
+    monkeypatch.setenv("SSL_CERT_DIR", os.pathsep.join(str(tmp_path / name) for name in folders))
+    with serving(path) as url:
+        client = QueueClient(url, "token")
+        assert [client.submit("mail"), client.submit("mail")] == ["J1", "J1"]
+        assert len(loads) == 1
+
+        if change == "deleted":
+            (trusted / path.name).unlink()
+        else:
+            shutil.copy(certificate(tmp_path, "another"), trusted / path.name)
+            subprocess.run(rehash, check=True)
+        with pytest.raises(StoreError, match="CERTIFICATE_VERIFY_FAILED"):
+            client.submit("mail")
+
+
 def test_a_trusted_certificate_for_another_host_is_refused(tmp_path, monkeypatch):
     path = certificate(tmp_path, "elsewhere", "127.0.0.2")
     monkeypatch.setenv("SSL_CERT_FILE", str(path))
