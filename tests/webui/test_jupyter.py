@@ -85,11 +85,10 @@ def test_later_visits_find_their_own_tabs(tmp_path: Path, has_board: bool) -> No
     assert ("http://127.0.0.1:8001/" in json.dumps(later)) == has_board
 
 
-def test_a_learners_notebook_beside_the_kits_is_no_lesson(tmp_path, monkeypatch):
+def test_a_learners_notebook_beside_the_kits_is_no_lesson(tmp_path):
     for name in "01_life_of_a_job", "ex18_your_own_queue":
         (tmp_path / f"{name}.ipynb").touch()
-    monkeypatch.setattr("webui.jupyter.copies.NOTEBOOKS", tmp_path)
-    assert originals() == [tmp_path / "01_life_of_a_job.ipynb"]
+    assert originals(tmp_path) == [tmp_path / "01_life_of_a_job.ipynb"]
 
 
 @pytest.mark.skipif(os.name != "posix", reason="elsewhere terminals open as Jupyter opens them")

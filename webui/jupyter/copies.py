@@ -49,9 +49,9 @@ _FINDERS_FIRST_LINE = _FINDER.partition("\n")[0]
 """The first line, by which our `lesson.py` is recognised. If it changed, existing folders would be refused."""
 
 
-def originals() -> list[Path]:
-    """Return the kit's notebooks. In a JupyterHub, a learner's own notebook for ex18 can be beside them."""
-    return sorted(path for path in NOTEBOOKS.glob("*.ipynb") if path.stem != OWN_QUEUE_ID)
+def originals(folder: Path) -> list[Path]:
+    """Return the kit's notebooks in their folder. In a JupyterHub, a learner's own ex18 can be beside them."""
+    return sorted(path for path in folder.glob("*.ipynb") if path.stem != OWN_QUEUE_ID)
 
 
 def copy_lessons(folder: Path) -> list[str]:
@@ -69,7 +69,7 @@ def copy_lessons(folder: Path) -> list[str]:
     outdated = [
         name for name in original_hashes if not (NOTEBOOKS / name).exists() and (folder / name).exists()
     ]
-    for original in originals():
+    for original in originals(NOTEBOOKS):
         copy = folder / original.name
         if not copy.exists():
             write_new(copy, _with_tooltips(original))

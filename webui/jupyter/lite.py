@@ -127,7 +127,7 @@ def _settings(packages: str, *, stands_alone: bool) -> dict[str, Any]:
 def _write_lessons(folder: Path) -> None:
     """Copy the lessons; one that a browser can't run says so below its title."""
     folder.mkdir(parents=True)
-    for path in originals():
+    for path in originals(NOTEBOOKS):
         lesson = json.loads(path.read_text(encoding="utf-8"))
         lesson["metadata"].pop("widgets", None)
         for cell in lesson["cells"]:
