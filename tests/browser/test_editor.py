@@ -182,7 +182,7 @@ def test_undo_reaches_past_a_reload_and_spares_an_edit_from_elsewhere(tab, board
     expect(tab.locator(".cm-content")).to_contain_text("theirs")
     tab.keyboard.press("Control+z")
     run(tab)
-    assert answer.read_text() == "# theirs\n# first\n\n# their end"
+    assert answer.read_text() == "# theirs\n# first\n# mine\n# their end"
 
 
 def test_the_text_of_a_deleted_file_stays_in_the_editor(tab, board, answer):
@@ -208,6 +208,21 @@ def test_a_file_that_comes_back_unchanged_is_no_conflict(tab, board, answer):
     expect(tab.locator("#code-state")).to_have_text("Not saved yet")
     run(tab)
     assert answer.read_text() == "# ab"
+
+
+def test_a_draft_that_has_reached_the_file_overwrites_no_later_edit(tab, board, answer):
+    answer.write_text("# a")
+    tab.goto(with_key(f"{board}build"))
+    type_at_the_end(tab, "b")
+    tab.reload()
+    expect(tab.locator("#code-state")).to_have_text("Not saved yet")
+    answer.write_text("# ab")
+    expect(tab.locator("#code-state")).to_have_text("Saved")
+    answer.write_text("# a")
+    expect(tab.locator(".cm-content")).to_have_text("# a")
+    type_at_the_end(tab, "c")
+    run(tab)
+    assert answer.read_text() == "# ac"
 
 
 def test_an_idle_tab_writes_no_draft_while_another_types_and_saves(tab, board, answer):

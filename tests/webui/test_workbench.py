@@ -165,7 +165,7 @@ def test_an_example_prints_what_its_comments_say(task):
         (after_task(2), 3, "True\nqueue.complete(job, a) raised nothing\n", "", ""),
         (changed(1, "= JobStatus.SUCCEEDED", "= done"), 1, "J1 1\n", "NameError: name 'done'", "job.status"),
         (changed(1, "job.attempts += 1", "while True: print(7)"), 1, "7\n7\n", "Your code ", ""),
-        (after_task(1), 2, "1\n", '`print(queue.poll("B", 5_000).attempt)  # 2` raised AttributeError', ""),
+        (after_task(1), 2, "1\n", '`print(queue.poll("B", 5_000).attempt)` raised AttributeError', ""),
         ("def (", 1, "", "Python cannot read the file", "def ("),
     ],
     ids=["stub", "no refusal", "error", "endless loop", "in the example", "typo"],

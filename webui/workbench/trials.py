@@ -90,9 +90,9 @@ def _run_statement(session: AnswerSession, statement: _Statement) -> Output:
         return Output(printed, problem.reason, line)
 
     error = f"{reply['error']}: {reply['message']}".removesuffix(": ") if reply["kind"] == "raised" else ""
+    call, _, _comment = statement.source.partition("  # ")
     if error and line is None and not statement.should_raise:
-        return Output(printed, f"`{statement.source}` raised {error}")
+        return Output(printed, f"`{call}` raised {error}")
     if not statement.should_raise:
         return Output(printed, error, line if error else None)
-    call, _, _ = statement.source.partition(_SHOULD_RAISE)
-    return Output(f"{printed}{call.strip()} raised {error or 'nothing'}\n")
+    return Output(f"{printed}{call} raised {error or 'nothing'}\n")

@@ -6,6 +6,7 @@ const PARSE_MILLIS = 2000;
 const DIFF_MILLIS = 200; // after that, the diff gets coarser
 const LINES_ABOVE = 3; // in view, above the method at which the editor opens
 const fromOutside = cm.Annotation.define();
+const undoHistory = new cm.Compartment();
 
 const setMarks = cm.StateEffect.define();
 const marks = cm.StateField.define({
@@ -64,8 +65,9 @@ export class CodeView {
   #view;
 
   /**
-   * Show a text in `host`, and call `onEdit` with the new text after each of the learner's edits. An edit that would make it
-   * longer than `mostLength` is refused, and calls `onTooLong`. With the `snapshot` of an earlier page, Undo reaches into that.
+   * Show a text in `host`, and call `onEdit` with the new and the old text after each of the learner's edits. An edit that
+   * would make it longer than `mostLength` is refused, and calls `onTooLong`.
+   * With the `snapshot` of an earlier page, Undo reaches into that.
    */
   constructor(host, text, { snapshot, mostLength, onEdit, onTooLong }) {
     const refusesTooLong = cm.EditorState.changeFilter.of(({ newDoc, startState }) => {
@@ -75,13 +77,14 @@ export class CodeView {
     });
     const extensions = [
       [cm.pythonLanguage, usualIndent, cm.indentOnInput(), cm.bracketMatching(), refusesTooLong],
-      [cm.lineNumbers(), cm.highlightActiveLineGutter(), cm.codeFolding(), cm.foldGutter(), cm.history()],
+      [cm.lineNumbers(), cm.highlightActiveLineGutter(), cm.codeFolding(), cm.foldGutter(), undoHistory.of(cm.history())],
       [cm.EditorView.lineWrapping, hangingIndents, marks, cm.syntaxHighlighting(colours), theme, scrollsByItself],
       cm.keymap.of([{ key: "Mod-Enter", run: () => true }, parsesBeforeEnter, cm.indentWithTab]), // the page runs on Mod-Enter
       cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.foldKeymap]),
       cm.EditorView.contentAttributes.of({ "aria-label": "Your queue's code. To leave, press Escape and then Tab.", tabindex: 0 }),
-      cm.EditorView.updateListener.of(({ transactions }) => {
-        if (transactions.some((change) => change.docChanged && !change.annotation(fromOutside))) onEdit(this.text);
+      cm.EditorView.updateListener.of(({ transactions, startState }) => {
+        const isEdit = transactions.some((change) => change.docChanged && !change.annotation(fromOutside));
+        if (isEdit) onEdit(this.text, startState.doc.toString());
       }),
     ];
     // In a shadow root, CodeMirror adopts its style sheet. Elsewhere it adds an element, which the board's policy refuses.
@@ -102,16 +105,18 @@ export class CodeView {
   }
 
   /**
-   * Show another text. Only the parts that differ change, so the cursor, the folds and Undo keep their places.
-   * Usually, Undo skips it: a Ctrl+Z that is meant for the learner's typing must not erase an edit from elsewhere.
+   * Show another text. Only the parts that differ change, so the cursor and the folds keep their places.
+   * Usually, Undo then begins afresh: a Ctrl+Z that is meant for the learner's typing must not change an edit from elsewhere.
    */
   show(text, { canUndo = false } = {}) {
     const old = this.text;
     if (text === old) return;
     const differences = cm.presentableDiff(old, text, { timeout: DIFF_MILLIS });
     const changes = differences.map(({ fromA, toA, fromB, toB }) => ({ from: fromA, to: toA, insert: text.slice(fromB, toB) }));
-    const inHistory = canUndo ? cm.isolateHistory.of("full") : cm.Transaction.addToHistory.of(false);
-    this.#view.dispatch({ changes, annotations: [fromOutside.of(true), inHistory], filter: false });
+    this.#view.dispatch({ changes, annotations: [fromOutside.of(true), cm.isolateHistory.of("full")], filter: false });
+    if (canUndo) return;
+    this.#view.dispatch({ effects: undoHistory.reconfigure([]) });
+    this.#view.dispatch({ effects: undoHistory.reconfigure(cm.history()) });
   }
 
   /** Fold the given types, but not Job, which gets more fields. Then go to a method of JobQueue. */

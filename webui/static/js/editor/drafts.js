@@ -1,28 +1,28 @@
 // A draft is the editor's unsaved text, with the version of the file that it was made from: { text, base }.
-// While a save is on its way, it also has the text that was `sent`.
-// There is one for each answer's path. All tabs of a browser share it, so none can overwrite another's.
+// It can also have an `earlier` state of its text, which a save may have put into the file without this tab's knowing.
+// There is one draft for each answer's path. All tabs of a browser share it, so none can overwrite another's.
 
 const unstored = new Map(); // by path, where storage is forbidden or full
-const THIS_PAGE = crypto.randomUUID();
+const settled = new Map(); // by path: a stored draft, and what this page knows it to have become
 const nameOf = (path) => `draft ${path}`;
 
 export const isStored = (path) => !unstored.get(path);
 
-/** Return whether this page wrote the draft last. If not, it can be older than what another tab is typing. */
-export const isOwn = (draft) => draft.page === THIS_PAGE;
-
 export function draftOf(path) {
   if (unstored.has(path)) return unstored.get(path);
   try {
-    return JSON.parse(localStorage.getItem(nameOf(path)));
+    const stored = localStorage.getItem(nameOf(path));
+    if (settled.get(path)?.stored === stored) return settled.get(path).draft;
+    settled.delete(path);
+    return JSON.parse(stored);
   } catch {
     return null;
   }
 }
 
 /** Keep a draft; with null, drop it. */
-export function keepDraft(path, fields) {
-  const draft = fields && { ...fields, page: THIS_PAGE };
+export function keepDraft(path, draft) {
+  settled.delete(path);
   try {
     if (draft) localStorage.setItem(nameOf(path), JSON.stringify(draft));
     else localStorage.removeItem(nameOf(path));
@@ -30,6 +30,12 @@ export function keepDraft(path, fields) {
   } catch {
     unstored.set(path, draft);
   }
+}
+
+/** Like `keepDraft`, but only for this page. An idle tab that wrote could overwrite a key that another has just stored. */
+export function settleDraft(path, draft) {
+  if (unstored.has(path)) unstored.set(path, draft);
+  else settled.set(path, { stored: localStorage.getItem(nameOf(path)), draft });
 }
 
 /** Return the editor's text and undo history as this tab's last page has left them; null if there are none. */

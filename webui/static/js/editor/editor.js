@@ -4,7 +4,7 @@
 
 import { editorKeys } from "../key.js";
 import { request } from "../request.js";
-import { draftOf, isOwn, isStored, keepDraft, keepSnapshot, snapshotOf } from "./drafts.js";
+import { draftOf, isStored, keepDraft, keepSnapshot, settleDraft, snapshotOf } from "./drafts.js";
 
 const [FORBIDDEN, CONFLICT] = [403, 409];
 const SAVED = "saved"; // the file's own name among the texts to go back to
@@ -75,18 +75,21 @@ async function open() {
   const draft = draftOf(path);
   const isJustDeleted = before?.version && !file.version;
   if (isJustDeleted && !draft) keepDraft(path, { text: before.text, base: before.version }); // this can be the only copy
-  if (draft && file.version && isInFile(draft) && (!before || isOwn(draft))) noteSaved();
+  if (draft && file.version && isInFile(draft) && !isBeingSaved(draft)) noteSaved(before ? settleDraft : keepDraft);
 }
 
-const isInFile = (draft) => [draft.text, draft.sent].includes(file.text);
+const isInFile = (draft) => [draft.text, draft.earlier].includes(file.text);
+
+/** Return whether a save from any tab can still change the file that this draft was made from. */
+const isBeingSaved = (draft) => draft?.base === file.version && (draft.earlier ?? file.text) !== file.text;
 
 /** Return whether saving the draft would overwrite an edit from elsewhere. */
 const isInConflict = (draft) => Boolean(draft && file?.version) && draft.base !== file.version && !isInFile(draft);
 
-/** The file has the draft's text, or the one that was sent. The learner may have typed on since. */
-function noteSaved() {
+/** The file has the draft's text, or its earlier one. */
+function noteSaved(keep = keepDraft) {
   const text = draftOf(path)?.text ?? file.text;
-  keepDraft(path, text === file.text ? null : { text, base: file.version });
+  keep(path, text === file.text ? null : { text, base: file.version });
 }
 
 function save({ replaces = false } = {}) {
@@ -97,9 +100,9 @@ function save({ replaces = false } = {}) {
       const draft = draftOf(path);
       const { text } = draft ?? file;
       const base = file && !isInConflict(draft) ? file.version : draft.base;
-      if (draft) keepDraft(path, { text, base, sent: text }); // a reload can lose the reply
+      if (draft) keepDraft(path, { text, base, earlier: text }); // a reload can lose the reply
       await ask("save", replaces ? { text, replace: "yes" } : { text, base });
-      if (draftOf(path)?.base === base) noteSaved(); // else another tab has saved since
+      if (draftOf(path)?.earlier === text) noteSaved(); // else another tab has saved since
     } catch (error) {
       if (error.status !== CONFLICT) throw new Error(`Not saved. ${error.message}`);
       await open();
@@ -123,9 +126,10 @@ function goBack(name) {
 }
 
 let shownVersion; // of the file, when the editor last showed it without a draft
-function onEdit(text) {
-  const isAsSaved = file?.version && text === file.text && !saves; // a save on its way can still change the file
-  keepDraft(path, isAsSaved ? null : { base: shownVersion, ...draftOf(path), text });
+function onEdit(text, textBefore) {
+  const draft = draftOf(path) ?? { base: shownVersion, earlier: textBefore };
+  const isAsSaved = file?.version && text === file.text && !saves && !isBeingSaved(draft);
+  keepDraft(path, isAsSaved ? null : { ...draft, text });
   if (isAsSaved || problem === TOO_LONG) problem = "";
   render();
 }
