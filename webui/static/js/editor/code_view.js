@@ -61,6 +61,13 @@ const parseAll = (view) => cm.forceParsing(view, view.state.doc.length, PARSE_MI
 // Indenting needs the syntax tree, which a busy machine may not have yet. The key goes on to its usual command.
 const parsesBeforeEnter = { key: "Enter", run: (view) => parseAll(view) && false };
 
+/** Return the undo history: the snapshot's, if that has this text. All of it is one extension, so it can be dropped. */
+function historyFor(text, snapshot) {
+  if (snapshot?.doc !== text) return cm.history();
+  const restored = cm.EditorState.fromJSON(snapshot, {}, { history: cm.historyField });
+  return [cm.history(), cm.historyField.init(() => restored.field(cm.historyField))];
+}
+
 export class CodeView {
   #view;
 
@@ -77,7 +84,7 @@ export class CodeView {
     });
     const extensions = [
       [cm.pythonLanguage, usualIndent, cm.indentOnInput(), cm.bracketMatching(), refusesTooLong],
-      [cm.lineNumbers(), cm.highlightActiveLineGutter(), cm.codeFolding(), cm.foldGutter(), undoHistory.of(cm.history())],
+      [cm.lineNumbers(), cm.highlightActiveLineGutter(), cm.codeFolding(), cm.foldGutter(), undoHistory.of(historyFor(text, snapshot))],
       [cm.EditorView.lineWrapping, hangingIndents, marks, cm.syntaxHighlighting(colours), theme, scrollsByItself],
       cm.keymap.of([{ key: "Mod-Enter", run: () => true }, parsesBeforeEnter, cm.indentWithTab]), // the page runs on Mod-Enter
       cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.foldKeymap]),
@@ -89,10 +96,7 @@ export class CodeView {
     ];
     // In a shadow root, CodeMirror adopts its style sheet. Elsewhere it adds an element, which the board's policy refuses.
     const parent = host.attachShadow({ mode: "open" });
-    const state =
-      snapshot?.doc === text
-        ? cm.EditorState.fromJSON(snapshot, { extensions }, { history: cm.historyField })
-        : cm.EditorState.create({ doc: text, extensions });
+    const state = cm.EditorState.create({ doc: text, extensions });
     this.#view = new cm.EditorView({ parent, state });
   }
 
