@@ -26,6 +26,7 @@ SLOW = {
     "simulation/": ("test_golden_traces.py", "test_scenario_claims.py"),
     "testing/": ("test_jobs.py", "test_silent_passes.py"),
     "webui/": (
+        "test_editor.py",
         "test_front_page.py",
         "test_front_tour.py::test_a_",
         "test_own_board.py",

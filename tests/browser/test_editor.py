@@ -77,6 +77,7 @@ def run(page):
     expect(page.locator("#code-state")).not_to_have_text("Saving…")
 
 
+@pytest.mark.pages("workbench/page.html")
 def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(tab, board, answer):
     tab.goto(with_key(f"{board}build"))
     for method, code in TASK_1.items():
