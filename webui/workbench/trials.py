@@ -53,8 +53,10 @@ def run_main(exercise: Exercise, answer: Answer) -> Output:
     statements = []
     for node in nodes:
         if isinstance(node, ast.If) and ast.unparse(node.test) in _MAIN_TESTS:
-            above = "\n" * (node.lineno - 1)  # so that an error has its line's number in the file
-            source = above + "\n".join(lines[node.lineno - 1 : node.end_lineno])
+            block = lines[node.lineno - 1 : node.end_lineno]
+            # Blank lines stand for the code above it, so an error has the line's number in the file.
+            blank_lines = [""] * (node.lineno - 1)
+            source = "\n".join([*blank_lines, *block])
             statements.append(_Statement(source, str(answer.path)))
     if not statements:
         return Output()
