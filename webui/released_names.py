@@ -3,6 +3,7 @@
 MOVED = {
     "webui.bench.growth": "webui.bench.latency",
     "webui.bench.races": "webui.bench.tables",
+    "webui.cli.checking": "exercises.grader.checking",
     "webui.compare.driver": "webui.compare.processes",
     "webui.site.manual": "webui.reading.manual",
 }

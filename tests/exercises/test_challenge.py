@@ -8,6 +8,7 @@ from pathlib import Path, PurePath
 import pytest
 from click.testing import CliRunner, Result
 
+from exercises.grader import checking
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Verdict
@@ -17,7 +18,7 @@ from exercises.grader.progress import challenge
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview
-from webui.cli import checking, main
+from webui.cli import main
 
 JOBKIT = main
 EX07 = find("ex07")

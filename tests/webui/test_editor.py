@@ -11,12 +11,12 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from exercises.grader.checking import check_answer
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import find
 from tests.exercises.own_queue_stages import STARTER, after_task
 from webui import create_app, running_boards
 from webui.cli import main
-from webui.cli.checking import check_answer
 from webui.cli.serve import own_link
 from webui.running_boards import editor_key, with_key
 from webui.workbench import editing, editor_routes

@@ -255,7 +255,7 @@ def test_a_learner_who_follows_the_lessons_goes_on_to_the_next_one(tmp_path, fin
 
 def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path, monkeypatch):
     may_save = Event()
-    monkeypatch.setattr("webui.cli.checking.way_on", lambda *_: may_save.wait(PATIENCE) and [])
+    monkeypatch.setattr("exercises.grader.checking.way_on", lambda *_: may_save.wait(PATIENCE) and [])
     tab = Tab(tmp_path)
     tab.client.post("/progress/finished", data={"lesson": "01"})
     tab.save(after_task(1))

@@ -4,8 +4,7 @@ jobkit.py          the table of all commands; __main__.py runs it
 terminal.py        prints, with control characters escaped
 common.py          errors, warnings and progress, for the commands for learners and teachers
 exercises.py       list, start, hint, reset; own_exercises.py has their option `--exercises`
-check.py           check
-checking.py        checks an answer and saves the progress; board_link.py links a report to the board
+check.py           check; board_link.py links a report to the board
 debug.py           `check --debug`
 pytest_setup.py    the conftest.py in a learner's `answers/`
 watch.py           watch; file_changes.py notices a saved file

@@ -17,6 +17,7 @@ from urllib.parse import urlsplit
 
 from exercises.course import OWN_QUEUE_ID
 from exercises.grader import IN_BROWSER
+from exercises.grader.checking import Checked
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Result, Verdict
@@ -28,6 +29,13 @@ from webui.running_boards import noted_addresses
 FIRST_PAGE_SECONDS = 15  # for a running board's first page of an exercise, which loads its checks
 _PATIENCE_SECONDS = 1.0
 _MOST_BYTES = 100_000
+
+
+def watch_line_of(checked: Checked) -> str | None:
+    """Return `watch_line` for a learner's answer. A rehearsal has none, because it would be a hint."""
+    if not checked.hints:
+        return None
+    return watch_line(checked.exercise, checked.result, checked.answer.path.parent.parent)
 
 
 def watch_line(exercise: Exercise, result: Result, work: Path = Path()) -> str | None:

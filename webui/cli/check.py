@@ -1,7 +1,7 @@
 """`jobkit check`: grades the learner's answer and prints the report.
 
-`checking.py` runs the grader and saves the progress. A notebook's `%%exercise` runs this command with
---in-cell, and reads its `Feedback` and its exit code (`notebooks/lesson/magic.py`).
+`exercises/grader/checking.py` runs the grader and saves the progress. A notebook's `%%exercise` runs this
+command with --in-cell, and reads its `Feedback` and its exit code (`notebooks/lesson/magic.py`).
 """
 
 import json
@@ -13,6 +13,7 @@ from contextlib import suppress
 import click
 
 from exercises.course import OWN_QUEUE_ID
+from exercises.grader.checking import Checked, check_answer
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, workplace
 from exercises.grader.judging.catalogue import Exercise, option_for
@@ -22,7 +23,6 @@ from exercises.grader.progress.outlook import after_pass, lesson_before_task
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview, report, tasks
 from exercises.grader.reports.feedback import Feedback
-from webui.cli.checking import Checked, check_answer
 from webui.cli.common import NO_SANDBOX, named_or_last, one_line_errors, warn
 from webui.cli.own_exercises import own_exercises
 from webui.cli.pytest_setup import write_conftest
@@ -141,7 +141,7 @@ def _report_lines(checked: Checked, *, every: bool, commands: bool, pauses: bool
     if checked.has_finished_a_task and not every:
         yield from _next_task(checked, commands=commands)
     else:
-        yield from checked.report(every=every, commands=commands)
+        yield from checked.report(_watch_line(checked), every=every, commands=commands)
     yield from map(Line, filter(None, [checked.setback_note, checked.breakpoint_note, checked.clock_note]))
     if checked.result.passed:
         yield from _interview(checked, pauses=pauses)
@@ -159,7 +159,7 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
         yield Line()
 
     if has_written_ahead or not exercise.task_by_task:
-        yield from checked.report(commands=commands)
+        yield from checked.report(_watch_line(checked), commands=commands)
     elif commands:
         failed = checked.result.reported_check
         if failed and failed.trace:  # no stub was reached, so nothing shows whether the task is written
@@ -169,6 +169,14 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
         yield Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")
         if checked.hints:
             yield Line(f"For a first step: jobkit hint {exercise.as_argument}")
+
+
+def _watch_line(checked: Checked) -> str | None:
+    if checked.result.passed:
+        return None
+    from webui.cli.board_link import watch_line_of  # noqa: PLC0415 - the HTTP client is slow to load
+
+    return watch_line_of(checked)
 
 
 def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:

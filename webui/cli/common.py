@@ -12,11 +12,11 @@ import click
 
 from exercises.escaping import plain_text
 from exercises.grader import ExerciseError
+from exercises.grader.checking import is_rehearsed, now, save
 from exercises.grader.judging.answers import AnswerFile, workplace
 from exercises.grader.judging.catalogue import Exercise, find, folders
 from exercises.grader.progress import challenge
 from exercises.grader.progress.progress_file import Progress, mark
-from webui.cli.checking import is_rehearsed, now, save
 from webui.cli.terminal import say, say_to_stderr
 
 NO_SANDBOX = (

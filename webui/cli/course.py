@@ -10,6 +10,7 @@ from pathlib import Path
 import click
 
 from exercises.course import PATHS, READ_AT_THE_END, RELEASED_FIRST, Idea, task_words
+from exercises.grader.checking import is_rehearsed
 from exercises.grader.judging.answers import workplace
 from exercises.grader.judging.catalogue import catalogue
 from exercises.grader.lines import Line
@@ -17,7 +18,6 @@ from exercises.grader.progress import portable
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.progress_table import progress_table
-from webui.cli.checking import is_rehearsed
 from webui.cli.common import one_line_errors, warn
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import examples, say, show

@@ -9,12 +9,12 @@ from contextlib import contextmanager
 
 import pytest
 
+from exercises.grader.checking import Checked
 from exercises.grader.debugging.plan import CannotDebugError
 from exercises.grader.debugging.session import Session
 from exercises.grader.judging.records import CheckResult
 from exercises.grader.lines import Line, wrapped
 from exercises.grader.process.interpreter import has_editor_debugger
-from webui.cli.checking import Checked
 from webui.cli.debug import debug_check
 from webui.cli.terminal import say, show
 

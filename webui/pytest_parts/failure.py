@@ -9,11 +9,11 @@ known mistake that explains the failures, and its `rivals` are others that fit j
 
 from dataclasses import dataclass
 
+from exercises.grader.checking import Checked
 from exercises.grader.judging.records import CheckResult, Result
 from exercises.grader.lines import Line, wrapped
 from exercises.grader.reports import report
 from exercises.grader.reports.explanation import named_cause
-from webui.cli.checking import Checked
 
 
 def failure_report(checked: Checked, check: CheckResult) -> list[Line]:
@@ -21,7 +21,9 @@ def failure_report(checked: Checked, check: CheckResult) -> list[Line]:
     result = checked.result
     first = result.reported_check
     if first is None or first.name == check.name:
-        return checked.report()
+        from webui.cli.board_link import watch_line_of  # noqa: PLC0415 - the HTTP client is slow to load
+
+        return checked.report(watch_line_of(checked))
 
     about_this = _AboutOneCheck(result.exercise, result.path, result.checks, chosen=check)
     lines = report.lines(about_this, checked.exercise, hints=False, commands=False)

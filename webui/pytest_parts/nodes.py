@@ -15,13 +15,13 @@ import pytest
 
 from exercises.escaping import plain_text
 from exercises.grader import ExerciseError
+from exercises.grader.checking import Checked, check_answer
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.lines import Line
 from exercises.grader.reports.explanation import broken_promise, can_step_through
-from webui.cli.checking import Checked, check_answer
 from webui.cli.terminal import say_lines
 from webui.pytest_parts.debugger import debug, wants_debugger
 from webui.pytest_parts.failure import failure_report

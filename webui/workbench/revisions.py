@@ -7,11 +7,11 @@ from concurrent.futures import CancelledError, Future
 from functools import partial
 from typing import Any, TypeVar
 
+from exercises.grader.checking import Checked, check_answer
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import AnswerFile, below_a_blank_line, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Verdict
-from webui.cli.checking import Checked, check_answer
 from webui.workbench.editing import version_of
 from webui.workbench.given_types import given_types
 from webui.workbench.race import record_race

@@ -14,6 +14,7 @@ from markupsafe import Markup, escape
 
 from exercises.course import OWN_QUEUE_ID, idea_for_task
 from exercises.grader import ExerciseError
+from exercises.grader.checking import Checked
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
 from exercises.grader.judging.records import Verdict
@@ -22,7 +23,6 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from jobqueue import JobView
 from jobqueue.display.markup import excerpt
-from webui.cli.checking import Checked
 from webui.cli.pytest_setup import write_conftest
 from webui.course import learner
 from webui.front.workers import TICK

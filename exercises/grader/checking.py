@@ -1,4 +1,4 @@
-"""Checks an answer and saves the progress, for `jobkit check`, `jobkit watch` and pytest. It prints nothing."""
+"""Checks an answer and saves the progress, for the command, the page and pytest alike. It prints nothing."""
 
 import time
 from collections.abc import Callable
@@ -97,13 +97,8 @@ class Checked:
         check = self.result.reported_check
         return explain(check, self.result, self.exercise, hints=self.hints) if check else None
 
-    def report(self, *, every: bool = False, commands: bool = True) -> list[Line]:
-        """Return the report, with a link to the board. `report.lines` explains the arguments."""
-        watch = None
-        if self.hints and not self.result.passed:
-            from webui.cli.board_link import watch_line  # noqa: PLC0415 - the HTTP client is slow to load
-
-            watch = watch_line(self.exercise, self.result, self.answer.path.parent.parent)
+    def report(self, watch: str | None = None, *, every: bool = False, commands: bool = True) -> list[Line]:
+        """Return the report. `report.lines` explains the arguments."""
         return report.lines(self.result, self.exercise, watch, every=every, hints=self.hints, commands=commands)
 
 
