@@ -24,7 +24,7 @@ from lesson.display import GO_ON
 _LEASE_FIELDS = {field.name for field in fields(Lease)}
 _MOST_JOBS = 3
 """How many jobs an explanation names."""
-_ENDS_HERE = "So the story ends here. To go on, undo your change and choose *Run, Run All Cells*."
+_ENDS_HERE = f"So the story ends here. To go on, undo your change. Then {GO_ON}."
 
 
 class Poll(NamedTuple):

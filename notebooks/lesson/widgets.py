@@ -33,11 +33,18 @@ window.jobkitKeys ??= window.addEventListener("keydown", event => {
   const drags = event.key.startsWith("Arrow") && event.target.matches(".noUi-handle")
   widget.toggleAttribute("data-lm-suppress-shortcuts", drags)
 }, true) ?? true
+window.jobkitClicks ??= window.addEventListener("click", event => {
+  const widget = event.target.closest?.(".jobkit-option")?.closest(".jobkit")
+  const cell = widget?.closest(".jp-Cell")
+  const isLast = cell && widget === [...cell.querySelectorAll(".jobkit")].at(-1)
+  if (isLast && event.detail > 0) cell.nextElementSibling?.focus({preventScroll: true})
+}) ?? true
 """
-"""JavaScript that makes Shift+Enter after a click run the next cell, and arrow keys move a slider.
+"""JavaScript that leads from a question to the next cell, and lets arrow keys move a slider.
 
-Jupyter would run the question's cell again, since a click selects it, and arrows would select other cells. The
-focus moves only on Shift+Enter, so a keyboard user stays among the buttons.
+Jupyter would run the question's cell again, since a click selects it, and arrows would select other cells. So a
+pointer's click on a cell's last question selects the next cell. A key's click has a `detail` of 0, and there
+the focus moves only on Shift+Enter, so a keyboard user stays among the buttons.
 """
 
 

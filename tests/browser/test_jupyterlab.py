@@ -174,6 +174,7 @@ def test_shift_enter_goes_on_and_arrows_drag(page: Page, browser: Browser, jupyt
     page.keyboard.press("Shift+Enter")
     page.get_by_role("button", name="60.0 s").click()
     page.get_by_text("You guessed “60.0 s”. Now run the next cell.").wait_for()
+    expect(page.locator(".jp-Cell.jp-mod-active")).to_contain_text("lesson.reveal")
     page.keyboard.press("Shift+Enter")
     page.get_by_text("The answer is “6.0 s”. You guessed “60.0 s”.").wait_for()
 

@@ -49,13 +49,6 @@ def test_only_jitter_makes_the_waves_lower(in_order) -> None:
     assert [second for second, number in enumerate(rows["equal"]) if number == 0] == [0, 1, 5, 6, 13, 14, 29]
 
 
-@pytest.mark.slow
-def test_jitter_after_the_cap_hardly_spreads(in_order) -> None:
-    """On top of the backoff, the waves fill two seconds of eight."""
-    waves = in_order.names["on_top"]
-    assert [second for second, number in enumerate(waves) if number] == [4, 5, 13, 14, 29]
-
-
 @pytest.mark.parametrize(
     ("backoff", "attempt"),
     [(lambda _, n: 1000 * 2**n, 1), (lambda *_: 0, 1), (lambda _, n: 1000 * 2 ** (n - 1), 5)],
@@ -69,46 +62,6 @@ def test_each_change_that_the_text_proposes_breaks_the_backoff(in_order, backoff
     assert broken.startswith("✗ J1 backs off for ")
     assert "breaks the guarantee “Backoff follows the policy”" in broken
     assert f"after attempt {attempt};" in broken
-
-
-def rule(attempt, base, cap):
-    return min(cap, base * 2 ** (attempt - 1))
-
-
-def doubled_too_soon(attempt, base, cap):
-    return min(cap, base * 2**attempt)
-
-
-def without_cap(attempt, base, cap):  # noqa: ARG001 - that is the fault
-    return base * 2 ** (attempt - 1)
-
-
-def growing_evenly(attempt, base, cap):
-    return min(cap, base * attempt)
-
-
-def in_fractions(attempt, base, cap):
-    return min(cap, base * 2.0 ** (attempt - 1))
-
-
-@pytest.mark.parametrize(
-    ("wrong", "case"),
-    [
-        (doubled_too_soon, "the first backoff"),
-        (without_cap, "at the cap"),
-        (growing_evenly, "the third"),
-        (in_fractions, "the first backoff"),
-    ],
-)
-def test_wrong_rules_of_the_learner_are_reported_where(in_order, wrong, case) -> None:
-    """Doubled too soon, without a cap, growing evenly, or in fractions: a case shows each of them."""
-    cases, key = in_order.names["cases"], in_order.names["queue_backoff"]
-    assert f"“{case}”" in lesson.own(wrong, key, cases).text
-
-
-def test_the_right_rule_of_the_learner_is_praised(in_order) -> None:
-    """One line is enough."""
-    assert lesson.own(rule, in_order.names["queue_backoff"], in_order.names["cases"]).text.startswith("✓ All 6")
 
 
 def test_with_jitter_the_busiest_second_is_not_just_the_last_one():

@@ -35,7 +35,8 @@ def test_top_to_bottom_is_never_the_wrong_order(name):
 def test_a_skipped_task_or_a_repeated_reveal_is_no_wrong_order_and_a_skipped_step_is():
     cells = code_cells("04_backoff_and_jitter")
     story = ["imports", "fails", "work", *["second-fails", "second-reveal"] * 2, "until-through"]
-    assert disorder([cells[cell] for cell in [*story, "long-outage"]]) is None
+    assert disorder([cells[cell] for cell in story]) is None
+    assert disorder([cells[cell] for cell in [*story, "crash", "behind-run", "many"]]) is None
     story.remove("work")
     assert "out of order" in disorder([cells[cell] for cell in story])
 

@@ -24,10 +24,9 @@ from lesson.questions import reveal
 RECORDED = Path(__file__).parents[2] / "recorded" / "00_cells.json"
 """It has the cells that need the worker or its folder."""
 
-_NOTICE = (
-    "**The results below are a recorded run** of a real worker. To run this code yourself and change it, "
-    "open the lesson with `jobkit lab`."
-)
+_NOTICE = "**The results below are a recorded run** of a real worker. To run this code yourself and change it,"
+_ON_A_PAGE = f"{_NOTICE} open the lesson in Jupyter."  # the page's header says how
+_IN_BROWSER = f"{_NOTICE} install the kit, and open the lesson with `jobkit lab`."
 
 
 class Printed(str):
@@ -48,7 +47,7 @@ def recorded_outputs(cell_id: str) -> Iterator[object]:
     """Yield a cell's recorded outputs. The reader's current guess is judged against the recorded result."""
     for kind, content in _cells()[cell_id]["outputs"]:
         if kind == "folder":
-            notice = f"{_NOTICE} That needs the kit on your machine." if IN_BROWSER else _NOTICE
+            notice = _IN_BROWSER if IN_BROWSER else _ON_A_PAGE
             yield Shown(card([rich(notice)]), notice.replace("*", ""))
         elif kind == "moment":
             yield draw(Moment(**content))

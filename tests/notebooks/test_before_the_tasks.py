@@ -1,0 +1,97 @@
+"""The lessons of "Build a queue" show their tasks' rules before they finish, and the rest only afterwards."""
+
+import re
+
+import pytest
+from lesson.cell_errors import disorder
+
+from exercises.course import FIRST_HOUR, PATHS
+from exercises.course.pace import with_tasks
+from tests.notebooks.conftest import NAMES, code_cells, prose, read, run_to
+from tests.notebooks.edits import run_all, visible_cells
+
+BEFORE_A_TASK = [idea.lesson for idea in PATHS[FIRST_HOUR].ideas if idea.tasks]
+
+# By lesson and cell: what the kit's queue prints there. Each line is a rule that the lesson's task checks.
+RULES = {
+    "01_life_of_a_job": {
+        "one": ["J1 is PENDING and ready from 1000 ms"],
+        "taken-run": ["RUNNING with attempts = 1", "A has J1 until 13000 ms, with the token J1:1"],
+        "done": ["B gets None", "J1 is SUCCEEDED"],
+    },
+    "02_leases_and_expiry": {
+        "expiry": ["PENDING after attempt 1 with last_error: lease expired"],
+        "retry": ["SUCCEEDED after attempt 2 with last_error: lease expired"],
+        "instant-run": ["A's report at 5000 ms is refused"],
+    },
+    "03_zombies_and_fencing": {
+        "b-polls": ["A has J1:1 and B has J1:2"],
+        "reports": [
+            "B's token: refused. The invoice is RUNNING, with last_error: None",
+            "A's token: accepted. The invoice is PENDING, with last_error: the bank is down",
+            "A's again: refused. The invoice is PENDING, with last_error: the bank is down",
+        ],
+    },
+    "04_backoff_and_jitter": {
+        "second-fails": ["PENDING with next_run_at 2000 ms from now"],
+        "behind-run": ["At 5500 ms, B gets the email", "The invoice is ready from 6000 ms"],
+    },
+    "05_dead_letters": {
+        "waits": ["J1 DEAD after 3 attempts: lease expired"],
+        "redrive": ["J1 PENDING from 15000 ms, with 0 attempts"],
+        "order": ["login code", "overdue", "news", "receipt"],
+        "bad": [
+            "a lease of 0 ms raises ValueError",
+            "a blank worker id raises ValueError",
+            "a blank type raises ValueError",
+            "an unknown job id raises UnknownJobError",
+            "cancelling a RUNNING job raises IllegalStateError",
+        ],
+    },
+}
+
+
+@pytest.mark.parametrize("name", RULES)
+def test_the_rules_of_a_task_run_before_its_lesson_finishes(name):
+    session = run_to(name, "finish")
+    assert {cell_id: session.shown[cell_id][-1].splitlines() for cell_id in RULES[name]} == RULES[name]
+
+
+@pytest.mark.slow
+def test_a_lock_taken_twice_hangs_and_an_rlock_does_not():
+    session = run_to("06_exactly_one_worker", "finish")
+    assert "A waits in line 3 for a lock that A took in line 7" in session.text("nested-run")
+    assert session.text("rlock").startswith("✓ No race")
+
+
+@pytest.mark.parametrize("name", BEFORE_A_TASK)
+def test_no_optional_section_stands_between_a_learner_and_the_task(name):
+    cells = read(name).cells
+    place = [cell.id for cell in cells].index("finish")
+    assert [cell.id for cell in cells[:place] if cell.source.startswith("## Optional")] == []
+    required_below = [cell.id for task, cell in with_tasks(cells[place + 1 :]) if not task]
+    assert set(required_below) <= {"mission-intro", "mission"}
+
+
+@pytest.mark.parametrize("name", BEFORE_A_TASK)
+def test_a_lesson_calls_no_method_of_the_policy_since_the_learners_has_none(name):
+    assert re.findall(r"policy\.\w+\(", "\n".join(visible_cells(name).values())) == []
+
+
+def test_an_optional_section_is_in_order_without_the_finishing_cell():
+    cells = code_cells("01_life_of_a_job")
+    ran = ["imports", "submit", "first-run", "fails", "again-run"]
+    assert disorder([cells[cell_id] for cell_id in ran]) is None
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_no_lesson_advises_to_run_all_cells_which_would_finish_it(name):
+    assert "Run All Cells" not in prose(name)
+
+
+def test_a_story_that_ends_early_does_not_advise_to_run_all_cells():
+    cells = code_cells("03_zombies_and_fencing")
+    cells["a-polls"] = cells["a-polls"].replace("max_attempts=3", "max_attempts=1")
+    advice = run_all(cells)["b-polls"]
+    assert "Run All Above Selected Cell" in advice
+    assert "Run All Cells" not in advice
