@@ -105,3 +105,73 @@ def test_the_recovery_time_counts_from_the_end_of_the_trouble(until_second, sett
 @pytest.mark.parametrize(("jobs", "word"), [(30, "Keeps up"), (31, "Recovers")])
 def test_a_backlog_is_more_than_a_seconds_arrivals(jobs, word):
     assert verdict_of(with_a_backlog(jobs, 40, arrivals=30)).word == word
+
+
+BANK = "the bank can do at most {} a second, however many workers call it"
+TIMEOUTS = "some calls take longer than the timeout"
+OVERLOAD = "so many calls at once make the bank too slow to answer"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("preset", "changes", "reason"),
+    [
+        ("steady", {"arrivals": 60, "workers": 40}, BANK.format(50)),
+        ("steady", {"arrivals": 80}, BANK.format(50)),
+        ("steady", {"workers": 11}, "11 workers are too few for this load"),
+        ("steady", {"arrivals": 60, "workers": 19}, f"19 workers are too few for this load; {BANK.format(50)}"),
+        ("steady", {"work_millis": 1000}, f"{BANK.format(20)}; {TIMEOUTS}"),
+        ("steady", {"work_millis": 1000, "arrivals": 5}, TIMEOUTS),
+        (
+            "steady",
+            {"work_millis": 850, "arrivals": 5, "workers": 2},
+            f"2 workers are too few for this load; {TIMEOUTS}",
+        ),
+        ("storm", {}, "the retries keep the bank too slow to answer"),
+        ("storm", {"arrivals": 45, "budget": True}, OVERLOAD),
+        ("storm", {"budget": True}, "retries wait their turn, for up to 43.8 s, so the bank stays fast"),
+        ("storm", {"deadline": True}, "the deadline drops the jobs that the workers can't reach in time"),
+        # Twenty workers can't overload the bank, and no job waits for five seconds.
+        ("outage", {"budget": True}, "spare capacity"),
+        ("outage", {"deadline": True, "attempts": 1, "outage_millis": 8000}, "spare capacity"),
+        # The outage makes bo wait, and not the neighbour.
+        ("noisy", {"outage_millis": 30_000, "burst": 10}, "spare capacity"),
+        ("noisy", {"outage_millis": 30_000, "turns": True}, "spare capacity"),
+    ],
+)
+def test_the_verdict_names_the_cause_that_the_run_shows(preset, changes, reason):
+    assert verdict_of(run_of(preset, **changes)).reason.partition(" works off")[0] == reason
+
+
+@pytest.mark.parametrize(
+    ("waiting", "reason"),
+    [
+        ("retries", "the retry budget holds the retries back"),
+        ("backing_off", "failed jobs are still backing off"),
+    ],
+)
+def test_idle_workers_are_never_too_few(waiting, reason):
+    run = with_a_backlog(100, until_second=121, budget=True)
+    samples = [sample._replace(new=0, **{waiting: sample.new}) for sample in run.samples]
+    assert verdict_of(replace(run, samples=samples)).reason == reason
+
+
+def test_a_backlog_that_shrinks_slowly_does_not_shrink_by_zero():
+    run = with_a_backlog(100, until_second=121, arrivals=5)
+    samples = [*run.samples[:-1], run.samples[-1]._replace(new=96)]
+    assert "shrinks by less than 1 a second" in verdict_of(replace(run, samples=samples)).claim
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("work_millis", [100, 150, 200, 400, 750])
+def test_busy_workers_finish_what_littles_law_says(work_millis):
+    run = run_of("steady", arrivals=80, workers=7, work_millis=work_millis)
+    assert run.rate("done", 120, window=100) == pytest.approx(7000 / work_millis, rel=0.02)
+
+
+@pytest.mark.slow
+def test_each_presets_question_has_an_answer_on_its_slider():
+    assert [verdict_of(run_of("steady", workers=workers)).word for workers in (12, 13)] == ["Stuck", "Keeps up"]
+    for workers, seconds in ((20, 52), (40, 51)):
+        assert f"gone {seconds} s after the burst" in verdict_of(run_of("burst", workers=workers)).claim
+    assert [run_of("outage", attempts=attempts).samples[-1].dead > 0 for attempts in (2, 3)] == [True, False]

@@ -15,6 +15,9 @@ from jobqueue.model import Lease
 from jobqueue.simulation.load.settings import BANK_CAPACITY, TIMEOUT_MILLIS, LoadSettings
 
 TICK_MILLIS = 10
+"""The longest tick."""
+_LEAST_TICKS_A_CALL = 40
+"""A call ends at the next tick, which costs half a tick on average: with 40 ticks, about 1% of its time."""
 
 
 class EndedCall(NamedTuple):
@@ -42,6 +45,7 @@ class Bank:
 
     def __init__(self, settings: LoadSettings, chance: random.Random) -> None:
         self.calls: dict[str, Lease] = {}  # those in progress, by token
+        self.tick_millis = _tick_for(settings.work_millis)
         self._work_millis = settings.work_millis
         self._outage = settings.outage
         self._chance = chance
@@ -59,9 +63,9 @@ class Bank:
 
     def ended_calls(self, now: int) -> Iterator[EndedCall]:
         """Work for one tick. Yield each call that ends in it."""
-        # The tick that ends now began at `now - TICK_MILLIS`. During the outage, no call advances.
-        if now - TICK_MILLIS not in self._outage:
-            self._progress += TICK_MILLIS / slowdown(len(self.calls))
+        # The tick that ends now began at `now - self.tick_millis`. During the outage, no call advances.
+        if now - self.tick_millis not in self._outage:
+            self._progress += self.tick_millis / slowdown(len(self.calls))
         while self._answers and self._answers[0].needed_progress <= self._progress:
             token = heapq.heappop(self._answers).token
             if lease := self.calls.pop(token, None):
@@ -70,6 +74,11 @@ class Bank:
             token = self._timeouts.popleft().token
             if lease := self.calls.pop(token, None):
                 yield EndedCall(lease, is_answered=False)
+
+
+def _tick_for(work_millis: int) -> int:
+    """Return the longest tick that is short enough for this work. It divides a second, as the samples need."""
+    return max(tick for tick in (2, 5, TICK_MILLIS) if tick * _LEAST_TICKS_A_CALL <= work_millis)
 
 
 def slowdown(calls: int) -> float:

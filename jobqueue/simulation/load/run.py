@@ -1,4 +1,4 @@
-"""Runs a load through a real `JobQueue` in ticks of 10 ms, and samples the queue's events once a second.
+"""Runs a load through a real `JobQueue` in short ticks, and samples the queue's events once a second.
 
 Every job is one call to a `Bank` (`bank.py`), and a `Meter` (`meter.py`) takes the samples. The steady jobs
 belong to the tenant bo. A burst can belong to a second tenant, acme, and only bo's waits are measured.
@@ -18,7 +18,7 @@ from jobqueue import (
     StrictPriority,
     WeightedBands,
 )
-from jobqueue.simulation.load.bank import TICK_MILLIS, Bank
+from jobqueue.simulation.load.bank import Bank
 from jobqueue.simulation.load.meter import WINDOW_SECONDS, Meter, Sample
 from jobqueue.simulation.load.settings import (
     DEADLINE_MILLIS,
@@ -61,7 +61,7 @@ def simulate(settings: LoadSettings, seed: int = 1) -> LoadRun:
     arrivals = _arrivals(settings, seed)
     samples = []
 
-    for now in range(0, SECONDS * 1000 + 1, TICK_MILLIS):
+    for now in range(0, SECONDS * 1000 + 1, bank.tick_millis):
         clock.advance_to(now)
         for lease, is_answered in bank.ended_calls(now):
             if is_answered:

@@ -1,10 +1,11 @@
-"""Says in one sentence how a load run went, from its samples alone.
+"""Says in one sentence how a load run went, and what its samples show as the cause.
 
     Recovers. The backlog is gone 12 s after the outage, and no job dies: spare capacity works off a peak of ...
 
 The *backlog* is the jobs that wait, and the *trouble* is the outage or the burst.
 """
 
+from statistics import mean
 from typing import NamedTuple
 
 from jobqueue.simulation.load.run import LoadRun
@@ -18,6 +19,10 @@ _NOTICEABLE = 0.02
 """The fraction of the arrival rate above which a change counts as a trend and not as chance."""
 _FAIR_WAIT_MILLIS = 2000
 """The longest that bo can wait beside acme's burst in a run that counts as fair."""
+_BUSY = 0.95
+"""The fraction of the workers, or of the bank's capacity, from which on it counts as fully used."""
+_MANY_RETRIES = 1 / 3
+"""The fraction of the attempts from which on retries count as the cause of an overload."""
 
 
 class Verdict(NamedTuple):
@@ -52,16 +57,19 @@ def verdict_of(run: LoadRun) -> Verdict:
             )
         return Verdict(KEEPS_UP, f"The backlog stays small, and {deaths}", f"the slowest jobs wait {longest}")
 
-    if settings.neighbour:
+    # If bo waits long although tenants take turns, the neighbour isn't the cause.
+    waits_long = slowest_millis > _FAIR_WAIT_MILLIS
+    if _backlog_is_acmes(run) and not (waits_long and settings.turns):
         order = "tenants take turns" if settings.turns else "jobs run in order of arrival"
-        word = UNFAIR if slowest_millis > _FAIR_WAIT_MILLIS and not settings.turns else RECOVERS
+        word = UNFAIR if waits_long else RECOVERS
         return Verdict(word, f"bo waits up to {longest} beside acme's burst, and {deaths}", order)
 
     gone = _backlog_gone_at(run)
     if gone is None:
         shrinking = -run.rate("backlog", SECONDS, _LAST_SECONDS)
         left = f"{last.backlog:,} jobs still wait at {SECONDS} s"
-        return Verdict(RECOVERS, f"The backlog shrinks by {shrinking:.0f} a second, and {deaths}", left)
+        pace = f"{shrinking:.0f}" if shrinking >= 1 else "less than 1"
+        return Verdict(RECOVERS, f"The backlog shrinks by {pace} a second, and {deaths}", left)
 
     claim = f"The backlog is gone {_recovery_time(settings, gone)}, and {deaths}"
     return Verdict(RECOVERS, claim, _why_it_recovers(run, longest))
@@ -88,6 +96,12 @@ def _backlog_gone_at(run: LoadRun) -> int | None:
     return next((second for second in later if run.samples[second].backlog == 0), None)
 
 
+def _backlog_is_acmes(run: LoadRun) -> bool:
+    """Return whether acme's burst has more jobs than bo ever has waiting."""
+    most_of_bo = max(sample.bo_early + sample.bo_late for sample in run.samples)
+    return run.settings.neighbour and run.settings.burst > most_of_bo
+
+
 def _deaths(dead: int) -> str:
     if dead == 0:
         return "no job dies"
@@ -106,12 +120,21 @@ def _recovery_time(settings: LoadSettings, gone: int) -> str:
 
 def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
     last = run.samples[-1]
-    if run.settings.budget and last.wasted:
-        return f"retries wait their turn, for up to {longest_wait}, so the bank stays fast"
-    if run.settings.deadline and last.dead:
+    # Failed attempts can explain only so many deaths. The others are the deadline's.
+    if last.dead > last.wasted // run.settings.attempts:
         return "the deadline drops the jobs that the workers can't reach in time"
+    if _budget_spares_the_bank(run):
+        return f"retries wait their turn, for up to {longest_wait}, so the bank stays fast"
     peak = max(sample.backlog for sample in run.samples)
     return f"spare capacity works off a peak of {peak:,} jobs"
+
+
+def _budget_spares_the_bank(run: LoadRun) -> bool:
+    """Return whether the budget kept retries from workers that were idle, and enough to overload the bank."""
+    settings = run.settings
+    if not settings.budget or settings.workers <= BANK_CAPACITY:
+        return False
+    return any(sample.retries and sample.running <= BANK_CAPACITY for sample in run.samples)
 
 
 def _stuck(run: LoadRun) -> Verdict:
@@ -138,11 +161,42 @@ def _stuck(run: LoadRun) -> Verdict:
 def _why_it_is_stuck(run: LoadRun, *, was_healthy: bool) -> str:
     """Return the cause. `was_healthy` says that no attempt failed before the trouble began."""
     settings = run.settings
-    if not run.rate("wasted", SECONDS, _LAST_SECONDS):
-        workers = "1 worker is" if settings.workers == 1 else f"{settings.workers} workers are"
-        return f"{workers} too few for this load"
-    if run.samples[-1].running <= BANK_CAPACITY and not was_healthy:
-        return "the work takes longer than the timeout"
-    if was_healthy and settings.outage and settings.attempts > 1:
-        return "the retries keep the bank too slow to answer"
-    return "so many calls at once make the bank too slow to answer"
+    calls = [sample.running for sample in run.samples[-_LAST_SECONDS:]]
+    has_timeouts = run.rate("wasted", SECONDS, _LAST_SECONDS) > 0
+    if has_timeouts and max(calls) > BANK_CAPACITY:
+        if was_healthy and settings.outage and _share_of_retries(run) > _MANY_RETRIES:
+            return "the retries keep the bank too slow to answer"
+        return "so many calls at once make the bank too slow to answer"
+
+    causes = _limits_reached(settings, mean(calls))
+    if has_timeouts:
+        causes.append("some calls take longer than the timeout")
+    if causes:
+        return "; ".join(causes)
+    last = run.samples[-1]
+    if settings.budget and last.retries > last.backing_off:
+        return "the retry budget holds the retries back"
+    return "failed jobs are still backing off"
+
+
+def _limits_reached(settings: LoadSettings, calls: float) -> list[str]:
+    """Return what limits the throughput, with this many calls at once: the workers, the bank, both or none."""
+    most_per_second = BANK_CAPACITY * 1000 / settings.work_millis
+    bank = f"the bank can do at most {most_per_second:.0f} a second, however many workers call it"
+    if calls >= _BUSY * BANK_CAPACITY and settings.workers >= BANK_CAPACITY:
+        return [bank]
+    if calls < _BUSY * settings.workers:
+        return []
+
+    workers = "1 worker is" if settings.workers == 1 else f"{settings.workers} workers are"
+    limits = [f"{workers} too few for this load"]
+    if settings.arrivals >= most_per_second:
+        limits.append(bank)
+    return limits
+
+
+def _share_of_retries(run: LoadRun) -> float:
+    """Return the fraction of the attempts at the run's end that are retries."""
+    attempts = run.rate("done", SECONDS, _LAST_SECONDS) + run.rate("wasted", SECONDS, _LAST_SECONDS)
+    first_attempts = run.settings.arrivals - run.rate("new", SECONDS, _LAST_SECONDS)
+    return 1 - first_attempts / attempts
