@@ -13,6 +13,8 @@ from typing import Any
 OWN_QUEUE = "ex18"
 """The exercise that a learner writes task by task, between the lessons."""
 OWN_QUEUE_ID = "ex18_your_own_queue"
+PAY_ONCE = "pay"
+"""The step after its tasks, as the address `/build?task=pay` names it. It has no points."""
 
 
 @dataclass(frozen=True, slots=True)

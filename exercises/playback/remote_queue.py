@@ -57,13 +57,17 @@ class RemoteQueue:
             self._make("queue", interface.class_name, [{"handle": "clock"}, *settings], from_library=False)
         )
 
-    def call(self, method: str, *args: object) -> Reply:
-        """Call a method of the queue at the story's time, and return the raw reply."""
+    def call(self, method: str, *args: object, handle: str = "queue") -> Reply:
+        """Call a method of the queue or of another object at the story's time, and return the raw reply."""
         now = self._clock.now()
         if now != self._remote_now:
             self._remote_now = now
             self.value_of(self._call("clock", "advance_to", [now]))
-        return self._call("queue", method, list(args))
+        return self._call(handle, method, list(args))
+
+    def add(self, handle: str, class_name: str, *args: object) -> None:
+        """Make an object of one of the kit's classes beside the queue."""
+        self.value_of(self._make(handle, class_name, list(args), from_library=True))
 
     def value_of(self, reply: Reply) -> Any:
         """Return the value in a reply. Raise `AnswerEndedError` if the call didn't return one."""

@@ -10,7 +10,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from exercises.course import PATHS, READ_AT_THE_END, Idea
+from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, READ_AT_THE_END, Idea
 from exercises.grader.judging.catalogue import Exercise, folders
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import Outlook, after_pass
@@ -167,13 +167,17 @@ def folded_report(notes: str, feedback: Feedback, task: str) -> Shown:
 
 def passed(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
     """Return the report on a right answer, with a link to what comes next. `work` contains `answers/`."""
-    step = _next_step(done, Progress.read(work))
-    solution = _folded("Compare it with the kit's answer", _code(done.text("solution.py"), "python"))
+    progress = Progress.read(work)
+    step = _next_step(done, progress)
+    parts = [listing(notes, feedback.lines)]
     words = notes + text_of(feedback.lines)
-    html = _scroll_here() + card(
-        [listing(notes, feedback.lines), solution, tag("div", raw=step.html)], right=True
-    )
-    return Checked(html, f"{words}Compare it with the kit's answer: !jobkit solution {done.short}\n{step.text}")
+    if done.id != OWN_QUEUE_ID:  # that ends with one next step
+        parts.append(_folded("Compare it with the kit's answer", _code(done.text("solution.py"), "python")))
+        words += f"Compare it with the kit's answer: !jobkit solution {done.short}\n"
+    elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
+        step = _link(f"Open lesson 08b, {IDEAS['08b'].title}", IDEAS["08b"].lesson)
+    html = _scroll_here() + card([*parts, tag("div", raw=step.html)], right=True)
+    return Checked(html, words + step.text)
 
 
 def _next_step(done: Exercise, progress: Progress) -> Shown:

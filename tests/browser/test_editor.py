@@ -14,6 +14,7 @@ from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.running_boards import editor_key, with_key
 from webui.server import listen, serving
+from webui.workbench.pay_once import STUB
 
 LAPTOP = {"width": 1366, "height": 768}
 TASK_1 = {
@@ -372,3 +373,38 @@ def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answe
         expect(notebook.get_by_text("# my note")).to_be_visible()
         assert tab.context.pages == [tab, jupyter]
         jupyter.close()
+
+
+def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_reaches_the_last_screen(tab, board, answer):
+    answer.write_text(after_task(8), encoding="utf-8")
+    tab.goto(with_key(f"{board}build?task=pay"))
+    type_at_the_end(tab, "MINE = True")
+    tab.get_by_role("button", name="Add it to my file").click()
+    expect(tab.locator("#stub")).to_have_count(0)
+    assert answer.read_text(encoding="utf-8") == f"{after_task(8)}MINE = True\n\n\n{STUB}"
+    for button in "Freeze A", "Wake A":
+        tab.get_by_role("button", name=button).click()
+    expect(tab.locator("#statement")).to_contain_text("paid again")
+    check_access(tab, ALL_LOOKS)
+
+    tab.set_viewport_size(LAPTOP)
+    tab.locator(".cm-content").focus()  # the cursor is still behind the stub's last line
+    tab.keyboard.press("ArrowLeft")
+    tab.keyboard.type(", key=lease.job_id")
+    run(tab)
+    for button in "Add an invoice", "Stop the bank", "Crash A":
+        tab.get_by_role("button", name=button).click()
+    expect(tab.locator(".won")).to_be_in_viewport(ratio=1)
+    check_access(tab, ALL_LOOKS)
+
+
+def test_pay_is_not_added_while_a_draft_cannot_be_saved(tab, board, answer):
+    answer.write_text(after_task(3), encoding="utf-8")
+    tab.goto(with_key(f"{board}build?task=pay"))
+    type_at_the_end(tab, "MINE = True")
+    answer.write_text(after_task(4), encoding="utf-8")
+    expect(tab.locator("#conflict")).to_be_visible()
+    tab.get_by_role("button", name="Add it to my file").click()
+    expect(tab.locator("#code-problem")).to_contain_text("Save your text first")
+    expect(tab.locator(".cm-content")).to_contain_text("MINE = True")
+    assert answer.read_text(encoding="utf-8") == after_task(4)

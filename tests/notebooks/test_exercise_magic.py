@@ -172,6 +172,14 @@ def test_a_passed_task_of_the_own_queue_links_to_the_next_lesson(lessons, in_the
     assert 'href="02_leases_and_expiry.ipynb"' in in_the_lab.exercise("ex18", after_task(1)).html
 
 
+@pytest.mark.slow
+def test_the_finished_own_queue_names_its_last_step_and_without_a_board_links_to_the_lesson(in_the_lab):
+    report = in_the_lab.exercise("ex18", f"{after_task(8)}\nMINE = True\n")
+    assert "Last step, pay once: jobkit build" in report.text
+    assert re.findall(r'href="(.*?)"', report.html) == ["08b_is_your_job_safe.ipynb"]
+    assert "Compare it" not in report.html + report.text
+
+
 def test_an_empty_cell_gets_an_answer_that_an_editor_saved_as_utf_16(lessons, in_the_lab):
     (lessons.parent / "ex03_tokens.py").write_bytes("name = 'Zoë'\r\n".encode("utf-16"))
     assert in_the_lab.exercise("ex03", "").text.endswith("\n\nname = 'Zoë'\n")

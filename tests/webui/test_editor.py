@@ -65,7 +65,7 @@ def editor(tmp_path, monkeypatch):
     return Editor(tmp_path)
 
 
-@pytest.mark.parametrize("action", ["open", "save", "go-back"])
+@pytest.mark.parametrize("action", ["open", "save", "add-pay", "go-back"])
 @pytest.mark.parametrize(
     "headers",
     [

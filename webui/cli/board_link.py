@@ -15,12 +15,13 @@ from pathlib import Path
 from threading import Thread
 from urllib.parse import urlsplit
 
-from exercises.course import OWN_QUEUE_ID
+from exercises.course import OWN_QUEUE_ID, PAY_ONCE
 from exercises.grader import IN_BROWSER
 from exercises.grader.checking import Checked
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Result, Verdict
+from exercises.grader.lines import Line
 from exercises.playback.interfaces import STORIES
 from exercises.playback.player import shown_check
 from webui.jupyter.proxy import ADDRESS_VARIABLE
@@ -74,6 +75,13 @@ def own_queue_line(exercise: Exercise, answer: AnswerFile) -> str | None:
     return _link_line(
         "Watch your own queue on the board", board_with(exercise, answer), page, otherwise=command
     )
+
+
+def last_step_line(exercise: Exercise, answer: AnswerFile) -> Line:
+    """Return the line that leads from the learner's own queue to "Pay once". It's a link if a board runs."""
+    if board := None if IN_BROWSER else board_with(exercise, answer):
+        return Line(f"Last step, pay once: {board}/build?task={PAY_ONCE}", "link")
+    return Line("Last step, pay once: jobkit build (where that can't run, lesson 08b has the cure)", "strong")
 
 
 def page_of(exercise: Exercise) -> str:

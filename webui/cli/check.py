@@ -93,8 +93,8 @@ def check(
         say_lines(_feedback(checked).as_json())
     else:
         show_report(checked, every=every, commands=not in_cell, pauses=_is_terminal())
-        if result.passed and not in_cell:
-            say(_next_step(checked.progress, exercise))
+        if result.passed and not in_cell and (next_step := _next_step(checked.progress, exercise)):
+            say(next_step)
 
     if in_cell and _could_hang(result):
         context.exit(_COULD_HANG)
@@ -180,9 +180,13 @@ def _watch_line(checked: Checked) -> str | None:
 
 
 def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
-    from webui.cli.board_link import own_queue_line  # noqa: PLC0415 - the HTTP client is slow to load
+    from webui.cli.board_link import last_step_line, own_queue_line  # noqa: PLC0415 - it's slow to load
 
     yield Line()
+    if checked.exercise.id == OWN_QUEUE_ID:
+        if checked.progress.is_at_last_step():
+            yield last_step_line(checked.exercise, checked.answer)
+        return
     if line := own_queue_line(checked.exercise, checked.answer):
         yield Line(line, "link")
     if commands:
@@ -209,7 +213,7 @@ def _could_hang(result: Result) -> bool:
 
 
 def _next_step(progress: Progress, done: Exercise) -> str:
-    """Return one line that tells the learner what to do after passing an exercise."""
+    """Return one line that tells the learner what to do after passing an exercise; it can be empty."""
     following = after_pass(progress, done)
     if not following.exercise:
         return following.closing_words

@@ -69,6 +69,8 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
     show(progress_table(catalogue(), saved, rehearsed))
     show(_lessons(saved))
     show(_next_step(outlook(saved)))
+    if saved.is_at_last_step():
+        show([Line("Your own queue has one step left, pay once: jobkit build", "strong")])
     warn(saved.warning)
 
 

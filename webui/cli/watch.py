@@ -109,10 +109,11 @@ def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
 def _offer_next(done: Exercise) -> Exercise | None:
     """Offer the next unfinished exercise, and start and return it; None if there is none, or on "no"."""
     offer = after_pass(Progress.read(workplace()), done)
-    say()
     if not offer.exercise:
-        show([Line(offer.closing_words, "good")])
+        if offer.closing_words:
+            show([Line(), Line(offer.closing_words, "good")])
         return None
+    say()
     following = find(offer.exercise)
     if lesson := offer.lesson:
         say(f"Before {following.short} comes lesson {lesson.number}, {lesson.title}: jobkit lab")

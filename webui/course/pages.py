@@ -85,6 +85,7 @@ def render_map(progress: Progress) -> str:
         task=task_item(task, progress) if task else None,
         task_idea=idea_for_task(task) if task else None,
         ahead=ahead,
+        is_at_last_step=progress.is_at_last_step(),
         missed=len(missed_questions(standing)),
         few=FEW_GUESSES,
         is_shared=learner.is_shared(),

@@ -5,6 +5,7 @@ can't serve for that: it infers events from the kit's rules.
 """
 
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple, TypeVar
 
@@ -15,6 +16,7 @@ from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.answer_process import Stopped
 from exercises.grader.wire import Record, unpack
 from exercises.playback.interfaces import INTERFACES
+from exercises.playback.payers import Fate
 from exercises.playback.remote_queue import RemoteQueue
 from jobqueue import JobStatus, JobView, Lease, ManualClock, RetryPolicy, StaleTokenError
 from jobqueue.arguments import LARGEST_INTEGER
@@ -165,13 +167,31 @@ class AnswerCalls:
         self._call("retry_dead", job_id)
         self.calls.append(Call(f"retry_dead {job_id}", "ok"))
 
+    def load_pay(self) -> None:
+        """Prepare the answer's process for `pay` and `keys_sent`."""
+        answer = self._session.answer
+        self._remote.add("payers", "exercises.playback.payers.Payers", answer.source, str(answer.path))
+
+    def pay(self, process: str, lease: Lease, fate: Fate, *known: object) -> Any:
+        """Run the learner's `pay` on the lease that their poll has returned; see `Payers.pay`."""
+        token = self._hand_out(lease.token).token
+        fields = [lease.job_id, token, lease.type, lease.payload, lease.attempt, lease.lease_until]
+        return self._call("pay", process, fields, fate, *known, handle="payers")
+
+    def keys_sent(self, attempts: Sequence[object]) -> Any:
+        """Run the learner's `pay` apart from the queue; see `Payers.keys_sent`."""
+        return self._call("keys_sent", attempts, handle="payers")
+
     def hand_outs_of(self, job_id: str) -> list[HandOut]:
         """Return a job's hand-outs, oldest first."""
         return [hand_out for hand_out in self.hand_outs if hand_out.lease.job_id == job_id]
 
+    def _hand_out(self, token: str) -> HandOut:
+        return next(hand_out for hand_out in self.hand_outs if hand_out.lease.token == token)
+
     def _report(self, method: str, job_id: str, token: str, *error: str) -> None:
         now = self._clock.now()
-        hand_out = next(hand_out for hand_out in self.hand_outs if hand_out.lease.token == token)
+        hand_out = self._hand_out(token)
         words = f"{hand_out.lease.worker_id}: {method} {job_id}"
         is_valid = hand_out.is_valid(now)
         try:
@@ -185,10 +205,11 @@ class AnswerCalls:
         hand_out.reported_at = now
         self.calls.append(Call(words, "ok", "" if is_valid else "dead"))
 
-    def _call(self, method: str, *args: object) -> Any:
+    def _call(self, name: str, *args: object, handle: str = "queue") -> Any:
         """Return a method's result. If there is none, add that to `calls`, and raise."""
+        method = name if handle == "queue" else "pay"  # as the learner knows it
         try:
-            reply = self._remote.call(method, *args)
+            reply = self._remote.call(name, *args, handle=handle)
         except Stopped as stopped:
             self.is_running = False
             self.calls.append(Call(method, "stopped", "dead"))
@@ -207,6 +228,8 @@ class AnswerCalls:
             raise CallError(f"The call of {method} failed.", problem.reason, line)
         if "WaitsForEver" in raised:  # the grader's locks raise this where Python's would hang
             raise CallError(f"Your {method} waits forever:", reply["message"], line)
+        if "TooManyCalls" in raised:
+            raise CallError(f"Your {method} was stopped.", reply["message"], line)
         raise CallError(f"Your {method} raised {reply['error']}.", reply["message"], line, raised)
 
 

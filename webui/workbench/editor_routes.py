@@ -1,4 +1,4 @@
-"""The editor's routes: open, save and go back. Each takes JSON, and returns the file as it is afterwards.
+"""The editor's routes: open, save, add `pay` and go back. Each takes JSON, and returns the file afterwards.
 
 Saving code is running it, and every user of this machine can reach a loopback port. So each request needs the
 board's key, which only the learner's own link has; see `running_boards.py`. The key travels in a header,
@@ -21,7 +21,7 @@ from webui.workbench.editing import (
     OpenAnswer,
     TooLargeError,
 )
-from webui.workbench.routes import answer_file, current_revision, own_queue, start_answer
+from webui.workbench.routes import add_stub, answer_file, current_revision, own_queue, start_answer
 
 editor = Blueprint("editor", __name__, url_prefix="/build")
 
@@ -68,6 +68,15 @@ def save() -> Reply:
         else:
             return {"problem": "The request doesn't say which version its text was made from."}, 400
         current_revision(again=True)
+        return _reply(answer)
+
+
+@editor.post("/add-pay")
+def add_pay() -> Reply:
+    """Add the stub of `pay` to the file, unless it has a `pay`."""
+    with _one_at_a_time:
+        answer = _answer()
+        add_stub(answer)
         return _reply(answer)
 
 

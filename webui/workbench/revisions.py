@@ -14,8 +14,10 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Verdict
 from webui.workbench.editing import version_of
 from webui.workbench.given_types import given_types
+from webui.workbench.pay_once import line_of_pay, pay_once
+from webui.workbench.paying import PayingWorld
 from webui.workbench.race import record_race
-from webui.workbench.scenes import SCENES, record
+from webui.workbench.scenes import PATIENT_POLICY, SCENES, record, record_scene
 from webui.workbench.trials import Output, run_example, run_main
 from webui.workbench.world import Caption, Frame
 
@@ -37,6 +39,7 @@ class Revision:
         self._exercise = exercise
         self._answer = _answer_of(text, file, helpers, in_cell=in_cell)
         self.types = given_types(self._answer.source if self._answer else "", exercise.text("starter.py"))
+        self.pay_line = line_of_pay(self._answer.source) if self._answer else 0
         self._runs: dict[str, Future[Any]] = {}  # of scenes and trials, each begun when a page first asks
         self._lock = threading.Lock()  # two tabs can ask for one scene
         self._check = _in_background(
@@ -52,6 +55,13 @@ class Revision:
         if self._answer is None:
             return [Frame(Caption("Your queue can't start.", _NO_TEXT, "dead"))]
         return self._once(f"scene {task}", partial(self._record, self._answer, task))
+
+    def pay_frames(self) -> list[Frame] | None:
+        """Return the frames of "Pay once"; None while they're being recorded."""
+        if self._answer is None:
+            return [Frame(Caption("Your queue can't start.", _NO_TEXT, "dead"))]
+        scene = partial(record_scene, self._exercise, self._answer, pay_once, PayingWorld, PATIENT_POLICY)
+        return self._once("pay", scene)
 
     def example_output(self, task: int) -> Output | None:
         """Return what a task's example prints; None while it runs."""

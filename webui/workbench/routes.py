@@ -7,18 +7,18 @@ frame of which revision it shows, so each tab plays by itself. Only a POST runs 
 import re
 from functools import cache, lru_cache
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from flask import Blueprint, abort, current_app, render_template, request
 from markupsafe import Markup, escape
 
-from exercises.course import OWN_QUEUE_ID, idea_for_task
+from exercises.course import OWN_QUEUE_ID, PATHS, PAY_ONCE, CoursePath, idea_for_task
 from exercises.grader import ExerciseError
 from exercises.grader.checking import Checked
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
 from exercises.grader.judging.records import Verdict
-from exercises.grader.progress.outlook import lesson_before_task
+from exercises.grader.progress.outlook import lesson_before_task, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from jobqueue import JobView
@@ -28,7 +28,10 @@ from webui.course import learner
 from webui.front.workers import TICK
 from webui.jupyter.proxy import running_lesson
 from webui.reading.prose import coloured, prose
+from webui.workbench import pay_once
+from webui.workbench.editing import ChangedElsewhereError, OpenAnswer
 from webui.workbench.given_types import GivenType, given_types
+from webui.workbench.paying import key_words
 from webui.workbench.picture import picture_of
 from webui.workbench.race import RaceFrame
 from webui.workbench.revisions import Revision, Revisions
@@ -48,6 +51,11 @@ FIRST_METHODS = {
     8: "__init__",
 }
 """The method of `JobQueue` at which the editor opens, for each task."""
+TOKENS_TASK = 3
+"""The last task that "Pay once" needs."""
+REPLAY_SPEED = 3  # frames in a tick
+MOST_PRESSED = 99
+_STARTING = Frame(Caption("Starting your queue…"))
 _BACKTICKS = re.compile(r"`([^`\n]+)`")
 _RECORD = re.compile(r"(\bJob\(id='\w+'), [^()]*\)")
 
@@ -58,6 +66,8 @@ class Playback(NamedTuple):
     position: int = 0
     is_paused: bool = False
     followed: JobView | None = None  # the job that the learner has clicked
+    pressed: int | None = None  # in "Pay once": how many buttons the learner has pressed, which a save replays
+    is_replaying: bool = False
 
 
 @workbench.get("/build")
@@ -81,7 +91,9 @@ def move() -> str:
             start_answer()
         if not answer_file().path.exists():
             return _render("workbench/world.html", None, problem=request.form.get("problem", ""))
-        return _render("workbench/world.html", current_revision(again=move in {"start", "check"}))
+        stub_problem = _add_stub() if move == "add-pay" else request.form.get("stub_problem", "")
+        revision = current_revision(again=move in {"start", "check"})
+        return _render("workbench/world.html", revision, stub_problem=stub_problem)
     except (ExerciseError, OSError) as problem:
         return _render("workbench/world.html", None, problem=str(problem))
 
@@ -95,95 +107,179 @@ def start_answer() -> None:
             progress.note_reset(own_queue().id)
 
 
+def add_stub(answer: OpenAnswer) -> None:
+    """Add the stub of `pay` to the learner's file, unless it has a `pay`."""
+    answer.save(pay_once.with_stub(answer.text), answer.version)
+
+
+def _add_stub() -> str:
+    """Add the stub for a page without the editor. Return why that has failed, if it has."""
+    try:
+        add_stub(OpenAnswer(own_queue(), answer_file()))
+    except ChangedElsewhereError:
+        return "Something else has just changed your file. Press the button again."
+    except (ExerciseError, OSError) as problem:
+        return f"Your file is unchanged. {problem}"
+    return ""
+
+
 def current_revision(*, again: bool) -> Revision:
     """Return the revision of what is in the file now. With `again`, even an unchanged file is checked."""
     revisions: Revisions = current_app.extensions["revisions"]
     return revisions.current(own_queue(), answer_file(), in_cell="bare" in request.args, again=again)
 
 
-def _render(template: str, revision: Revision | None, problem: str = "") -> str:
+def _render(template: str, revision: Revision | None, problem: str = "", stub_problem: str = "") -> str:
     exercise = own_queue()
-    task = _task()
-    frames = revision.frames(task) if revision else None
-    scene_id = revision.id if revision and frames else ""
-    if not frames:
-        is_race = task not in SCENES
-        frames = [
-            RaceFrame(Caption("Looking for a race…")) if is_race else Frame(Caption("Starting your queue…"))
-        ]
-    playback = _playback(frames) if scene_id and scene_id == request.form.get("scene") else Playback()
-
+    step = _step()
     checked = revision.checked() if revision else None  # before the verdicts, which are complete by then
     verdicts = dict(revision.verdicts) if revision else {}
     open_tasks = {check.task for check in exercise.checks if verdicts.get(check.name) is not Verdict.PASS}
+    if step == PAY_ONCE:  # noqa: SIM108
+        variables = _pay_once(revision, open_tasks)
+    else:
+        variables = _task(int(step), revision, checked)
+
     progress = learner.progress()
-    shows_example = "example" in request.form or request.form.get("move") == "example"
     return render_template(
         template,
         exercise=exercise,
-        task=exercise.tasks[task - 1],
-        rules=_rules_of(task, _method_to_write(checked)),
-        example=coloured(tasks.example(exercise, task).rstrip()),
-        shows_example=shows_example,
-        example_output=revision.example_output(task) if revision and shows_example else None,
+        step=step,
         main_output=revision.main_output() if revision else None,
-        types=revision.types if revision else _starter_types(),
         most_bytes=LARGEST_ANSWER_BYTES,
-        first_method=FIRST_METHODS[task],
-        idea=idea_for_task(task),
-        next_lesson=lesson_before_task(progress, task + 1) if task < len(exercise.tasks) else None,
         file=answer_file(),
         has_file=revision is not None or answer_file().path.exists(),
         problem=problem,
+        stub_problem=stub_problem,
         in_jupyter=running_lesson,
         revision=revision,
         is_bare="bare" in request.args,
-        scene_id=scene_id,
-        frames=frames,
         checked=checked,
         verdicts=verdicts,
         open_tasks=open_tasks,
         earned_tasks=_earned_tasks(progress),
+        has_paid_once=progress.of(exercise.id).has_paid_once,
+        path_to_take=_path_to_take(progress),
         tick=TICK,
         coloured=coloured,
         excerpt=excerpt,
         sentence=_sentence,
-        **playback._asdict(),
-        **picture_of(frames, playback.position),
+        **variables,
     )
 
 
-def _playback(frames: list[Frame]) -> Playback:
+def _task(number: int, revision: Revision | None, checked: Checked | None) -> dict[str, Any]:
+    """Return the variables of a task's page."""
+    exercise = own_queue()
+    is_race = number not in SCENES
+    waiting = RaceFrame(Caption("Looking for a race…")) if is_race else _STARTING
+    shows_example = "example" in request.form or request.form.get("move") == "example"
+    is_last = number == len(exercise.tasks)
+    return {
+        "task": exercise.tasks[number - 1],
+        "rules": _rules_of(number, _method_to_write(checked)),
+        "example": coloured(tasks.example(exercise, number).rstrip()),
+        "shows_example": shows_example,
+        "example_output": revision.example_output(number) if revision and shows_example else None,
+        "types": revision.types if revision else _starter_types(),
+        "first_method": FIRST_METHODS[number],
+        "idea": idea_for_task(number),
+        "next_lesson": None if is_last else lesson_before_task(learner.progress(), number + 1),
+        **_scene(revision, revision.frames(number) if revision else None, waiting),
+    }
+
+
+def _pay_once(revision: Revision | None, open_tasks: set[int]) -> dict[str, Any]:
+    """Return the variables of the last step's page. Once it has shown a good end, note that in the progress."""
+    exercise = own_queue()
+    # Somebody who comes back has pressed each button already.
+    pressed = MOST_PRESSED if learner.progress().of(exercise.id).has_paid_once else 0
+    pressed = request.form.get("pressed", pressed, type=int)
+    scene = _scene(revision, revision.pay_frames() if revision else None, _STARTING, pressed)
+
+    has_held = scene["frames"][scene["position"]].caption.hue == "ok"
+    if has_held and all(task > TOKENS_TASK for task in open_tasks):
+        with learner.changing() as progress:
+            progress.of(exercise.id).has_paid_once = True
+    return {
+        "task": exercise.tasks[TOKENS_TASK - 1],
+        "rules": _rules_of_last_step(),
+        "first_method": "pay",
+        "stub": pay_once.STUB,
+        "promises": pay_once.PARTS,
+        "pay_hints": pay_once.HINTS,
+        "cures": pay_once.CURES,
+        "key_words": key_words,
+        **scene,
+    }
+
+
+def _scene(
+    revision: Revision | None, frames: list[Frame] | None, waiting: Frame, pressed: int | None = None
+) -> dict[str, Any]:
+    """Return the variables of a recorded scene. Until its `frames` are there, it shows the frame `waiting`."""
+    scene_id = revision.id if revision and frames else ""
+    frames = frames or [waiting]
+    if scene_id and scene_id == request.form.get("scene"):
+        playback = _playback(frames, pressed)
+    else:
+        playback = Playback(pressed=pressed)
+    return {
+        "scene_id": scene_id,
+        "frames": frames,
+        **playback._asdict(),
+        **picture_of(frames, playback.position),
+    }
+
+
+def _playback(frames: list[Frame], pressed: int | None) -> Playback:
     """Return where the form's move leads."""
     position = request.form.get("position", 0, type=int)
     position = min(max(position, 0), len(frames) - 1)
     is_paused = "paused" in request.form
     followed = request.form.get("followed", "")
-    after_buttons = {str(index): index + 1 for index, frame in enumerate(frames) if frame.button}
+    buttons = [index for index, frame in enumerate(frames) if frame.button]
+    replays_up_to = max(buttons[: pressed or 0], default=-1)
 
     match request.form.get("move", "").split():
+        case ["tick"] if not is_paused and position <= replays_up_to:
+            position = min(position + REPLAY_SPEED, replays_up_to + 1)
         case ["tick"] if not is_paused and not frames[position].button:
             position = min(position + 1, len(frames) - 1)
-        case ["press", index] if index in after_buttons:
-            position = after_buttons[index]
+        case ["press", index] if index in map(str, buttons):
+            position = int(index) + 1
+            is_paused = False
+            if pressed is not None:
+                pressed = max(pressed, buttons.index(int(index)) + 1)
+        case ["again"]:
+            position = 0
             is_paused = False
         case ["pause" | "play" as verb]:
             is_paused = verb == "pause"
         case ["show", job_id]:
             followed = "" if job_id == followed else job_id
-    return Playback(position, is_paused, frames[position].views.get(followed))
+    return Playback(
+        position, is_paused, frames[position].views.get(followed), pressed, position <= replays_up_to
+    )
 
 
-def _task() -> int:
-    """Return the number of the task that the address names, or else of the furthest one so far."""
-    numbers = {str(task.number): task.number for task in own_queue().tasks}
+def _step() -> str:
+    """Return the task's number or the step's name that the address has, or else the furthest one so far."""
+    numbers = [str(task.number) for task in own_queue().tasks]
     if "task" not in request.args:
         state = learner.progress().of(own_queue().id)
-        furthest = len(numbers) if state.passed else max(state.task_shown, state.open_task)
-        return min(furthest, len(numbers))
-    if request.args["task"] not in numbers:
-        abort(404, f"There is no such task. They are numbered from 1 to {len(numbers)}.")
-    return numbers[request.args["task"]]
+        return PAY_ONCE if state.passed else str(min(max(state.task_shown, state.open_task), len(numbers)))
+    if request.args["task"] not in {*numbers, PAY_ONCE}:
+        abort(404, f"There is no such task. They are numbered from 1 to {len(numbers)}, and “pay” follows.")
+    return request.args["task"]
+
+
+def _path_to_take(progress: Progress) -> CoursePath | None:
+    """Return the path that follows this one, or the learner's own if that is another and still open."""
+    ahead = outlook(progress)
+    if not ahead.path.builds_queue and not ahead.is_done:
+        return ahead.path
+    return PATHS.get(ahead.then)
 
 
 def _earned_tasks(progress: Progress) -> set[int]:
@@ -234,3 +330,10 @@ def _rules_of(task: int, method: str) -> Markup:
     rules, _, _example = tasks.task_text(own_queue(), task).partition("```")
     rule = Markup("<li><code>{}</code>").format(method)
     return prose(rules).replace(rule, Markup('<li class="run"><code>{}</code>').format(method))
+
+
+@cache
+def _rules_of_last_step() -> Markup:
+    """Return the step's text without its last paragraph, which says where to find this page."""
+    rules, _, _where = tasks.section(own_queue(), "## Last step: ").rpartition("\n\n")
+    return prose(rules)

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from itertools import pairwise
+from typing import TypeVar
 
 from exercises.grader.judging.answer_session import Answer, AnswerSession, OutOfTime, Unloadable
 from exercises.grader.judging.catalogue import Exercise
@@ -27,6 +28,9 @@ PATIENT_POLICY = replace(
 )  # for the outage, which is about waits and not about giving up
 STUCK_AFTER = 2000  # so long after its lease has ended, a job's first backoff is well over
 NEVER = 10**9
+CANNOT_RUN = (Unloadable, Stopped, AnswerEndedError, OutOfTime)
+
+W = TypeVar("W", bound=World)
 
 
 def six_jobs(world: World) -> Caption:
@@ -44,19 +48,19 @@ def six_jobs(world: World) -> Caption:
         if undone := [job for job in jobs if job not in completed]:
             return Caption(f"Nobody has completed {undone[0]}.", "But your view says SUCCEEDED.", "dead")
         return Caption("Your queue runs.", "It handed out six jobs, each once, and all have succeeded.", "ok")
-    return _unfinished(world, next(job for job in jobs if world.status(job) is not JobStatus.SUCCEEDED))
+    return unfinished(world, next(job for job in jobs if world.status(job) is not JobStatus.SUCCEEDED))
 
 
 def crash(world: World) -> Caption:
     """Task 2: A crashes with an invoice."""
-    invoice, worker = _give_a_an_invoice(world)
+    invoice, worker = give_a_an_invoice(world)
     world.submit("mail")
     world.run(1000)
     world.wait_for("Crash A", f"A has invoice {invoice}.", "What if it crashes now?")
 
     worker.crash()
     world.say("A has crashed, and told nobody.", "Watch its lease run out.")
-    rival = _wait_for_rival(world, invoice)
+    rival = wait_for_rival(world, invoice)
     return Caption(
         f"Your queue took {invoice} back.",
         f"A's lease ended, and your poll gave the job to {rival.name}.",
@@ -66,14 +70,14 @@ def crash(world: World) -> Caption:
 
 def zombie(world: World) -> Caption:
     """Task 3: A freezes just before it pays, and wakes up while another worker has its invoice."""
-    invoice, worker = _give_a_an_invoice(world)
+    invoice, worker = give_a_an_invoice(world)
     world.submit("mail")
     world.run(PAYS_AFTER - TICK)
     world.wait_for("Freeze A", f"A is about to pay invoice {invoice}.", "What if it freezes for a while?")
 
     worker.freeze()
     world.say("A is frozen.", "Watch its lease run out.")
-    rival = _wait_for_rival(world, invoice)
+    rival = wait_for_rival(world, invoice)
     world.say(f"Your poll gave {invoice} to {rival.name}.")
     world.run(PAYS_AFTER - 2 * TICK)  # both will have paid when A reports, and the rival won't have reported
     world.wait_for("Wake A", f"{rival.name} has {invoice} now.", "But A still thinks that it holds the job.")
@@ -90,7 +94,7 @@ def zombie(world: World) -> Caption:
 
 def outage(world: World) -> Caption:
     """Task 4: an invoice is retried while the bank is down."""
-    invoice, _ = _give_a_an_invoice(world)
+    invoice, _ = give_a_an_invoice(world)
     world.run(TICK)
     world.wait_for(
         "Stop the bank",
@@ -120,7 +124,7 @@ def outage(world: World) -> Caption:
 
 def broken_job(world: World) -> Caption:
     """Task 5: a photo fails every time, and is redriven once its file is fixed."""
-    _give_a_an_invoice(world)
+    give_a_an_invoice(world)
     world.run(600)
     allowed = f"The policy allows {POLICY.max_attempts} attempts."
     world.wait_for("Add a broken job", "What if a job can never succeed?", allowed)
@@ -147,7 +151,7 @@ def broken_job(world: World) -> Caption:
     if not world.run(1000, until=lambda: attempts() > POLICY.max_attempts):
         return Caption(f"No poll has returned {photo} since the redrive.", _view_says(world, photo), "dead")
     if not world.run(WORK["photo"], until=lambda: world.status(photo) is JobStatus.SUCCEEDED):
-        return _unfinished(world, photo)
+        return unfinished(world, photo)
     return Caption(
         f"{photo} wasn't lost.", "Your queue set it aside, and after the redrive it succeeded.", "ok"
     )
@@ -171,7 +175,7 @@ def urgent_job(world: World) -> Caption:
     world.run(6000, until=lambda: all(map(world.queue.hand_outs_of, world.queue.jobs)))
     order = [hand_out.lease.job_id for hand_out in world.queue.hand_outs[earlier_hand_outs:]]
     if mail not in order:
-        return _unfinished(world, mail)
+        return unfinished(world, mail)
     waited = f"It waited {seconds(world.queue.hand_outs_of(mail)[0].at - submitted_at)}."
     if before := order[: order.index(mail)]:
         return Caption(f"The urgent {mail} went after {', '.join(before)}.", waited, "dead")
@@ -197,7 +201,7 @@ def lease_of_zero(world: World) -> Caption:
         if not world.run(
             4000, until=lambda: world.status(invoice) is JobStatus.SUCCEEDED and world.bank.ledger
         ):
-            return _unfinished(world, invoice)
+            return unfinished(world, invoice)
         return Caption(
             "Your poll refused the lease of 0 ms.", "A got a ValueError, and the invoice is paid once.", "ok"
         )
@@ -226,39 +230,51 @@ SCENES: dict[int, Callable[[World], Caption]] = {
 def record(exercise: Exercise, answer: Answer, task: int) -> list[Frame]:
     """Run a task's scene on an answer, in a new process, and return its frames."""
     scene = SCENES[task]
+    return record_scene(exercise, answer, scene, World, PATIENT_POLICY if scene is outage else POLICY)
+
+
+def record_scene(
+    exercise: Exercise, answer: Answer, scene: Callable[[W], Caption], world_class: type[W], policy: RetryPolicy
+) -> list[Frame]:
+    """Run any scene in a world of this class, and return its frames."""
     clock = ManualClock()
     with host() as answers_host:
         session = AnswerSession(replace(exercise, limits=LIMITS), answer, answers_host)
         try:
             session.begin_check(scene.__name__)
-            queue = AnswerCalls(session, clock, PATIENT_POLICY if scene is outage else POLICY)
-            *frames, last = _play(scene, World(queue, clock))
-            return [*frames, replace(last, printed=session.printed())]
-        except Unloadable as problem:
-            caption = Caption("Your queue can't start.", problem.reason, "dead", problem.line)
-        except Stopped as stopped:
-            caption = Caption("Your queue can't start.", stopped.reason, "dead", session.line_of(stopped))
-        except AnswerEndedError as problem:
-            caption = Caption("Your queue can't start.", str(problem), "dead")
-        except OutOfTime:
-            caption = Caption("The scene took too long.", "Is each call slow, or is this machine busy?", "dead")
-        return [Frame(caption, printed=session.printed())]
+            world = world_class(AnswerCalls(session, clock, policy), clock)
+            try:
+                world.caption = scene(world)
+            except CallError as error:
+                end_with(error, world)
+            world.add_frame()
+            return [*world.frames[:-1], replace(world.frames[-1], printed=session.printed())]
+        except CANNOT_RUN as problem:
+            return [Frame(why_it_cannot_run(problem, session), printed=session.printed())]
 
 
-def _play(scene: Callable[[World], Caption], world: World) -> list[Frame]:
-    try:
-        world.caption = scene(world)
-    except CallError as error:
-        hue = "run" if "NotImplementedError" in error.raised else "dead"
-        world.caption = Caption(error.headline, error.text, hue, error.line)
-        # The error came in the middle of a tick, so the views are old. These calls aren't part of the scene.
-        calls = list(world.queue.calls)
-        with suppress(CallError):
-            if world.queue.is_running:
-                world.look()
-        world.queue.calls = calls
-    world.add_frame()
-    return world.frames
+def why_it_cannot_run(problem: Exception, session: AnswerSession) -> Caption:
+    """Return the caption for one of the errors in `CANNOT_RUN`."""
+    if isinstance(problem, OutOfTime):
+        return Caption("The scene took too long.", "Is each call slow, or is this machine busy?", "dead")
+    line = None
+    if isinstance(problem, Unloadable):
+        line = problem.line
+    elif isinstance(problem, Stopped):
+        line = session.line_of(problem)
+    return Caption("Your queue can't start.", str(problem), "dead", line)
+
+
+def end_with(error: CallError, world: World) -> None:
+    """Make an error the world's caption."""
+    hue = "run" if "NotImplementedError" in error.raised else "dead"
+    world.caption = Caption(error.headline, error.text, hue, error.line)
+    # The error came in the middle of a tick, so the views are old. These calls aren't part of the scene.
+    calls = list(world.queue.calls)
+    with suppress(CallError):
+        if world.queue.is_running:
+            world.look()
+    world.queue.calls = calls
 
 
 def _stagger(world: World) -> None:
@@ -267,9 +283,9 @@ def _stagger(world: World) -> None:
         worker.polls_at = world.clock.now() + 600 * position
 
 
-def _give_a_an_invoice(world: World) -> tuple[str, Worker]:
+def give_a_an_invoice(world: World, payload: str = "fine") -> tuple[str, Worker]:
     """Submit an invoice, and let A poll first. Return the job's id, and A."""
-    invoice = world.submit("invoice")
+    invoice = world.submit("invoice", payload)
     worker = world.workers["A"]
     world.run(TICK)
     if not worker.lease:
@@ -277,7 +293,7 @@ def _give_a_an_invoice(world: World) -> tuple[str, Worker]:
     return invoice, worker
 
 
-def _wait_for_rival(world: World, job_id: str) -> Worker:
+def wait_for_rival(world: World, job_id: str) -> Worker:
     """Run until another worker gets A's job, and return that worker."""
     lease_until = world.queue.hand_outs_of(job_id)[0].at + LEASE_MILLIS
     if not world.run(
@@ -288,7 +304,7 @@ def _wait_for_rival(world: World, job_id: str) -> Worker:
     return world.workers[world.queue.hand_outs_of(job_id)[-1].lease.worker_id]
 
 
-def _unfinished(world: World, job_id: str) -> Caption:
+def unfinished(world: World, job_id: str) -> Caption:
     """Return the caption for a job that should have succeeded by now."""
     hand_outs = world.queue.hand_outs_of(job_id)
     if not hand_outs:

@@ -14,6 +14,7 @@ Replacement = tuple[dict[str, Any], str, object]
 """A namespace, a name in it, and the value that this name is to get."""
 
 _DEBUGGERS = ("ipdb", "pudb", "IPython.core.debugger")
+REAL_SETTRACE = sys.settrace  # bound before an exercise with threads replaces it
 
 
 def stand_ins(source: str, at_breakpoint: Callable[..., None]) -> list[Replacement]:

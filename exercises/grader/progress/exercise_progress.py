@@ -44,6 +44,7 @@ class ExerciseProgress:
         task_shown: The furthest task that the learner was shown.
         open_task: The first task that didn't pass in the last check that could run the file; else 0.
         way_on: What to try after that check, if no hint helps.
+        has_paid_once: Whether the learner's own queue has passed its last step, "Pay once".
     """
 
     points: int = 0
@@ -66,6 +67,7 @@ class ExerciseProgress:
     task_shown: int = 1
     open_task: int = 0
     way_on: list[str] = field(default_factory=list)
+    has_paid_once: bool = False
 
     def __post_init__(self) -> None:
         """Derive `has_passed` from the scores, since older progress files lack it."""
@@ -168,6 +170,7 @@ IS_VALID: dict[str, Callable[[object], bool]] = {
     "task_shown": lambda saved: type(saved) is int and 1 <= saved <= MOST_POINTS,
     "open_task": _is_points,
     "way_on": _is_finding,
+    "has_paid_once": lambda saved: isinstance(saved, bool),
 }
 # Older files lack these, so their absence is no damage.
 OPTIONAL_FIELDS = {
@@ -181,6 +184,7 @@ OPTIONAL_FIELDS = {
     "task_shown",
     "open_task",
     "way_on",
+    "has_paid_once",
 }
 SCORE_FIELDS = ("points", "best", "possible", "passed")
 ALL_FIELDS = tuple(declared.name for declared in fields(ExerciseProgress))

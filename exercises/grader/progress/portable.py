@@ -83,6 +83,7 @@ def _merge(mine: ExerciseProgress, theirs: ExerciseProgress) -> None:
     mine.best = max(mine.best, theirs.best)
     mine.possible = max(mine.possible, theirs.possible)
     mine.has_passed = mine.has_passed or theirs.has_passed
+    mine.has_paid_once = mine.has_paid_once or theirs.has_paid_once
     for hinted, shown in theirs.hints.items():
         if hinted in mine.hints or len(mine.hints) < MOST_HINT_COUNTS:
             mine.hints[hinted] = max(shown, mine.hints.get(hinted, 0))

@@ -230,6 +230,11 @@ class Progress:
         state = self.exercises.get(OWN_QUEUE_ID, ExerciseProgress())
         return state.has_passed or task < state.open_task
 
+    def is_at_last_step(self) -> bool:
+        """Return whether the learner's own queue passes all its tasks, and "Pay once" is still open."""
+        state = self.exercises.get(OWN_QUEUE_ID, ExerciseProgress())
+        return state.passed and not state.has_paid_once
+
     def next_open(self, exercises: Sequence[Exercise], after: Exercise) -> Exercise | None:
         """Return the next unfinished exercise on the learner's path, else any unfinished one, else None."""
         by_id = {exercise.id: exercise for exercise in exercises}

@@ -2,7 +2,7 @@
 
 const SPACE = 8; // pixels, to the window's edge
 const byId = (id) => document.getElementById(id);
-let firstRevision, judgedRevision, exampleRun;
+let firstRevision, judgedRevision, exampleRun, hasWon;
 
 /** Scroll only this window. `scrollIntoView` would also move the notebook around a frame. */
 function bringIntoView(element) {
@@ -19,13 +19,16 @@ document.addEventListener("htmx:after:swap", () => {
   if (isNewVerdict) {
     judgedRevision = revision;
     byId("checks").scrollTop = 0;
-    if (document.activeElement !== byId("run-example")) bringIntoView(byId("checks"));
+    if (document.activeElement !== byId("run-example")) bringIntoView(byId(byId("statement") ? "frame" : "checks")); // after the tasks, the picture is the verdict
   }
   if (output?.dataset.revision && output.dataset.revision !== exampleRun) {
     exampleRun = output.dataset.revision;
     byId("example").scrollTop = byId("example").scrollHeight;
     if (document.activeElement === byId("run-example")) output.scrollIntoView({ block: "nearest" });
   }
+  const lastScreen = document.querySelector(".won");
+  if (lastScreen && !hasWon) bringIntoView(lastScreen);
+  hasWon = Boolean(lastScreen);
 });
 
 // A hint or a list that opens at the panel's lower edge would be out of sight.

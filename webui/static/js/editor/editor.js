@@ -125,6 +125,20 @@ function goBack(name) {
   });
 }
 
+/** Add the stub of `pay`, after saving the draft. If that can't be saved, the file stays as it is. */
+function addPay() {
+  if (draftOf(path)) save();
+  inTurn(async () => {
+    if (draftOf(path)) throw new Error(problem || "Save your text first, and then add pay.");
+    const before = file.text;
+    await ask("addPay");
+    if (draftOf(path)) return; // the learner has typed meanwhile
+    view.show(file.text, { canUndo: file.text.startsWith(before) });
+    view.goTo(file.text.trimEnd().split("\n").length);
+    pane.scrollIntoView({ block: "nearest" });
+  });
+}
+
 let shownVersion; // of the file, when the editor last showed it without a draft
 function onEdit(text, textBefore) {
   const draft = draftOf(path) ?? { base: shownVersion, earlier: textBefore };
@@ -207,13 +221,18 @@ function follow() {
 
 function start() {
   document.addEventListener("htmx:after:swap", follow);
-  world.addEventListener("click", ({ target }) => {
+  world.addEventListener("click", (event) => {
+    const { target } = event;
     const line = target.closest("[data-line]");
     if (line && view) {
       view.goTo(Number(line.dataset.line));
       pane.scrollIntoView({ block: "nearest" });
     }
     if (target.id === "run-example" && draftOf(path)) save();
+    if (target.id === "add-pay" && view) {
+      event.preventDefault(); // the form would change the file beneath a draft
+      addPay();
+    }
   });
   document.addEventListener("keydown", (event) => {
     if (!view || !(event.ctrlKey || event.metaKey) || event.altKey || !["Enter", "s"].includes(event.key)) return;

@@ -1,0 +1,210 @@
+"""Calls the learner's `pay` in the answer's process, and returns what it asked of the bank.
+
+A browser has no threads, so `pay` can't wait inside `bank.pay` while other workers go on. Instead, the
+picture's worker runs it in one piece once its `Fate` is known, and says what the bank knew when it began.
+Nothing here pays: `webui/workbench/paying.py` takes the calls to the picture's bank.
+"""
+
+import os
+import sys
+import time
+from contextlib import redirect_stdout
+from dataclasses import dataclass
+from enum import StrEnum, auto
+from hashlib import sha256
+from io import StringIO
+from types import CoroutineType, FrameType, GeneratorType
+from typing import Any, NoReturn
+
+from exercises.grader.process.stand_ins import REAL_SETTRACE, replaced
+
+MOST_CALLS = 12  # to the bank, in one attempt
+LONGEST_KEY = 200  # characters; a longer one ends in its digest
+_SLIPS = (AttributeError, NameError, TypeError)  # nobody raises these to have an attempt retried
+
+
+class Fate(StrEnum):
+    """What happens inside an attempt's call of `bank.pay`."""
+
+    ANSWER = auto()
+    OUTAGE = auto()
+    CRASH_BEFORE = auto()  # the payment leaves
+    CRASH_AFTER = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Lease:
+    """The fields that the learner's poll has returned."""
+
+    job_id: str
+    token: str
+    type: str
+    payload: str
+    attempt: int
+    lease_until: int
+
+
+class Crash(BaseException):
+    """Ends the `pay` of a worker that has crashed."""
+
+
+class TooManyCalls(BaseException):
+    """Ends a `pay` that keeps calling the bank. An `except Exception` in its loop doesn't catch this."""
+
+
+class Bank:
+    """The bank as one attempt sees it.
+
+    Args:
+        lease: the attempt's.
+        fate: what happens inside `pay`.
+        was_paid: whether the invoice was paid when the attempt began; None if the bank was down.
+        is_paid: whether it's paid by the time that this attempt's payment arrives.
+        keys: those that the bank knows by then.
+    """
+
+    def __init__(
+        self, lease: Lease, fate: Fate, *, was_paid: bool | None, is_paid: bool, keys: list[str]
+    ) -> None:
+        self._lease = lease
+        self._fate = fate
+        self._answer = was_paid
+        self._is_paid = is_paid
+        self._keys = keys
+        self._calls: list[tuple[str, object]] = []
+        self._has_refused = False
+        self._has_crashed = False
+
+    def has_paid(self, lease: Lease) -> bool:
+        """Return whether the lease's invoice is paid."""
+        self._note("has_paid", lease, self._answer)
+        if self._answer is None:
+            self._refuse()
+        return self._answer
+
+    def pay(self, lease: Lease, key: object = None) -> None:
+        """Pay the lease's invoice, unless an earlier payment had this key."""
+        text = _text_of(key)
+        self._note("pay", lease, text)
+        if self._fate is Fate.OUTAGE:
+            self._answer = None
+            self._refuse()
+        if self._fate is not Fate.ANSWER:
+            self._crash()
+        self._is_paid = self._is_paid or text not in self._keys
+        self._answer = self._is_paid
+
+    def _note(self, method: str, lease: Lease, value: object) -> None:
+        if self._has_crashed:
+            self._crash()
+        if lease is not self._lease:
+            raise TypeError(f"bank.{method} takes the lease first, not {lease!r}")
+        if len(self._calls) == MOST_CALLS:
+            _end_callers(TooManyCalls(f"It called the bank more than {MOST_CALLS} times in one attempt."))
+        self._calls.append((method, value))
+
+    def _refuse(self) -> NoReturn:
+        self._has_refused = True
+        raise ConnectionError("the bank is down")
+
+    def _crash(self) -> NoReturn:
+        self._has_crashed = True
+        _end_callers(Crash())
+
+
+class Payers:
+    """Runs the answer's `pay`. Each worker has its own copy of the file's variables, as on its own machine."""
+
+    def __init__(self, source: str, path: str) -> None:
+        self._code = compile(source, path, "exec", dont_inherit=True)
+        self._copies: dict[str, dict[str, Any]] = {}  # by the name of a worker's process
+        self._real_time = time.time
+        self._seconds_ahead = 0.0
+
+    def pay(self, process: str, fields: list[Any], fate: str, *known: Any) -> tuple[list[Any], bool, str]:
+        """Run one attempt. `known` has the `was_paid`, `is_paid` and `keys` of its `Bank`.
+
+        Return its calls to the bank, whether it failed because the bank was down, and the name of a collection
+        that `pay` uses, if any.
+        """
+        was_paid, is_paid, keys = known
+        lease = Lease(*fields)
+        bank = Bank(lease, Fate(fate), was_paid=was_paid, is_paid=is_paid, keys=keys)
+        # All attempts run within a second, in one process. A key must not be the same only because of that.
+        self._seconds_ahead = lease.lease_until / 1000
+        with replaced([(vars(time), "time", self._time), (vars(os), "getpid", lambda: hash(process) % 10**6)]):
+            names = self._names_in(process)
+            pay = names.get("pay", Bank.pay)
+            has_failed = _run(pay, bank, lease)
+
+        used = getattr(getattr(pay, "__code__", None), "co_names", ())
+        memory = next((name for name in used if isinstance(names.get(name), set | list | dict)), "")
+        return bank._calls, has_failed, memory  # noqa: SLF001
+
+    def keys_sent(self, attempts: list[list[Any]]) -> list[list[str | None]]:
+        """Run attempts at unpaid invoices, each given as process, lease and fate. Return each one's keys."""
+        keys = []
+        with redirect_stdout(StringIO()):  # the picture doesn't show these attempts
+            for process, fields, fate in attempts:
+                calls, _has_failed, _memory = self.pay(process, fields, fate, False, False, [])  # noqa: FBT003
+                keys.append([key for method, key in calls if method == "pay"])
+        return keys
+
+    def _time(self) -> float:
+        return self._real_time() + self._seconds_ahead
+
+    def _names_in(self, process: str) -> dict[str, Any]:
+        if process not in self._copies:
+            self._copies[process] = {
+                "__name__": "answer",
+                "__file__": self._code.co_filename,  # a browser's watchdog knows the answer's frames by this
+                "hash": lambda value: hash((process, value)),  # each Python has its own hashes of texts
+            }
+            with redirect_stdout(StringIO()):  # the file has printed that once already
+                exec(self._code, self._copies[process])  # noqa: S102
+        return self._copies[process]
+
+
+def _run(pay: Any, bank: Bank, lease: Lease) -> bool:
+    """Call `pay`, and return whether it raised because the bank was down."""
+    tracer = sys.gettrace()
+    try:
+        result = pay(bank, lease)
+    except Crash:
+        return False
+    except Exception as error:
+        if isinstance(error, _SLIPS) or not bank._has_refused:  # noqa: SLF001
+            raise
+        return True
+    finally:
+        REAL_SETTRACE(tracer)
+    if isinstance(result, CoroutineType | GeneratorType):
+        result.close()
+        raise TypeError("pay has to be a plain function, without async or yield")
+    return False
+
+
+def _end_callers(error: BaseException) -> NoReturn:
+    """Raise an error, and again at the caller's next line. So a bare `except` or a `finally` doesn't run."""
+
+    def on_event(_frame: FrameType, event: str, _value: object) -> Any:
+        if event == "line":
+            raise error
+        return on_event
+
+    frame: FrameType | None = sys._getframe()  # noqa: SLF001
+    while frame is not None and frame.f_code is not _run.__code__:
+        if frame.f_globals is not globals():
+            frame.f_trace = on_event
+        frame = frame.f_back
+    REAL_SETTRACE(lambda *_: None)  # a frame's own tracer runs only while there is a global one
+    raise error
+
+
+def _text_of(key: object) -> str | None:
+    if key is None:
+        return None
+    text = repr(key)
+    if len(text) <= LONGEST_KEY:
+        return text
+    return text[:LONGEST_KEY] + sha256(text.encode(errors="replace")).hexdigest()

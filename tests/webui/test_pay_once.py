@@ -1,0 +1,332 @@
+"""The step "Pay once": its scene on right and wrong handlers, its page, and the ways to it."""
+
+import json
+import re
+from textwrap import indent
+
+import pytest
+from click.testing import CliRunner
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.answer_session import Answer
+from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES
+from exercises.grader.progress import portable
+from exercises.grader.progress.progress_file import Progress
+from tests.exercises.own_queue_stages import after_task, with_a_deque
+from tests.patience import until
+from tests.webui.pages import words
+from tests.webui.test_workbench import EXERCISE, FILE, FINISHED, Tab, ending_of
+from webui import create_app
+from webui.cli import board_link, main
+from webui.workbench.pay_once import STUB, line_of_pay, pay_once
+from webui.workbench.paying import PayingWorld
+from webui.workbench.picture import picture_of
+from webui.workbench.scenes import PATIENT_POLICY, record_scene
+
+KEYED = "bank.pay(lease, key=lease.job_id)"
+MARK = "mark = Path(lease.job_id)\n"
+HAS_HELD = "ok: 0 paid twice, 0 unpaid. Four invoices took 7 attempts"
+
+
+def with_pay(body, queue=FINISHED):
+    imports = "import os, time, uuid\nfrom pathlib import Path\nSEEN = set()\n"
+    return f"{queue}\n{imports}def pay(bank, lease):\n{indent(body, '    ')}\n"
+
+
+def frames_of(source):
+    return record_scene(EXERCISE, Answer(source, FILE), pay_once, PayingWorld, PATIENT_POLICY)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        KEYED,
+        "bank.pay(lease, (lease.type, 'x' * 300, lease.job_id))",
+        f"if not bank.has_paid(lease):\n    {KEYED}",
+        f"while not bank.has_paid(lease):\n    {KEYED}",
+        f"{MARK}if not mark.exists():\n    {KEYED}\n    mark.touch()",
+        f"if lease.job_id not in SEEN:\n    {KEYED}\n    SEEN.add(lease.job_id)",
+        f"try:\n    {KEYED}\nexcept ConnectionError:\n    raise RuntimeError('later')",
+    ],
+)
+def test_a_key_for_each_payment_pays_each_invoice_once(body):
+    assert ending_of(frames_of(with_pay(body))).startswith(HAS_HELD)
+
+
+@pytest.mark.parametrize(
+    "queue",
+    [
+        after_task(3),
+        after_task(5),
+        with_a_deque(3),
+        *(path.read_text("utf-8") for path in EXERCISE.alternatives()),
+    ],
+    ids=lambda _: "",
+)
+def test_any_queue_that_has_passed_task_3_will_do(queue):
+    assert ending_of(frames_of(with_pay(KEYED, queue))).startswith(HAS_HELD)
+
+
+@pytest.mark.parametrize(
+    ("body", "said"),
+    [
+        ("bank.pay(lease)", "J1 is paid twice. B called bank.pay, and then A did."),
+        ("bank.pay(lease)\nbank.pay(lease)", "J1 is paid twice. Your pay called bank.pay twice"),
+        ("if not bank.has_paid(lease):\n    bank.pay(lease)", "J1 is paid twice. The bank told A “not paid”."),
+        (
+            "if lease.job_id not in SEEN:\n    SEEN.add(lease.job_id)\n    bank.pay(lease)",
+            "J1 is paid twice. Each worker has its own `SEEN`",
+        ),
+        ("bank.pay(lease, key=lease.token)", "J1 is paid twice. B sent the key 'T2', and A the key 'T1'."),
+        ("bank.pay(lease, key=lease.attempt)", "J1 is paid twice. B sent the key 2, and A the key 1."),
+        ("bank.pay(lease, key=uuid.uuid4())", "J1 is paid twice. B sent the key UUID"),
+        ("bank.pay(lease, key=hash(lease.job_id))", "J1 is paid twice. B sent the key"),
+        ("bank.pay(lease, key=(lease.job_id, os.getpid()))", "J1 is paid twice. B sent the key"),
+        ("bank.pay(lease, key=(lease.job_id, int(time.time())))", "J1 is paid twice. B sent the key"),
+        ("bank.pay(lease, key=lease.payload)", "J2 is unpaid. The bank knew the key '$40' from J1"),
+        ("pass", "J1 is unpaid. In attempt 2, your pay returned without calling bank.pay. So B completed"),
+        ("if lease.attempt == 1:\n    bank.pay(lease)", "J3 is unpaid. In attempt 2"),
+        (
+            f"if lease.job_id not in SEEN:\n    SEEN.add(lease.job_id)\n    {KEYED}",
+            "J3 is unpaid. In attempt 2",
+        ),
+        (
+            f"try:\n    {KEYED}\nexcept OSError:\n    pass",
+            "J3 is unpaid. The bank was down, but your pay raised no",
+        ),
+        (f"{MARK}if not mark.exists():\n    bank.pay(lease)\n    mark.touch()", "J4 is paid twice."),
+    ],
+)
+def test_a_tempting_cure_fails_and_the_caption_says_why(body, said):
+    assert ending_of(frames_of(with_pay(body))).startswith(f"dead: {said}")
+
+
+@pytest.mark.parametrize(
+    ("body", "said"),
+    [
+        (
+            f"{MARK}if not bank.has_paid(lease) and not mark.exists():\n    bank.pay(lease)\n    mark.touch()",
+            "J1 was sent with no key.",
+        ),
+        ("bank.pay(lease, key=lease.job_id[:2])", "J1 and J10 were both sent with the key 'J1'."),
+        ("bank.pay(lease, key=(lease.job_id, lease.attempt // 3))", "and later with the key ('J6', 1)."),
+        (f"if lease.attempt < 3:\n    {KEYED}", "didn't call bank.pay in attempt 6 of J6"),
+        (
+            f"{MARK}if mark.exists(): return\nmark.touch()\ntry: {KEYED}\nexcept: mark.unlink(); raise",
+            "didn't call bank.pay in attempt 2 of J5",
+        ),
+    ],
+    ids=["no key", "a short key", "a key that changes later", "gives up", "cleans up after a crash"],
+)
+def test_a_handler_that_only_happens_to_pass_is_not_praised(body, said):
+    ending = ending_of(frames_of(with_pay(body)))
+    assert ending.startswith("dead: That worked only by luck.")
+    assert said in ending
+
+
+def test_the_lines_after_a_crash_or_an_outage_do_not_run():
+    body = f"try:\n    {KEYED}\n    print('paid', lease.job_id)\nfinally:\n    print('left', lease.job_id)"
+    printed = frames_of(with_pay(body))[-1].printed.splitlines()
+    assert printed[-5:] == ["left J3", "paid J3", "left J3", "paid J4", "left J4"]
+
+
+@pytest.mark.parametrize(
+    ("body", "headline", "text"),
+    [
+        ("bank.pay(lease, key=lease.id)", "Your pay raised AttributeError.", "no attribute 'id'"),
+        ("bank.pay(lease.job_id)", "Your pay raised TypeError.", "takes the lease first, not 'J1'"),
+        ("raise ValueError('no')", "Your pay raised ValueError.", "no"),
+        ("yield", "Your pay raised TypeError.", "plain function"),
+        (f"try:\n    {KEYED}\nexcept BankDown:\n    pass", "Your pay raised NameError.", "BankDown"),
+        (
+            f"while True:\n    try:\n        return {KEYED}\n    except:\n        pass",
+            "Your pay was stopped.",
+            "12",
+        ),
+        ("while True: pass", "Your pay didn't return.", "was stopped"),
+    ],
+)
+def test_an_error_in_pay_is_shown_at_once(body, headline, text):
+    (frame,) = frames_of(with_pay(body))
+    assert frame.caption.headline == headline
+    assert text in frame.caption.text
+    assert frame.caption.line or body == "yield"
+
+
+def test_an_invoice_that_a_zombie_is_about_to_pay_is_not_called_lost():
+    frames = frames_of(with_pay("if lease.attempt == 1:\n    bank.pay(lease)"))
+    assert not any("J1" in frame.bank.lost for frame in frames)
+    assert picture_of(frames, -1)["bank"].lost == ["J3"]
+
+
+def test_a_wrong_pay_costs_no_points():
+    result = runner.run(EXERCISE, with_pay("SEEN.add(Path('x').read_text())\n1 / 0").encode(), FILE)
+    assert (result.points, result.possible) == (81, 81)
+
+
+@pytest.mark.parametrize(
+    ("source", "line"),
+    [
+        ("from payments import charge as pay", 1),
+        ("if True:\n    pay = print", 2),
+        ("def x(:\ndef pay(bank, lease): pass", 2),
+        ('"""\ndef pay(bank, lease):\n"""', 0),
+        ("def new_queue():\n    def pay(bank, lease): pass", 0),
+        ("def payment(:", 0),
+    ],
+)
+def test_only_a_pay_at_the_top_of_the_file_counts(source, line):
+    assert line_of_pay(source) == line
+
+
+def press(tab, button):
+    tab.wait_for(f">{button}<")
+    tab.post(re.search(r"press \d+", tab.html)[0])
+
+
+def play_to_the_end(tab):
+    for button in "Freeze A", "Wake A", "Add an invoice", "Stop the bank", "Crash A":
+        press(tab, button)
+    tab.wait_for("0 paid twice, 0 unpaid.")
+
+
+def has_paid_once(work):
+    return Progress.read(work).of(EXERCISE.id).has_paid_once
+
+
+def test_a_save_replays_the_presses_and_the_bank_shows_each_call(tmp_path):
+    tab = Tab(tmp_path, "/build?task=pay")
+    tab.save(after_task(3))
+    press(tab, "Freeze A")
+    press(tab, "Wake A")
+    tab.wait_for("J1 is paid twice.")
+
+    tab.save(with_pay("if not bank.has_paid(lease):\n    bank.pay(lease)", after_task(3)))
+    tab.wait_for("Replaying your presses")
+    tab.wait_for("asks about J1")
+    assert "pays J1" not in tab.html
+    tab.wait_for("That was out of date")
+    statement = words(tab.html).partition("What the bank saw")[2]
+    assert re.findall(r"“not paid”|paid again|paid", statement)[:4] == [
+        *["“not paid”"] * 2,
+        "paid",
+        "paid again",
+    ]
+
+    tab.save(with_pay("bank.pay(lease, key='<blink>')", after_task(3)))
+    tab.wait_for(">Add an invoice<")
+    assert "&lt;blink&gt;" in tab.html
+    assert "<blink>" not in tab.html
+    assert not has_paid_once(tmp_path)
+
+
+def test_the_step_is_remembered_and_leads_back_to_an_open_task(tmp_path):
+    tab = Tab(tmp_path, "/build?task=pay")
+    tab.save(with_pay(KEYED, after_task(3)))
+    play_to_the_end(tab)
+    tab.wait_for("Go on to task 4")
+    assert "Why it works" in tab.html
+    assert "You built a job queue" not in tab.html
+    assert "Last step: pay once, done" in tab.client.get("/build?task=4").text
+    assert re.search(r'class="item done" href="/build\?task=pay"', tab.client.get("/course").text)
+
+    tab.save(with_pay("pass", after_task(3)))
+    tab.wait_for("Last step: pay once, passed in an earlier version")
+    assert has_paid_once(tmp_path)
+
+
+def test_a_queue_that_fails_task_3_does_not_finish_the_step(tmp_path):
+    tab = Tab(tmp_path, "/build?task=pay")
+    tab.save(with_pay(KEYED, after_task(3).replace('f"T{self.hand_outs}"', "worker_id")))
+    play_to_the_end(tab)
+    tab.wait_for("This step needs tasks 1 to 3.")
+    assert "First, task 3 has to pass" in words(tab.html)
+    assert not has_paid_once(tmp_path)
+
+
+def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    tab = Tab(tmp_path, "/build?task=8")
+    tab.save(with_pay(KEYED))
+    tab.wait_for(">Last step<")
+    for lesson in "00", "01", "02", "03", "04", "05", "06":
+        tab.client.post("/progress/finished", data={"lesson": lesson})
+    course = tab.client.get("/course").text
+    assert "“Build a queue” is done" in course
+    assert "Last step: pay once →" in course
+    assert "pay once: jobkit build" in CliRunner().invoke(main, ["progress"]).output
+    assert "/build/moves?task=pay" in tab.client.get("/build").text
+
+    tab = Tab(tmp_path, "/build?task=pay")
+    play_to_the_end(tab)
+    tab.wait_for("You built a job queue")
+    assert "Your next path is Make my jobs safe" in words(tab.html)
+    assert "Next path: Make my jobs safe" in tab.client.get("/course").text
+    assert "pay once" not in CliRunner().invoke(main, ["progress"]).output
+    Tab(tmp_path, "/build?task=pay").wait_for("You built a job queue")  # with no press
+
+
+def test_the_terminal_ends_with_the_last_step_alone(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(board_link, "board_with", lambda *_: "http://127.0.0.1:8000")
+    Tab(tmp_path).save(FINISHED)
+    said = CliRunner().invoke(main, ["check", "ex18"]).output
+    assert "81 of 81 points" in said
+    assert said.endswith("\nLast step, pay once: http://127.0.0.1:8000/build?task=pay\n")
+    assert not re.search("jobkit|Task 1:|ex17", said)
+
+
+def test_a_board_that_runs_no_answers_leads_to_lesson_08b():
+    client = create_app().test_client()
+    assert "Open lesson 08b" in client.get("/build?task=pay").text
+    assert re.search(r'href="/lessons/08b\w+">\s*(<.*\s*)*Last step: pay once', client.get("/course").text)
+
+
+def test_the_step_is_an_optional_field_that_moves_with_the_progress(tmp_path):
+    progress = Progress.read(tmp_path / "old")
+    progress.of(EXERCISE.id).has_paid_once = True
+    portable.export(progress, tmp_path / "exported.json")
+    saved = progress.packed()
+    del saved["exercises"][EXERCISE.id]["has_paid_once"]
+    (tmp_path / "earlier.json").write_text(json.dumps(saved), encoding="utf-8")
+
+    earlier = Progress.read_file(tmp_path / "earlier.json")
+    assert (earlier.ignored, earlier.of(EXERCISE.id).has_paid_once) == ([], False)
+    portable.take_in(earlier, tmp_path / "exported.json")
+    assert earlier.of(EXERCISE.id).has_paid_once
+
+
+@pytest.mark.parametrize(("encoding", "newline"), [("utf-8", "\n"), ("utf-8-sig", "\r\n"), ("utf-16", "\r\n")])
+def test_one_press_adds_the_stub_once_and_in_the_files_format(tmp_path, encoding, newline):
+    tab = Tab(tmp_path, "/build?task=pay")
+    source = f"{after_task(3)}NAME = 'Zoë'"
+    tab.save("")
+    tab.file.write_text(source, encoding=encoding, newline=newline)
+    tab.wait_for("Add it to my file")
+    for _ in range(2):
+        assert "Add it to my file" not in tab.post("add-pay")
+        assert tab.file.read_bytes() == f"{source}\n\n\n{STUB}".replace("\n", newline).encode(encoding)
+
+
+def test_a_stub_that_cannot_be_added_leaves_the_file_and_says_why(tmp_path):
+    tab = Tab(tmp_path, "/build?task=pay")
+    source = "#" * LARGEST_ANSWER_BYTES
+    tab.save(source)
+    tab.post("add-pay")
+    assert "Your file is unchanged. This text is larger" in tab.post()
+    assert tab.file.read_text(encoding="utf-8") == source
+
+
+def test_a_notebooks_page_shows_the_stub_to_copy_into_the_cell(tmp_path):
+    tab = Tab(tmp_path, "/build?task=pay&bare=1")
+    tab.save(after_task(3))
+    until(lambda: "Copy it to the end of your answer's cell" in tab.post())
+    assert "add-pay" not in tab.html
+
+
+def test_the_zombies_caption_links_to_the_step(tmp_path):
+    tab = Tab(tmp_path, "/build?task=3")
+    tab.save(after_task(3))
+    press(tab, "Freeze A")
+    press(tab, "Wake A")
+    tab.wait_for('<a href="/build?task=pay">Cure that')

@@ -1,0 +1,221 @@
+"""The scene of the last step, "Pay once": four invoices for the same amount, and what each one meets."""
+
+import ast
+import re
+from collections.abc import Callable
+from typing import NamedTuple
+
+from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
+from exercises.playback.payers import Fate
+from jobqueue import JobStatus
+from webui.front.workers import PAYS_AFTER, TICK, WORK
+from webui.workbench.answer_calls import CallError
+from webui.workbench.paying import AMOUNT, PayingWorld, key_words
+from webui.workbench.scenes import NEVER, STUCK_AFTER, give_a_an_invoice, unfinished, wait_for_rival
+from webui.workbench.world import Caption
+
+STUB = '''def pay(bank, lease):
+    """Pay the lease's invoice."""
+    bank.pay(lease)
+'''
+HINTS = (
+    "A worker can freeze between any two lines, and knows nothing of the others. Who sees both payments?",
+    "The bank does, but it needs a key to recognise the second one: `bank.pay(lease, key=...)`.",
+    "Try `print(lease)`. Which field is the same in A's lease and in B's, and differs for the next invoice?",
+)
+CURES = {
+    "A crash": "leases",
+    "A zombie": "tokens",
+    "An outage": "backoff",
+    "A broken job": "dead letters",
+    "An urgent job": "priorities",
+    "A race": "a lock",
+    "Paid twice": "an idempotency key",
+}
+"""What the last screen lists."""
+_A_DAY = 86_400_000
+
+
+def line_of_pay(source: str) -> int:
+    r"""Return the number of the last line of what defines `pay`; 0 if nothing does.
+
+    >>> line_of_pay("def pay(bank, lease):\n    pass"), line_of_pay("class Queue:\n    def pay(self): ...")
+    (2, 0)
+    """
+    try:
+        waiting: list[ast.AST] = [parse(source)]
+    except UNREADABLE:
+        lines = enumerate(lines_of(source), start=1)
+        return next((number for number, line in lines if re.match(r"(async +)?(def +)?pay\b", line)), 0)
+    while waiting:
+        match node := waiting.pop():
+            case (
+                ast.FunctionDef(name="pay")
+                | ast.AsyncFunctionDef(name="pay")
+                | ast.Name(id="pay", ctx=ast.Store())
+                | ast.alias(name="pay", asname=None)
+                | ast.alias(asname="pay")
+            ):
+                return node.end_lineno or node.lineno
+            case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.ClassDef():
+                continue
+        waiting += ast.iter_child_nodes(node)
+    return 0
+
+
+def with_stub(text: str) -> str:
+    """Return an answer's text with the stub of `pay` at its end, unless it has a `pay`."""
+    if line_of_pay(text):
+        return text
+    newlines = len(text) - len(text.rstrip("\n"))
+    return text + "\n" * (3 - newlines) + STUB
+
+
+def _zombie(world: PayingWorld) -> str:
+    invoice, worker = give_a_an_invoice(world, AMOUNT)
+    world.run(PAYS_AFTER - 2 * TICK)
+    world.wait_for("Freeze A", f"A has invoice {invoice}, for {AMOUNT}.", "What if it freezes just as it pays?")
+
+    worker.freeze()
+    world.say("A is frozen, and hasn't paid yet.", "Watch its lease run out.")
+    rival = wait_for_rival(world, invoice)
+    world.say(f"Your poll gave {invoice} to {rival.name}.", "It runs the same code as A.")
+    world.run(PAYS_AFTER)
+    has_paid = "has paid" if invoice in world.bank.payments else "is nearly done with"
+    world.wait_for("Wake A", f"{rival.name} {has_paid} {invoice}.", "A knows nothing of that.")
+
+    worker.state = "awake"
+    world.say("A carries on where it froze.")
+    return invoice
+
+
+def _same_amount(world: PayingWorld) -> str:
+    world.wait_for(
+        "Add an invoice", "The zombie's invoice is paid once.", f"What if another customer owes {AMOUNT}?"
+    )
+    world.say(f"Another invoice for {AMOUNT}.", "This time, no worker fails.")
+    world.workers["A"].polls_at = 0
+    invoice, _ = give_a_an_invoice(world, AMOUNT)
+    return invoice
+
+
+def _outage(world: PayingWorld) -> str:
+    invoice, worker = give_a_an_invoice(world, AMOUNT)
+    world.wait_for("Stop the bank", f"That one is paid too. Now A has {invoice}.", "What if the bank is down?")
+
+    world.bank.switch(is_up=False)
+    world.say("The bank is down.", "Its calls raise ConnectionError.")
+    for other in world.workers.values():
+        if other is not worker:  # the retry has to meet the variables that the failed attempt has left
+            other.polls_at = NEVER
+    world.run(1400)
+    world.bank.switch(is_up=True)
+    world.say("The bank is up again.")
+    return invoice
+
+
+def _crash(world: PayingWorld) -> str:
+    world.say("The outage lost no payment.", "Here comes the last invoice.")
+    for other in world.workers.values():
+        other.polls_at = 0
+    invoice, worker = give_a_an_invoice(world, AMOUNT)
+    world.run(PAYS_AFTER - TICK)
+    world.wait_for(
+        "Crash A", f"A has invoice {invoice}.", "What if it pays, and crashes before bank.pay returns?"
+    )
+
+    world.workers[worker.name].crashes_after_paying = True
+    world.run(TICK)
+    did = "has paid, and crashed" if invoice in world.bank.payments else "has crashed"
+    world.say(f"A {did}.", "The queue has no report. Watch the lease run out.")
+    world.say(f"Your poll gave {invoice} to {wait_for_rival(world, invoice).name}.")
+    return invoice
+
+
+PARTS: dict[str, Callable[[PayingWorld], str]] = {
+    "A zombie's invoice is paid once.": _zombie,
+    "So is another one for the same amount.": _same_amount,
+    "An outage loses no payment.": _outage,
+    "A crash after the payment doesn't repeat it.": _crash,
+}
+"""What each part promises, and the function that plays it up to its last attempt and returns its invoice."""
+
+
+def pay_once(world: PayingWorld) -> Caption:
+    """Play the parts, up to the first one that pays twice or not at all."""
+    try:
+        for part in PARTS.values():
+            if problem := _end_invoice(world, part(world)):
+                return problem
+            world.held += 1
+        luck = _luck(world)
+    except CallError:
+        world.frames.clear()  # nobody should have to press and wait to see a typo
+        raise
+    if luck:
+        return Caption("That worked only by luck.", luck, "dead")
+    ran = f"Four invoices took {len(world.queue.hand_outs)} attempts, and the bank paid each one once."
+    return Caption("0 paid twice, 0 unpaid.", ran, "ok")
+
+
+def _end_invoice(world: PayingWorld, invoice: str) -> Caption | None:
+    """Run until the invoice has succeeded, and no worker has it. Return what is wrong with it, if anything."""
+
+    def has_ended() -> bool:
+        is_held = any(worker.lease for worker in world.workers.values())
+        return world.status(invoice) is JobStatus.SUCCEEDED and not is_held
+
+    if not world.run(STUCK_AFTER + WORK["invoice"], until=has_ended):
+        return unfinished(world, invoice)
+    return world.harm(invoice)
+
+
+class _Attempt(NamedTuple):
+    job_id: str
+    number: int
+    fate: Fate
+
+
+# What the picture has no time for: a crash before the payment, a long outage, and ids that look alike.
+_FURTHER_ATTEMPTS = [
+    _Attempt("J5", 1, Fate.CRASH_BEFORE),
+    _Attempt("J5", 2, Fate.ANSWER),
+    *(_Attempt("J6", number, Fate.OUTAGE) for number in range(1, 6)),
+    _Attempt("J6", 6, Fate.ANSWER),
+    *(_Attempt(f"J{number}", 1, Fate.ANSWER) for number in (10, 11, 12, 21, 100, 101, 110, 1000, 1010, 1100)),
+]
+
+
+def _luck(world: PayingWorld) -> str:
+    """Say why the keys aren't the same in each attempt and different for each payment; empty if they are."""
+    sent = [(entry.lease.job_id, entry.key) for entry in world.bank.entries if entry.method == "pay"]
+    if problem := _fault_in(sent):
+        return problem
+
+    attempts = []
+    for index, (job_id, number, fate) in enumerate(_FURTHER_ATTEMPTS, start=1):
+        lease = [job_id, f"{job_id}:{number}", "invoice", AMOUNT, number, index * _A_DAY]
+        attempts.append(["crashing" if fate is Fate.CRASH_BEFORE else "ABC"[index % 3], lease, fate])
+    for attempt, keys in zip(_FURTHER_ATTEMPTS, world.queue.keys_sent(attempts), strict=True):
+        if not keys and attempt.fate is Fate.ANSWER:
+            which = f"attempt {attempt.number} of {attempt.job_id}"
+            return (
+                f"In a further test, your pay didn't call bank.pay in {which}, though no attempt had paid it."
+            )
+        sent += [(attempt.job_id, key) for key in keys]
+    problem = _fault_in(sent)
+    return problem and f"In a further test: {problem}"
+
+
+def _fault_in(sent: list[tuple[str, str | None]]) -> str:
+    """Say what is wrong with these invoices' keys; empty if nothing is."""
+    keys: dict[str, str] = {}
+    owners: dict[str, str] = {}
+    for job_id, key in sent:
+        if key is None:
+            return f"{job_id} was sent with no key. A worker that freezes at another line can pay it twice."
+        if keys.setdefault(job_id, key) != key:
+            return f"{job_id} was sent with {key_words(keys[job_id])}, and later with {key_words(key)}."
+        if owners.setdefault(key, job_id) != job_id:
+            return f"{owners[key]} and {job_id} were both sent with {key_words(key)}."
+    return ""

@@ -1,0 +1,202 @@
+"""A world whose workers pay with the learner's `pay`, to a bank that goes by the key alone.
+
+`exercises/playback/payers.py` runs that function, and explains why it runs only when its payment is due.
+"""
+
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import Literal, NamedTuple, cast
+
+from exercises.playback.payers import Fate
+from jobqueue import JobStatus, Lease, ManualClock
+from jobqueue.display.markup import excerpt
+from webui.front.bank import Bank, BankDownError, Payment
+from webui.front.workers import FAILS_AFTER, PAYS_AFTER, Worker
+from webui.workbench.answer_calls import AnswerCalls
+from webui.workbench.world import Caption, World
+
+AMOUNT = "$40"  # of every invoice
+LONGEST_KEY = 40  # characters, in a caption
+
+
+class Entry(NamedTuple):
+    """A line of "What the bank saw". The result "paid" or "not paid" of `has_paid` is the bank's answer."""
+
+    at: int
+    lease: Lease
+    method: Literal["has_paid", "pay"]
+    key: str | None
+    result: Literal["paid", "not paid", "again", "ignored", "down"]
+
+
+def key_words(key: str | None) -> str:
+    """Return a key as a caption names it."""
+    return "no key" if key is None else f"the key {excerpt(key, LONGEST_KEY)}"
+
+
+class KeyedBank(Bank):
+    """A bank that goes by the key alone, so one invoice's key can swallow another's payment."""
+
+    def __init__(self) -> None:
+        super().__init__(on_repeat=lambda _earlier, _again: None)
+        self.keys: dict[str, Payment] = {}  # each with its first payment
+        self.entries: list[Entry] = []
+        self.unpaid: list[str] = []  # the ids of all invoices without a payment
+        self.lost: list[str] = []  # those that have succeeded, and that no worker is about to pay
+
+    def receive(self, lease: Lease, key: str | None, now: int) -> None:
+        """Pay, unless any earlier payment had this key."""
+        earlier = self.payments.get(lease.job_id)
+        if key in self.keys:
+            payment = Payment(lease, key, "ignored")
+        else:
+            payment = Payment(lease, key, "again" if earlier else "paid")
+            self.payments[lease.job_id] = payment
+            if key is not None:
+                self.keys[key] = payment
+        if payment.verdict == "again":
+            self.paid_twice += 1
+        self.write_in_ledger(payment, earlier)
+        self.entries.append(Entry(now, lease, "pay", key, payment.verdict))
+
+    def miss(self, lease: Lease, method: Literal["has_paid", "pay"], key: str | None, now: int) -> None:
+        """Count a call that came while the bank was down."""
+        with suppress(BankDownError):
+            self.connect(lease.job_id)
+        self.entries.append(Entry(now, lease, method, key, "down"))
+
+    def entries_of(self, job_id: str, *results: str) -> list[Entry]:
+        """Return an invoice's calls of `pay` that had one of these results."""
+        own = [entry for entry in self.entries if entry.lease.job_id == job_id]
+        return [entry for entry in own if entry.method == "pay" and entry.result in results]
+
+
+class _Begun(NamedTuple):
+    at: int
+    was_paid: bool | None  # None if the bank was down
+
+
+@dataclass
+class PayingWorker(Worker):
+    """Begins the learner's `pay` early in a job. Until its payment arrives, it's inside `bank.pay`."""
+
+    bank: KeyedBank
+    begun: _Begun | None = None  # while it's inside `pay`
+    crashes: int = 0
+    crashes_after_paying: bool = False
+    memory: str = ""  # the name of a collection that its `pay` uses
+
+    def handle(self, lease: Lease) -> None:
+        """Do the job itself."""
+        if lease.type != "invoice":
+            super().handle(lease)
+            return
+        if self.worked == FAILS_AFTER:
+            was_paid = lease.job_id in self.bank.payments if self.bank.is_up else None
+            self.begun = _Begun(self.clock.now(), was_paid)
+
+        if not self.bank.is_up and self.worked in {FAILS_AFTER, PAYS_AFTER}:
+            self._finish_pay(Fate.OUTAGE)
+        elif self.worked == PAYS_AFTER and self.crashes_after_paying:
+            self.crashes_after_paying = False
+            self._finish_pay(Fate.CRASH_AFTER)
+            self.crash()
+        elif self.worked == PAYS_AFTER:
+            self._finish_pay(Fate.ANSWER)
+
+    def crash(self) -> None:
+        """Crash, perhaps inside `bank.pay`, and lose the file's variables."""
+        self._finish_pay(Fate.CRASH_BEFORE)
+        super().crash()
+        self.crashes += 1
+
+    def _finish_pay(self, fate: Fate) -> None:
+        """Run the `pay` that has begun, if any, and take its calls to the bank."""
+        begun, lease = self.begun, self.lease
+        self.begun = None
+        if begun is None or lease is None:
+            return
+        known = (begun.was_paid, lease.job_id in self.bank.payments, list(self.bank.keys))
+        process = f"{self.name} {self.crashes}"
+        calls, has_failed, self.memory = cast("AnswerCalls", self.queue).pay(process, lease, fate, *known)
+
+        at = begun.at
+        for method, value in calls:
+            if method == "has_paid" and value is None:
+                self.bank.miss(lease, method, None, at)
+            elif method == "has_paid":
+                self.bank.entries.append(Entry(at, lease, method, None, "paid" if value else "not paid"))
+            elif fate is Fate.OUTAGE:
+                at = self.clock.now()
+                self.bank.miss(lease, method, value, at)
+            elif fate is not Fate.CRASH_BEFORE:
+                at = self.clock.now()
+                self.bank.receive(lease, value, at)
+        if has_failed:
+            raise BankDownError("the bank is down")
+
+
+class PayingWorld(World):
+    """The learner's queue and the learner's `pay`."""
+
+    bank: KeyedBank
+    workers: dict[str, PayingWorker]  # type: ignore[assignment]
+
+    def __init__(self, queue: AnswerCalls, clock: ManualClock) -> None:
+        queue.load_pay()
+        super().__init__(queue, clock, KeyedBank(), PayingWorker)
+        self.held = 0  # how many of a scene's parts have ended well
+
+    def look(self) -> None:
+        """Ask the learner's view about each job that can still change, and list the unpaid invoices."""
+        in_hand = {worker.lease.job_id for worker in self.workers.values() if worker.lease}
+        for job_id in self.queue.jobs:
+            has_ended = job_id in self.views and self.status(job_id) is JobStatus.SUCCEEDED
+            if job_id in in_hand or not has_ended:
+                self.views[job_id] = self.queue.view(job_id)
+
+        invoices = [job.id for job in self.views.values() if job.type == "invoice"]
+        self.bank.unpaid = [job_id for job_id in invoices if job_id not in self.bank.payments]
+        ended = [job_id for job_id in self.bank.unpaid if self.status(job_id) is JobStatus.SUCCEEDED]
+        self.bank.lost = [job_id for job_id in ended if job_id not in in_hand]
+
+    def add_frame(self, button: str = "") -> None:
+        """Record how things stand."""
+        super().add_frame(button)
+        self.frames[-1] = replace(self.frames[-1], held=self.held)
+
+    def harm(self, job_id: str) -> Caption | None:
+        """Say why an invoice is paid twice or lost, if it is."""
+        paid = self.bank.entries_of(job_id, "paid", "again")
+        if paid[1:]:
+            return Caption(f"{job_id} is paid twice.", self._why_twice(paid[0], paid[1]), "dead")
+        if job_id in self.bank.lost:
+            return Caption(f"{job_id} is unpaid.", self._why_lost(job_id), "dead")
+        return None
+
+    def _why_twice(self, first: Entry, second: Entry) -> str:
+        earlier, later = first.lease.worker_id, second.lease.worker_id
+        if first.lease == second.lease:
+            return "Your pay called bank.pay twice in one attempt."
+        if first.key is not None or second.key is not None:
+            sent = f"{earlier} sent {key_words(first.key)}, and {later} {key_words(second.key)}."
+            return f"{sent} To the bank, those are two payments."
+        if any(entry.lease == second.lease and entry.result == "not paid" for entry in self.bank.entries):
+            return f"The bank told {later} “not paid”. That was out of date when {later}'s payment arrived."
+        if (memory := self.workers[later].memory) and earlier != later:
+            return f"Each worker has its own `{memory}`, so {later} knew nothing of {earlier}'s payment."
+        return f"{earlier} called bank.pay, and then {later} did. The bank paid both times."
+
+    def _why_lost(self, job_id: str) -> str:
+        if ignored := self.bank.entries_of(job_id, "ignored"):
+            key = ignored[-1].key
+            first_use = self.bank.keys[str(key)].lease.job_id
+            return f"The bank knew {key_words(key)} from {first_use}, so it ignored this payment."
+        completed = [out.lease for out in self.queue.hand_outs_of(job_id) if out.accepted == "complete"]
+        if not completed:
+            return "Your view says SUCCEEDED, but nobody has completed the job."
+        lease = completed[-1]
+        so = f"So {lease.worker_id} completed the job."
+        if any(entry.lease == lease and entry.result == "down" for entry in self.bank.entries):
+            return f"The bank was down, but your pay raised no error. {so}"
+        return f"In attempt {lease.attempt}, your pay returned without calling bank.pay. {so}"
