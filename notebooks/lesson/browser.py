@@ -105,6 +105,8 @@ def below_report(exercise: Exercise, answer: Path) -> Shown:
     if exercise.id == OWN_QUEUE_ID and Progress.read(folder()).current_task(exercise) == last_task:
         note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file into its folder `answers`."
         html = card([rich(note), " ", site_link("get", "Get the kit")]) + html
+        lesson = tag("a", "lesson 08b", href=f"{IDEAS['08b'].lesson}.ipynb")
+        html += tag("p", raw=f"A zombie's invoice is still paid twice. For the cure, go on to {lesson}.")
     return Shown(html, words)
 
 
