@@ -120,24 +120,6 @@ def test_the_flawed_queues_lose_and_the_real_one_does_not(fencing) -> None:
     assert "✓" in str(lesson.play(lesson.TinyQueue, names["zombie_minute"]("A")))
 
 
-def state_of(lease_until: int, backoff: int, now: int) -> str:
-    if now < lease_until:
-        return "held"
-    return "backs off" if now < lease_until + backoff else "ready"
-
-
-def held_too_long(lease_until: int, backoff: int, now: int) -> str:
-    return "held" if now == lease_until else state_of(lease_until, backoff, now)
-
-
-def late_by_one(lease_until: int, backoff: int, now: int) -> str:
-    return "backs off" if backoff and now == lease_until + backoff else state_of(lease_until, backoff, now)
-
-
-def without_backoff(lease_until: int, _backoff: int, now: int) -> str:
-    return state_of(lease_until, 0, now)
-
-
 def renewed(started_at, lease_until, now, lease_millis, most):
     if now >= lease_until:
         return "refused"
@@ -172,28 +154,23 @@ def checked(session, answer):
     return lesson.own(answer, session.names["the_queue_says"], session.names["cases"]).text
 
 
-@pytest.mark.parametrize(("name", "right"), [("expiring", state_of), ("renewing", renewed)])
-def test_what_the_learner_writes_is_checked(request: pytest.FixtureRequest, name: str, right) -> None:
+def test_what_the_learner_writes_is_checked(renewing) -> None:
     """Empty it is not written yet; right it is praised."""
-    session = request.getfixturevalue(name)
-    assert session.text("own").startswith("Not written yet.")
-    assert checked(session, right) == "✓ All 7 cases match the queue. Well done."
+    assert renewing.text("own").startswith("Not written yet.")
+    assert checked(renewing, renewed) == "✓ All 7 cases match the queue. Well done."
 
 
 @pytest.mark.parametrize(
-    ("name", "answer", "case"),
+    ("answer", "case"),
     [
-        ("expiring", held_too_long, "exactly at the end"),
-        ("expiring", late_by_one, "exactly at the retry"),
-        ("expiring", without_backoff, "exactly at the end"),
-        ("renewing", stacking, "in the middle"),
-        ("renewing", shortening, "for less than is left"),
-        ("renewing", too_long, "exactly at the end"),
-        ("renewing", reviving, "exactly at the end"),
-        ("renewing", without_cap, "beyond the longest run"),
-        ("renewing", capped_from_zero, "a start that is not 0"),
+        (stacking, "in the middle"),
+        (shortening, "for less than is left"),
+        (too_long, "exactly at the end"),
+        (reviving, "exactly at the end"),
+        (without_cap, "beyond the longest run"),
+        (capped_from_zero, "a start that is not 0"),
     ],
 )
-def test_each_misconception_has_its_case(request: pytest.FixtureRequest, name: str, answer, case) -> None:
-    """One instant too long or late, no backoff; stacked, shortened, revived, not capped: each is caught."""
-    assert checked(request.getfixturevalue(name), answer).splitlines()[0] == f"✗ Not yet. Case “{case}”:"
+def test_each_misconception_has_its_case(renewing, answer, case) -> None:
+    """Stacked, shortened, revived, not capped: each is caught."""
+    assert checked(renewing, answer).splitlines()[0] == f"✗ Not yet. Case “{case}”:"

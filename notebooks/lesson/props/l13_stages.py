@@ -22,11 +22,12 @@ class Estimate:
     lesson: str  # the one that teaches it
     also: Sequence[tuple[float, str]] = ()  # other right values, each with a remark
     slips: Sequence[tuple[float, str]] = ()  # likely mistakes, each with a remark
+    least: float = 0  # where the question sets a limit, a near miss below it is wrong
 
     def accepts(self, given: float) -> bool:
         """Return whether a number is near the answer, or near another right value."""
         right_values = [self.answer, *(value for value, _remark in self.also)]
-        return any(_is_near(given, value) for value in right_values)
+        return given >= self.least and any(_is_near(given, value) for value in right_values)
 
     def feedback(self, given: float) -> str:
         """Say whether a number is right, name the likely slip if it isn't, and show how to work it out."""
