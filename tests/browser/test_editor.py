@@ -375,7 +375,7 @@ def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answe
         jupyter.close()
 
 
-def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_reaches_the_last_screen(tab, board, answer):
+def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_breaks_it_in_free_play(tab, board, answer):
     answer.write_text(after_task(8), encoding="utf-8")
     tab.goto(with_key(f"{board}build?task=pay"))
     type_at_the_end(tab, "MINE = True")
@@ -396,6 +396,16 @@ def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_reaches_the_last_scr
         tab.get_by_role("button", name=button).click()
     expect(tab.locator(".won")).to_be_in_viewport(ratio=1)
     check_access(tab, ALL_LOOKS)
+
+    tab.set_viewport_size(LAPTOP)
+    tab.get_by_role("link", name="Now try to break it").click()
+    tab.locator("#worker-A[data-state=working] #freeze-A").click()
+    tab.locator("#freeze-A.nudge").click()
+    expect(tab.locator("#card-zombie")).to_have_class("ok")
+    tab.get_by_role("button", name="Pause").click()
+    check_access(tab, [*ALL_LOOKS, ("light", 800)])
+    answer.write_text(answer.read_text(encoding="utf-8").replace(", key=lease.job_id", ""), encoding="utf-8")
+    expect(tab.locator("#card-twice")).to_have_class("ok")
 
 
 def test_pay_is_not_added_while_a_draft_cannot_be_saved(tab, board, answer):

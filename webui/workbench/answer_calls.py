@@ -13,7 +13,7 @@ from exercises.grader.judging.answer_session import AnswerSession
 from exercises.grader.judging.records import SourceLine
 from exercises.grader.judging.replies import problem_of, source_line
 from exercises.grader.judging.syntax import lines_of
-from exercises.grader.process.answer_process import Stopped
+from exercises.grader.process.answer_process import Serve, Stopped
 from exercises.grader.wire import Record, unpack
 from exercises.playback.interfaces import INTERFACES
 from exercises.playback.payers import Fate
@@ -73,11 +73,11 @@ class AnswerCalls:
     """The learner's queue, with the methods that a worker calls. Each method can raise `CallError`."""
 
     def __init__(self, session: AnswerSession, clock: ManualClock, policy: RetryPolicy) -> None:
-        self._session = session
+        self.session = session  # free play replaces it for each request
         self._clock = clock
         self._lines = lines_of(session.answer.source)
         self._remote = RemoteQueue(
-            session.ask, clock, session.answer.source, INTERFACE, INTERFACE.policy_args(policy)
+            self._ask, clock, session.answer.source, INTERFACE, INTERFACE.policy_args(policy)
         )
         self.is_running = True  # until a call is stopped, which ends the process
         self.jobs: dict[str, NewJob] = {}  # by id, as submitted
@@ -169,7 +169,7 @@ class AnswerCalls:
 
     def load_pay(self) -> None:
         """Prepare the answer's process for `pay` and `keys_sent`."""
-        answer = self._session.answer
+        answer = self.session.answer
         self._remote.add("payers", "exercises.playback.payers.Payers", answer.source, str(answer.path))
 
     def pay(self, process: str, lease: Lease, fate: Fate, *known: object) -> Any:
@@ -185,6 +185,9 @@ class AnswerCalls:
     def hand_outs_of(self, job_id: str) -> list[HandOut]:
         """Return a job's hand-outs, oldest first."""
         return [hand_out for hand_out in self.hand_outs if hand_out.lease.job_id == job_id]
+
+    def _ask(self, command: dict[str, Any], serve: Serve | None = None) -> dict[str, Any]:
+        return self.session.ask(command, serve)
 
     def _hand_out(self, token: str) -> HandOut:
         return next(hand_out for hand_out in self.hand_outs if hand_out.lease.token == token)
@@ -213,7 +216,7 @@ class AnswerCalls:
         except Stopped as stopped:
             self.is_running = False
             self.calls.append(Call(method, "stopped", "dead"))
-            line = self._session.line_of(stopped)
+            line = self.session.line_of(stopped)
             raise CallError(f"Your {method} didn't return.", stopped.reason, line) from None
         if reply["kind"] == "value":
             return unpack(reply["value"])

@@ -183,7 +183,9 @@ class PayingWorld(World):
             return f"{sent} To the bank, those are two payments."
         if any(entry.lease == second.lease and entry.result == "not paid" for entry in self.bank.entries):
             return f"The bank told {later} “not paid”. That was out of date when {later}'s payment arrived."
-        if (memory := self.workers[later].memory) and earlier != later:
+        if earlier == later:
+            return f"{later} called bank.pay in two attempts. The bank paid both times."
+        if memory := self.workers[later].memory:
             return f"Each worker has its own `{memory}`, so {later} knew nothing of {earlier}'s payment."
         return f"{earlier} called bank.pay, and then {later} did. The bank paid both times."
 

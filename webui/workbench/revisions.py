@@ -24,6 +24,7 @@ from webui.workbench.world import Caption, Frame
 T = TypeVar("T")
 
 _NO_TEXT = "Python can't read the file as text."
+UNREADABLE_FRAME = Frame(Caption("Your queue can't start.", _NO_TEXT, "dead"))
 
 
 class Revision:
@@ -37,9 +38,9 @@ class Revision:
         self.is_outdated = False
         self.verdicts: dict[str, Verdict] = {}  # of the checks so far, by name
         self._exercise = exercise
-        self._answer = _answer_of(text, file, helpers, in_cell=in_cell)
-        self.types = given_types(self._answer.source if self._answer else "", exercise.text("starter.py"))
-        self.pay_line = line_of_pay(self._answer.source) if self._answer else 0
+        self.answer = _answer_of(text, file, helpers, in_cell=in_cell)
+        self.types = given_types(self.answer.source if self.answer else "", exercise.text("starter.py"))
+        self.pay_line = line_of_pay(self.answer.source) if self.answer else 0
         self._runs: dict[str, Future[Any]] = {}  # of scenes and trials, each begun when a page first asks
         self._lock = threading.Lock()  # two tabs can ask for one scene
         self._check = _in_background(
@@ -52,28 +53,28 @@ class Revision:
 
     def frames(self, task: int) -> list[Frame] | None:
         """Return the frames of a task's scene; None while they're being recorded."""
-        if self._answer is None:
-            return [Frame(Caption("Your queue can't start.", _NO_TEXT, "dead"))]
-        return self._once(f"scene {task}", partial(self._record, self._answer, task))
+        if self.answer is None:
+            return [UNREADABLE_FRAME]
+        return self._once(f"scene {task}", partial(self._record, self.answer, task))
 
     def pay_frames(self) -> list[Frame] | None:
         """Return the frames of "Pay once"; None while they're being recorded."""
-        if self._answer is None:
-            return [Frame(Caption("Your queue can't start.", _NO_TEXT, "dead"))]
-        scene = partial(record_scene, self._exercise, self._answer, pay_once, PayingWorld, PATIENT_POLICY)
+        if self.answer is None:
+            return [UNREADABLE_FRAME]
+        scene = partial(record_scene, self._exercise, self.answer, pay_once, PayingWorld, PATIENT_POLICY)
         return self._once("pay", scene)
 
     def example_output(self, task: int) -> Output | None:
         """Return what a task's example prints; None while it runs."""
-        if self._answer is None:
+        if self.answer is None:
             return Output(problem=_NO_TEXT)
-        return self._once(f"example {task}", partial(run_example, self._exercise, self._answer, task))
+        return self._once(f"example {task}", partial(run_example, self._exercise, self.answer, task))
 
     def main_output(self) -> Output | None:
         """Return what the file's own main block prints; None while it runs."""
-        if self._answer is None:
+        if self.answer is None:
             return Output()
-        return self._once("main", partial(run_main, self._exercise, self._answer))
+        return self._once("main", partial(run_main, self._exercise, self.answer))
 
     def _once(self, name: str, compute: Callable[[], T]) -> T | None:
         """Begin to compute something unless that has begun, and return its result if it's there."""

@@ -1,10 +1,13 @@
 """The page's routes: a GET shows a task, and a POST returns its next frame and its checks.
 
 As on the front page, everything is one form, and htmx posts a tick five times a second. The form says which
-frame of which revision it shows, so each tab plays by itself. Only a POST runs the learner's code.
+frame of which revision it shows, so each tab plays by itself. In free play, it names one of the
+board's `Plays` instead. Only a POST runs the learner's code.
 """
 
+import math
 import re
+import secrets
 from functools import cache, lru_cache
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -25,18 +28,21 @@ from jobqueue import JobView
 from jobqueue.display.markup import excerpt
 from webui.cli.pytest_setup import write_conftest
 from webui.course import learner
+from webui.front.picture import IN_DEAD
 from webui.front.workers import TICK
 from webui.jupyter.proxy import running_lesson
 from webui.reading.prose import coloured, prose
 from webui.workbench import pay_once
 from webui.workbench.editing import ChangedElsewhereError, OpenAnswer
+from webui.workbench.free_play import GOALS, MINUTE
 from webui.workbench.given_types import GivenType, given_types
 from webui.workbench.paying import key_words
 from webui.workbench.picture import picture_of
+from webui.workbench.plays import MOST_PRESSES, Plays, PlayState
 from webui.workbench.race import RaceFrame
 from webui.workbench.revisions import Revision, Revisions
-from webui.workbench.scenes import SCENES
-from webui.workbench.world import Caption, Frame
+from webui.workbench.scenes import REPLAY_SPEED, SCENES
+from webui.workbench.world import STARTING_FRAME, Caption, Frame
 
 workbench = Blueprint("workbench", __name__)
 
@@ -51,11 +57,10 @@ FIRST_METHODS = {
     8: "__init__",
 }
 """The method of `JobQueue` at which the editor opens, for each task."""
+FREE_PLAY = "play"
 TOKENS_TASK = 3
 """The last task that "Pay once" needs."""
-REPLAY_SPEED = 3  # frames in a tick
-MOST_PRESSED = 99
-_STARTING = Frame(Caption("Starting your queue…"))
+_ALL_BUTTONS = 99
 _BACKTICKS = re.compile(r"`([^`\n]+)`")
 _RECORD = re.compile(r"(\bJob\(id='\w+'), [^()]*\)")
 
@@ -135,8 +140,10 @@ def _render(template: str, revision: Revision | None, problem: str = "", stub_pr
     checked = revision.checked() if revision else None  # before the verdicts, which are complete by then
     verdicts = dict(revision.verdicts) if revision else {}
     open_tasks = {check.task for check in exercise.checks if verdicts.get(check.name) is not Verdict.PASS}
-    if step == PAY_ONCE:  # noqa: SIM108
+    if step == PAY_ONCE:
         variables = _pay_once(revision, open_tasks)
+    elif step == FREE_PLAY:
+        variables = _free_play(revision)
     else:
         variables = _task(int(step), revision, checked)
 
@@ -172,7 +179,7 @@ def _task(number: int, revision: Revision | None, checked: Checked | None) -> di
     """Return the variables of a task's page."""
     exercise = own_queue()
     is_race = number not in SCENES
-    waiting = RaceFrame(Caption("Looking for a race…")) if is_race else _STARTING
+    waiting = RaceFrame(Caption("Looking for a race…")) if is_race else STARTING_FRAME
     shows_example = "example" in request.form or request.form.get("move") == "example"
     is_last = number == len(exercise.tasks)
     return {
@@ -193,9 +200,9 @@ def _pay_once(revision: Revision | None, open_tasks: set[int]) -> dict[str, Any]
     """Return the variables of the last step's page. Once it has shown a good end, note that in the progress."""
     exercise = own_queue()
     # Somebody who comes back has pressed each button already.
-    pressed = MOST_PRESSED if learner.progress().of(exercise.id).has_paid_once else 0
+    pressed = _ALL_BUTTONS if learner.progress().of(exercise.id).has_paid_once else 0
     pressed = request.form.get("pressed", pressed, type=int)
-    scene = _scene(revision, revision.pay_frames() if revision else None, _STARTING, pressed)
+    scene = _scene(revision, revision.pay_frames() if revision else None, STARTING_FRAME, pressed)
 
     has_held = scene["frames"][scene["position"]].caption.hue == "ok"
     if has_held and all(task > TOKENS_TASK for task in open_tasks):
@@ -211,6 +218,31 @@ def _pay_once(revision: Revision | None, open_tasks: set[int]) -> dict[str, Any]
         "cures": pay_once.CURES,
         "key_words": key_words,
         **scene,
+    }
+
+
+def _free_play(revision: Revision | None) -> dict[str, Any]:
+    """Make the form's move in this tab's free play, and return the variables of its page."""
+    plays: Plays = current_app.extensions["plays"]
+    name = request.form.get("scene") or secrets.token_hex(8)
+    move = request.form.get("move", "")
+    state = plays.named(name).move(own_queue(), revision, move) if revision else PlayState()
+
+    followed = request.form.get("followed", "")
+    if move.startswith("show "):
+        followed = "" if move == f"show {followed}" else move.removeprefix("show ")
+    return {
+        "task": own_queue().tasks[0],
+        "first_method": "pay",
+        "goals": GOALS,
+        "reached": set(plays.goals),
+        "play": state,
+        "has_presses_left": state.is_replaying or state.presses < MOST_PRESSES,
+        "seconds_left": math.ceil((MINUTE - state.frame.now) / 1000),
+        "scene_id": name,
+        "frames": [state.frame],
+        **Playback(0, state.is_paused, state.frame.views.get(followed), None, state.is_replaying)._asdict(),
+        **picture_of([state.frame], 0, IN_DEAD),
     }
 
 
@@ -269,8 +301,11 @@ def _step() -> str:
     if "task" not in request.args:
         state = learner.progress().of(own_queue().id)
         return PAY_ONCE if state.passed else str(min(max(state.task_shown, state.open_task), len(numbers)))
-    if request.args["task"] not in {*numbers, PAY_ONCE}:
-        abort(404, f"There is no such task. They are numbered from 1 to {len(numbers)}, and “pay” follows.")
+    if request.args["task"] not in {*numbers, PAY_ONCE, FREE_PLAY}:
+        abort(
+            404,
+            f"There is no such task. There are 1 to {len(numbers)}, “pay” and “play”.",
+        )
     return request.args["task"]
 
 

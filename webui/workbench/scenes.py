@@ -28,6 +28,7 @@ PATIENT_POLICY = replace(
 )  # for the outage, which is about waits and not about giving up
 STUCK_AFTER = 2000  # so long after its lease has ended, a job's first backoff is well over
 NEVER = 10**9
+REPLAY_SPEED = 3  # frames in a tick, while the page replays the learner's presses
 CANNOT_RUN = (Unloadable, Stopped, AnswerEndedError, OutOfTime)
 
 W = TypeVar("W", bound=World)
@@ -271,7 +272,7 @@ def end_with(error: CallError, world: World) -> None:
     world.caption = Caption(error.headline, error.text, hue, error.line)
     # The error came in the middle of a tick, so the views are old. These calls aren't part of the scene.
     calls = list(world.queue.calls)
-    with suppress(CallError):
+    with suppress(CallError, *CANNOT_RUN):
         if world.queue.is_running:
             world.look()
     world.queue.calls = calls

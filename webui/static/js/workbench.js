@@ -18,8 +18,8 @@ document.addEventListener("htmx:after:swap", () => {
   const isNewVerdict = judged && revision !== firstRevision && revision !== judgedRevision;
   if (isNewVerdict) {
     judgedRevision = revision;
-    byId("checks").scrollTop = 0;
-    if (document.activeElement !== byId("run-example")) bringIntoView(byId(byId("statement") ? "frame" : "checks")); // after the tasks, the picture is the verdict
+    byId("checks")?.scrollTo(0, 0);
+    if (document.activeElement !== byId("run-example")) bringIntoView(byId(byId("run-example") ? "checks" : "frame")); // after the tasks, the picture is the verdict
   }
   if (output?.dataset.revision && output.dataset.revision !== exampleRun) {
     exampleRun = output.dataset.revision;

@@ -1,0 +1,210 @@
+"""Free play on the learner's own queue: the presses, the captions, the goals, and what a save replays."""
+
+import re
+import sys
+from types import SimpleNamespace
+
+import pytest
+
+from exercises.grader.judging.answer_session import Answer
+from exercises.grader.process import browser_answer, watchdog
+from tests.exercises.own_queue_stages import after_task
+from tests.exercises.test_in_browser import timer_ticks
+from tests.webui.pages import words
+from tests.webui.test_pay_once import HAS_HELD, KEYED, frames_of, with_pay
+from tests.webui.test_workbench import EXERCISE, FILE, Tab, ending_of
+from webui.workbench import plays
+from webui.workbench.plays import MOST_PLAYS, Plays
+
+ZOMBIE = (1, "freeze A", 9, "wake A", 2)
+RESCUE = ("bank off", 6, "bank on", "redrive", 8)
+
+
+class Player:
+    """Makes moves in one play. A number stands for so many presses of "+1 s"."""
+
+    def __init__(self):
+        self.plays = Plays()
+        self.captions = []
+
+    def save(self, source):
+        self.revision = SimpleNamespace(id=object(), answer=Answer(source, FILE))
+        return self.do("tick")
+
+    def do(self, *moves):
+        for move in moves:
+            for each in ["step"] * move if isinstance(move, int) else [move]:
+                self.state = self.plays.named("tab").move(EXERCISE, self.revision, each)
+                caption = self.state.frame.caption
+                self.captions.append(f"{caption.hue}: {caption.headline} {caption.text}".strip())
+        return self.captions[-1]
+
+    def has_read(self, beginning):
+        return any(caption.startswith(beginning) for caption in self.captions)
+
+
+@pytest.fixture
+def player():
+    player = Player()
+    yield player
+    player.plays.named("tab").close()
+
+
+def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survived(player):
+    player.save(with_pay(KEYED))
+    assert player.do(*ZOMBIE).startswith("ok: J1 was sent again, and is paid once. The bank knew the key 'J1'")
+    assert player.has_read(": A has become a zombie. Your poll gave J1 to")
+    assert player.plays.goals == {"zombie"}
+
+    player.do(*RESCUE[:-1])
+    assert player.has_read("dead: Your view said that J")
+    assert player.plays.goals == {"zombie"}
+    player.do(RESCUE[-1])
+    assert player.has_read("ok: You rescued J")
+    assert player.plays.goals == {"zombie", "rescue"}
+
+    ending = player.do("crash B", "restart B", "submit broken", 40)
+    survived = "1 crash, 1 zombie, 1 outage and 1 broken job"
+    assert ending == f"ok: This run survived {survived}. The bank paid 33 invoices: 0 paid twice, 0 unpaid."
+    assert player.state.is_over
+
+    player.save(with_pay("bank.pay(lease)"))
+    assert player.state.is_replaying
+    assert player.do(12).startswith("dead: J1 is paid twice.")  # the replayed "bank off" doesn't hide that
+    assert player.plays.goals == {"zombie", "rescue", "twice"}
+    assert re.match(f"dead: The minute is over: . paid twice, 0 unpaid. This run met {survived}", player.do(50))
+
+
+@pytest.mark.parametrize(
+    ("source", "moves", "ending"),
+    [
+        (
+            with_pay(KEYED),
+            (),
+            ": The minute is over: 0 paid twice, 0 unpaid. No job met any trouble in this run.",
+        ),
+        (
+            with_pay(KEYED),
+            ("bank off",),
+            "run: .* 0 paid twice, 33 unpaid. This run met 1 outage. At its end, your view had 33 DEAD.",
+        ),
+        (with_pay("bank.pay(lease, key=1)"), (), "dead: The minute is over: 0 paid twice, 32 unpaid."),
+        (with_pay(KEYED), ("tick", "freeze A", 2, "play", "tick", "wake A"), "ok: This run survived 1 zombie."),
+        (after_task(1), (1, "crash A"), "run: .* 1 unpaid. This run met 1 crash. .* your view had 1 RUNNING."),
+        (with_pay(KEYED, after_task(2)), ZOMBIE, "dead: .* 0 paid twice, 0 unpaid. .* accepted 1 late report."),
+    ],
+    ids=["no press", "no bank", "one key", "just too late", "no expiry", "no tokens"],
+)
+def test_only_a_run_that_met_trouble_and_came_through_is_praised(player, source, moves, ending):
+    player.save(source)
+    assert re.match(ending, player.do(*moves, 60))
+
+
+@pytest.mark.parametrize(
+    ("source", "moves", "said"),
+    [
+        (after_task(0), (), "run: Your submit is still to write."),
+        (after_task(2), ("bank off", 1), "run: Your fail is still to write."),
+        (after_task(4), ("redrive",), "run: Your dead_letters is still to write."),
+        (after_task(1), (1, "crash A", 8), "dead: J1 got stuck."),
+        (after_task(2), ZOMBIE, "dead: Your queue didn't refuse a zombie."),
+        (after_task(3), (1, "crash A", 7), ": Your poll gave J1 to"),
+        (
+            after_task(3),
+            ("freeze B", "freeze C", 2, "play", "tick", "tick", "crash A", "restart A", 7),
+            "dead: J1 is paid twice. A called",
+        ),
+        (after_task(5), ("redrive",), ": Your dead_letters returned no job."),
+        (after_task(5), ("submit broken", 8, "redrive"), ": Your retry_dead accepted J2. Somebody has fixed 1"),
+        (with_pay("bank.pay(lease, key=1)"), (4,), "dead: J2 is unpaid. The bank knew the key 1 from J1"),
+        (with_pay("while True: pass"), (3,), "dead: Your pay didn't return."),
+        ("def (", (1,), "dead: Your queue can't start. Python cannot read the file"),
+    ],
+    ids=lambda value: value[:30] if isinstance(value, str) and "\n" not in value else "",
+)
+def test_a_caption_says_what_the_calls_returned(player, source, moves, said):
+    player.save(source)
+    player.do(*moves)
+    assert player.has_read(said)
+
+
+def test_no_job_is_called_stuck_while_nobody_polls(player):
+    player.save(after_task(3))
+    assert player.do(1, "crash A", "crash B", "crash C", 10).startswith(": You crashed C.")
+
+
+def test_different_keys_do_not_count_as_a_removed_key(player):
+    player.save(with_pay("bank.pay(lease, key=lease.token)"))
+    assert player.do(*ZOMBIE).startswith("dead: J1 is paid twice.")
+    assert player.plays.goals == {"zombie"}
+
+
+def test_a_crash_happens_inside_the_payment_and_resets_the_workers_variables(player):
+    player.save(with_pay(f"print(lease.job_id, len(SEEN))\nSEEN.add(1)\n{KEYED}\nprint('paid')", after_task(3)))
+    player.do("freeze B", "freeze C", 1, "crash A", "restart A")
+    assert player.state.frame.printed == "J1 0\n"
+    assert player.state.frame.bank.payments == {}
+    player.do(7)
+    assert re.fullmatch(r"J1 0\nJ\d 0\npaid\n", player.state.frame.printed)
+
+
+def test_a_press_that_does_not_apply_changes_nothing(player):
+    player.save(after_task(3))
+    said = player.do(1, "crash A")
+    assert player.do("crash A", "freeze A", "wake A", "restart B", "bank on", "freeze Z", "") == said
+    assert [worker.state for worker in player.state.frame.workers] == ["crashed", "awake", "awake"]
+
+
+def test_presses_outlive_a_typo_and_a_new_press_takes_over(player):
+    player.save(after_task(3))
+    player.do(1, "freeze A", 5, "crash B")
+    player.save("def (")
+    player.save(after_task(3))
+    player.do("tick", "tick", "submit fine", 6)
+    assert [worker.state for worker in player.state.frame.workers] == ["frozen", "awake", "awake"]
+    assert player.state.presses == 2
+    player.do("reset")
+    assert (player.state.frame.now, player.state.presses) == (0, 0)
+
+
+def test_a_minute_takes_a_limited_number_of_presses(player, monkeypatch):
+    monkeypatch.setattr(plays, "MOST_PRESSES", 2)
+    player.save(after_task(3))
+    player.do(*["submit fine"] * 3)
+    assert list(player.state.frame.views) == ["J1", "J2", "J3"]
+
+
+def test_no_folder_outlives_its_run(player, tmp_path, monkeypatch):
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    player.save(after_task(3))
+    player.save(after_task(4))
+    assert len(list(tmp_path.iterdir())) == 1
+    for name in range(MOST_PLAYS):
+        player.plays.named(str(name))
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_the_page_names_what_a_goal_needs_and_keeps_a_goal_over_a_reload(tmp_path):
+    tab = Tab(tmp_path, "/build?task=play")
+    tab.save(after_task(3))
+    tab.post()
+    tab.post("pause")
+    tab.wait_for("This needs")
+    assert re.findall(r"This needs task (\d)", words(tab.html)) == ["5"]
+    assert "Your file has no pay yet" in words(tab.html)
+
+    for move in "step", "freeze A", *["step"] * 6, "wake A", "step", "step", "show J1":
+        tab.post(move)
+    assert "view J1" in words(tab.html)
+    assert 'data-found="zombie"' in tab.client.get("/build?task=play").text
+    assert "60 s left" in tab.post("reset")
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
+def test_the_last_step_and_free_play_need_no_process(player, monkeypatch):
+    monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
+    monkeypatch.setattr(browser_answer, "AnswerProcess", None)
+    monkeypatch.setattr(watchdog, "_ticks", timer_ticks)
+    assert ending_of(frames_of(with_pay(KEYED))).startswith(HAS_HELD)
+    player.save(with_pay(KEYED))
+    assert player.do(*ZOMBIE, 60).startswith("ok: This run survived 1 zombie.")

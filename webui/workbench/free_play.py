@@ -1,0 +1,307 @@
+"""One minute of free play on the learner's queue and `pay`: what each press does, the news, and the goals.
+
+A caption stays while the workers go on, so it says what has happened, and never what is the case now.
+"""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from jobqueue import JobStatus
+from jobqueue.display.markup import excerpt
+from jobqueue.simulation.units import seconds
+from jobqueue.wording import plural
+from webui.front.options import NewJob
+from webui.workbench.answer_calls import HandOut
+from webui.workbench.paying import AMOUNT, PayingWorker, PayingWorld, key_words
+from webui.workbench.scenes import STUCK_AFTER
+from webui.workbench.world import WORKERS, Caption
+
+MINUTE = 60_000
+ARRIVALS = (800, *range(1600, MINUTE - 10_000, 1600))
+"""When further invoices arrive. The last ten seconds are for finishing."""
+READING_MILLIS = 3000  # for so long, lesser news doesn't replace a result
+PRESSES = {
+    *(f"{verb} {name}" for verb in ("freeze", "wake", "crash", "restart") for name in WORKERS),
+    *("bank on", "bank off", "submit fine", "submit broken", "redrive"),
+}
+_INVOICE = NewJob("invoice", AMOUNT, priority=0)
+_BROKEN_JOB = NewJob("photo", "broken", priority=0)
+
+
+class Goal(NamedTuple):
+    """A card: how to reach it, what it has shown then, and the last task that it needs."""
+
+    title: str
+    how: str
+    shown: str
+    task: int
+
+
+GOALS = {
+    "zombie": Goal(
+        "Make a zombie",
+        "Freeze a busy worker until its lease has run out. Then wake it.",
+        "A worker reported on a job after its lease had ended.",
+        task=3,
+    ),
+    "rescue": Goal(
+        "Kill an invoice, and rescue it",
+        "Switch the bank off until an invoice is dead. Switch it on, and redrive.",
+        "A dead invoice was redriven, and then paid.",
+        task=5,
+    ),
+    "twice": Goal(
+        "Remove your key, and pay twice",
+        "Make a zombie. Then send no key in your pay: your presses play again.",
+        "With no key, the bank paid twice. Only a key prevents that, so keep one in your pay.",
+        task=3,
+    ),
+}
+
+
+class Minute:
+    """A run of free play. Any method can raise `CallError`."""
+
+    def __init__(self, world: PayingWorld) -> None:
+        self.world = world
+        self.goals: set[str] = set()  # reached in this run
+        self._told: set[tuple[str, str]] = set()
+        self._result_at = -READING_MILLIS
+        self._zombies: set[str] = set()  # the tokens of leases that have expired in a worker's hand
+        self._crashed: set[str] = set()  # the tokens of leases that a crash has dropped
+        self._redriven: set[str] = set()  # job ids
+        self._outages = 0
+        self._missed: set[int] = set()  # the numbers of the outages in which the bank has missed a call
+
+    @property
+    def is_over(self) -> bool:
+        """Whether the minute has passed."""
+        return self.world.clock.now() >= MINUTE
+
+    @property
+    def has_new_result(self) -> bool:
+        """Whether the learner hasn't had the time to read the latest result."""
+        return self.world.clock.now() < self._result_at + READING_MILLIS
+
+    def begin(self) -> None:
+        """Submit the first invoice."""
+        self.world.say("Three workers run on your code, for one minute.", "Freeze one that holds an invoice.")
+        self.world.queue.submit(_INVOICE)
+        self.world.look()
+
+    def tick(self) -> None:
+        """Let the workers act once, and tell the news."""
+        world = self.world
+        world.tick()
+        now = world.clock.now()
+        if now in ARRIVALS:
+            world.queue.submit(_INVOICE)
+            world.look()
+
+        for worker in world.workers.values():
+            if worker.lease and worker.lease.lease_until <= now:
+                self._zombies.add(worker.lease.token)
+        if world.bank.missed_calls:
+            self._missed.add(self._outages)
+
+        for caption in self._lesser_news():
+            if not self.has_new_result:
+                world.caption = caption
+        for caption in self._results():
+            world.caption = caption
+            self._result_at = now
+        if self.is_over:
+            world.caption = self._ending()
+
+    def press(self, move: str) -> None:
+        """Do what one of `PRESSES` says. One that doesn't apply, as after a double click, does nothing."""
+        world = self.world
+        match move.split():
+            case ["submit", kind]:
+                job_id = world.queue.submit(_BROKEN_JOB if kind == "broken" else _INVOICE)
+                what = "a photo that can't be read" if kind == "broken" else f"an invoice for {AMOUNT}"
+                world.say(f"Your submit returned {job_id}.", f"It's {what}.")
+            case ["bank", state] if world.bank.is_up != (state == "on"):
+                world.bank.switch(is_up=state == "on")
+                self._outages += 1
+                world.say(f"You switched the bank {state}.")
+            case ["redrive"]:
+                self._redrive()
+            case [verb, name] if name in world.workers:
+                self._press_on(world.workers[name], verb)
+        world.look()
+
+    def _press_on(self, worker: PayingWorker, verb: str) -> None:
+        lease = worker.lease
+        had = f"It had {lease.type} {lease.job_id}." if lease else "It had no job."
+        match verb, worker.state:
+            case "freeze", "awake":
+                worker.freeze()
+                self.world.say(f"You froze {worker.name}.", had)
+            case "crash", "awake" | "frozen":
+                worker.crash()
+                if lease:
+                    self._crashed.add(lease.token)
+                self.world.say(f"You crashed {worker.name}.", had)
+            case "wake", "frozen":
+                worker.state = "awake"
+                self.world.say(f"You woke {worker.name}.", had)
+            case "restart", "crashed":
+                worker.state = "awake"
+                self.world.say(f"You restarted {worker.name}.", "The crash has reset its variables.")
+
+    def _redrive(self) -> None:
+        queue = self.world.queue
+        dead = queue.dead_letters()
+        broken = [job_id for job_id in dead if queue.jobs.get(job_id) == _BROKEN_JOB]
+        queue.fixed.update(broken)
+        for job_id in dead:
+            queue.retry_dead(job_id)
+        self._redriven.update(dead)
+        if not dead:
+            self.world.say("Your dead_letters returned no job.")
+            return
+        fixed = f"Somebody has fixed {plural(len(broken), 'broken file')} first." if broken else ""
+        self.world.say(f"Your retry_dead accepted {excerpt(', '.join(dead), 40)}.", fixed)
+
+    def _is_new(self, kind: str, name: str) -> bool:
+        """Return whether this news hasn't been told, and count it as told."""
+        is_new = (kind, name) not in self._told
+        self._told.add((kind, name))
+        return is_new
+
+    def _lesser_news(self) -> Iterator[Caption]:
+        """Yield what the queue has just done about a lease that has ended."""
+        world = self.world
+        now = world.clock.now()
+        # A worker that is idle at the end of a tick has just polled, unless it pauses.
+        has_empty_poll = any(
+            worker.state == "awake" and not worker.lease and worker.polls_at <= now
+            for worker in world.workers.values()
+        )
+        for job_id, job in world.views.items():
+            hand_outs = world.queue.hand_outs_of(job_id)
+            if not hand_outs:
+                continue
+            latest = hand_outs[-1].lease
+            if hand_outs[1:] and hand_outs[-1].at == now:
+                yield from self._taken_over(hand_outs[-2], latest.worker_id)
+            if job.status is JobStatus.DEAD and self._is_new("dead", latest.token):
+                text = f"Your poll had handed it out {plural(len(hand_outs), 'time')}."
+                yield Caption(f"Your view said that {job_id} is DEAD.", text, "dead")
+            is_stuck = job.status is JobStatus.RUNNING and now >= latest.lease_until + STUCK_AFTER
+            if is_stuck and has_empty_poll and self._is_new("stuck", latest.token):
+                after = seconds(now - latest.lease_until)
+                text = (
+                    f"{after} after its lease had ended, your poll returned None, and your view said RUNNING."
+                )
+                yield Caption(f"{job_id} got stuck.", text, "dead")
+
+    def _taken_over(self, earlier: HandOut, rival: str) -> Iterator[Caption]:
+        lease = earlier.lease
+        gave = f"Your poll gave {lease.job_id} to {rival}."
+        held = self.world.workers[lease.worker_id].lease
+        if held and held.token == lease.token:
+            yield Caption(
+                f"{lease.worker_id} has become a zombie.", f"{gave} Nobody has told {lease.worker_id}."
+            )
+        elif lease.token in self._crashed:
+            yield Caption(gave, f"{lease.worker_id} had crashed with it.")
+
+    def _results(self) -> Iterator[Caption]:
+        """Yield what has just become of an invoice or of a zombie's report, and note the goals."""
+        world = self.world
+        for job_id in sorted(self._redriven.intersection(world.bank.payments)):
+            if world.status(job_id) is JobStatus.SUCCEEDED and self._is_new("rescued", job_id):
+                self.goals.add("rescue")
+                yield world.harm(job_id) or Caption(
+                    f"You rescued {job_id}.", "It was dead, and is paid once.", "ok"
+                )
+
+        for entry in world.bank.entries:
+            job_id = entry.lease.job_id
+            if entry.result in {"again", "ignored"} and entry.at == world.clock.now():
+                if entry.result == "again" and entry.key is None:
+                    self.goals.add("twice")
+                if caption := self._money(job_id):
+                    yield caption
+        for job_id in world.bank.lost:
+            if self._is_new("lost", job_id) and (caption := world.harm(job_id)):
+                yield caption
+        yield from self._late_reports()
+
+    def _late_reports(self) -> Iterator[Caption]:
+        for worker in self.world.workers.values():
+            if (lease := worker.refused) and self._is_new("late", lease.token):
+                self.goals.add("zombie")
+                self._zombies.add(lease.token)
+                refused = f"Your queue refused {worker.name}'s report on {lease.job_id}."
+                money = self._money(lease.job_id)
+                yield money._replace(text=f"{money.text} {refused}") if money else Caption(refused, "", "ok")
+        for hand_out in self._believed():
+            lease = hand_out.lease
+            if self._is_new("late", lease.token):
+                self.goals.add("zombie")
+                self._zombies.add(lease.token)
+                ended = f"{lease.worker_id}'s lease on {lease.job_id} had ended"
+                text = f"{ended}, but your {hand_out.accepted} raised no error."
+                yield Caption("Your queue didn't refuse a zombie.", text, "dead")
+
+    def _believed(self) -> list[HandOut]:
+        """Return the hand-outs whose report the queue has accepted after their lease had ended."""
+        return [out for out in self.world.queue.hand_outs if out.reported_at >= out.lease.lease_until]
+
+    def _money(self, job_id: str) -> Caption | None:
+        """Return the news about an invoice that the bank has got twice, or that is lost."""
+        bank = self.world.bank
+        if harm := self.world.harm(job_id):
+            return harm
+        ignored = bank.entries_of(job_id, "ignored")
+        if not ignored or job_id not in bank.payments:
+            return None
+        text = (
+            f"The bank knew {key_words(ignored[-1].key)}, and ignored {ignored[-1].lease.worker_id}'s payment."
+        )
+        return Caption(f"{job_id} was sent again, and is paid once.", text, "ok")
+
+    def _ending(self) -> Caption:
+        """Say what this run has met, and whether the queue and the invoices have come through."""
+        world = self.world
+        bank = world.bank
+        broken = [job_id for job_id, job in world.queue.jobs.items() if job == _BROKEN_JOB]
+        counts = [
+            (len(self._crashed), "crash", "crashes"),
+            (len(self._zombies), "zombie", ""),
+            (len(self._missed), "outage", ""),
+            (len([job_id for job_id in broken if world.queue.hand_outs_of(job_id)]), "broken job", ""),
+        ]
+        troubles = _listed([plural(*count) for count in counts if count[0]])
+        tally = f"{bank.paid_twice} paid twice, {len(bank.unpaid)} unpaid."
+        met = f"This run met {troubles}." if troubles else "No job met any trouble in this run."
+
+        unfinished = [job for job in world.views.values() if job.status is not JobStatus.SUCCEEDED]
+        # For a broken job, the dead letters are the right end.
+        statuses = [
+            job.status for job in unfinished if job.id not in broken or job.status is not JobStatus.DEAD
+        ]
+        if statuses:
+            left = _listed([f"{statuses.count(status)} {status}" for status in dict.fromkeys(statuses)])
+            met += f" At its end, your view had {left}."
+        if believed := self._believed():
+            met += f" Your queue accepted {plural(len(believed), 'late report')}."
+
+        if bank.paid_twice or bank.lost or believed:
+            return Caption(f"The minute is over: {tally}", met, "dead")
+        if statuses or not troubles:
+            return Caption(f"The minute is over: {tally}", met, "run" if statuses else "")
+        paid = plural(len(bank.payments), "invoice")
+        return Caption(f"This run survived {troubles}.", f"The bank paid {paid}: {tally}", "ok")
+
+
+def _listed(parts: list[str]) -> str:
+    """Join words as a sentence lists them.
+
+    >>> _listed([]), _listed(["1 crash"]), _listed(["1 crash", "2 zombies", "1 outage"])
+    ('', '1 crash', '1 crash, 2 zombies and 1 outage')
+    """
+    return " and ".join(filter(None, [", ".join(parts[:-1]), *parts[-1:]]))
