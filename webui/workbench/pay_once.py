@@ -142,7 +142,7 @@ PARTS: dict[str, Callable[[PayingWorld], str]] = {
 
 
 def pay_once(world: PayingWorld) -> Caption:
-    """Play the parts, up to the first one that pays twice or not at all."""
+    """Play the parts, up to the first one whose invoice is paid twice or lost."""
     try:
         for part in PARTS.values():
             if problem := _end_invoice(world, part(world)):
