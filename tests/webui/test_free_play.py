@@ -133,6 +133,32 @@ def test_no_job_is_called_stuck_while_nobody_polls(player):
     assert player.do(1, "crash A", "crash B", "crash C", 10).startswith(": You crashed C.")
 
 
+def test_an_invoice_is_lost_only_once_its_zombie_can_no_longer_pay_it(player):
+    player.save(with_pay("if lease.attempt == 1:\n    bank.pay(lease)"))
+    player.do(1, "freeze A", 12)
+    assert player.state.frame.views["J1"].status == "SUCCEEDED"
+    assert player.state.frame.bank.lost == []
+    player.do("wake A", 2)
+    assert "J1" not in player.state.frame.bank.unpaid
+
+
+def test_lesser_news_leaves_time_to_read_a_result(player):
+    player.save(with_pay("bank.pay(lease, key=1)", after_task(3)))  # nearly every invoice is a result
+    player.do(1, "crash A", "restart A", "play", *["tick"] * 40)
+    assert not player.has_read(": Your poll gave J1")
+    assert len([out for out in player.state.frame.hand_outs if out.lease.job_id == "J1"]) == 2
+
+
+def test_a_replay_slows_down_for_a_result(player):
+    player.save(with_pay(KEYED))
+    player.do(*ZOMBIE, 10, "crash B", "again", "tick")
+    assert player.state.frame.now == 600
+    player.do(11, "play")
+    before = player.state.frame.now
+    assert player.do("tick").startswith("ok: J1 was sent again")
+    assert player.state.frame.now == before + 200
+
+
 def test_different_keys_do_not_count_as_a_removed_key(player):
     player.save(with_pay("bank.pay(lease, key=lease.token)"))
     assert player.do(*ZOMBIE).startswith("dead: J1 is paid twice.")

@@ -20,7 +20,6 @@ from webui import create_app
 from webui.cli import board_link, main
 from webui.workbench.pay_once import STUB, line_of_pay, pay_once
 from webui.workbench.paying import PayingWorld
-from webui.workbench.picture import picture_of
 from webui.workbench.scenes import PATIENT_POLICY, record_scene
 
 KEYED = "bank.pay(lease, key=lease.job_id)"
@@ -153,10 +152,9 @@ def test_an_error_in_pay_is_shown_at_once(body, headline, text):
     assert frame.caption.line or body == "yield"
 
 
-def test_an_invoice_that_a_zombie_is_about_to_pay_is_not_called_lost():
-    frames = frames_of(with_pay("if lease.attempt == 1:\n    bank.pay(lease)"))
-    assert not any("J1" in frame.bank.lost for frame in frames)
-    assert picture_of(frames, -1)["bank"].lost == ["J3"]
+def test_without_backoff_too_the_retry_meets_what_the_failed_attempt_remembered():
+    body = f"if lease.job_id not in SEEN:\n    SEEN.add(lease.job_id)\n    {KEYED}"
+    assert ending_of(frames_of(with_pay(body, after_task(3)))).startswith("dead: J3 is unpaid.")
 
 
 def test_a_wrong_pay_costs_no_points():
