@@ -76,7 +76,7 @@ def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
     page.wait_for_selector("#stage.set [data-worker]")
     sentence = page.locator("#narrator .sentence")
     expect(page.locator("[data-card=question]")).to_contain_text("Whose report counts")
-    expect(page.locator("[data-job='J1']")).to_have_attribute("data-state", "ready")
+    expect(page.locator("[data-job='J1']")).to_have_attribute("data-state", "running")
     for claim in (
         "A takes the job",
         "A freezes",
@@ -584,3 +584,41 @@ def test_a_worker_shows_how_much_of_its_work_is_done(page: Page, site: str) -> N
     visit(page, f"{site}/scenarios/heartbeat?position=4")
     row = page.locator(".worker", has=page.locator("[data-worker='A']"))
     expect(row).to_contain_text("1 s of 12 s")
+
+
+def test_a_story_opens_on_its_premise_and_then_plays_from_its_start(page, site):
+    page.goto(f"{site}/scenarios/zombie")
+    worker = page.locator("#scene-0 [data-worker='A']")
+    expect(worker).to_have_attribute("data-state", "frozen")
+    expect(page.locator("#described")).to_contain_text("J1 on B")
+    page.get_by_role("link", name="Skip", exact=True).click()
+    expect(worker).to_have_attribute("data-state", "working")
+    page.locator("#back").click()
+    expect(worker).to_have_attribute("data-state", "frozen")
+    page.locator("#tinkers").click()
+    expect(worker).to_have_attribute("data-state", "idle")
+
+
+def test_a_click_into_the_premise_opens_a_card_about_that_moment(page, site):
+    page.goto(f"{site}/scenarios/zombie")
+    page.locator("#scene-0 [data-worker='A']").click()
+    expect(page.locator("#card").get_by_role("button", name="Wake")).to_be_visible()
+    expect(page.locator("#narrator")).to_contain_text("B gets the same job")
+
+
+@pytest.mark.parametrize("name", ["flawed_one_turn", "flawed_batch"])
+def test_behind_its_question_a_flawed_queue_looks_like_the_right_one(page, site, name):
+    page.goto(f"{site}/scenarios/{name}")
+    expect(page.locator("#scene-1 [data-job]").first).to_be_visible()
+    in_line = (
+        "(scene) => [...scene.querySelectorAll('[data-job], .barrier')].map((one) => one.dataset.job ?? 'bar')"
+    )
+    flawed, right = (page.locator(f"#scene-{number}").evaluate(in_line) for number in (0, 1))
+    assert flawed == right
+
+
+def test_on_a_phone_a_missions_lower_half_has_its_label_above_the_workers(page, site):
+    page.set_viewport_size({"width": 390, "height": 844})
+    page.goto(f"{site}/missions/zombie")
+    label, face = (page.locator(part).bounding_box() for part in (".scene .happens", ".scene .who"))
+    assert label["y"] < face["y"]

@@ -152,3 +152,18 @@ def test_a_mistyped_story_suggests_the_right_one(client):
     assert answer.status_code == 404
     assert "There is no such story. Did you mean The zombie" in words(answer.text)
     assert "Did you mean" not in client.get("/scenarios/xyz").text
+
+
+@pytest.mark.parametrize("name", [name for name, story in SCENARIOS.items() if story.guide])
+def test_the_picture_behind_a_question_comes_before_the_flaw_and_the_last_captions(app, name):
+    told = payload(app, animation_of(Recipe(name)))["told"]
+    _question, *captions, _answer = told["moments"]
+    assert told["premise"] <= len(captions) - 2
+    assert not any(caption["crack"] for caption in captions[: told["premise"]])
+
+
+def test_a_knobs_stop_opens_at_its_start_since_it_has_other_captions(app):
+    premises = [
+        payload(app, animation_of(Recipe(name)))["told"]["premise"] for name in ("zombie", "zombie_lease_40_s")
+    ]
+    assert premises == [4, 0]

@@ -40,7 +40,8 @@ class GuideJson(TypedDict):
     """The texts that lead a reader through a story."""
 
     moments: list[CaptionJson]  # what Back and Next move between: the question, the captions, the answer
-    opening: int  # the position that is drawn behind the question
+    opening: int  # the position that is drawn at the start
+    premise: int  # the index of the moment that is drawn behind the question; 0 for the start
     asks: bool  # whether the reader can guess the answer
 
 
@@ -124,12 +125,15 @@ def _guide_json(story: Animation, placed: PlacedGuide) -> GuideJson:
         sentence=guide.answer.reason,
     )
     return GuideJson(
-        moments=[question, *captions, answer], opening=_opening_position(story), asks=bool(guide.options)
+        moments=[question, *captions, answer],
+        opening=_opening_position(story),
+        premise=guide.premise,
+        asks=bool(guide.options),
     )
 
 
 def _opening_position(story: Animation) -> int:
-    """Return the position that is shown with the question: after the submits at 0.0 s, and before all else."""
+    """Return the position that is shown at the start: after the submits at 0.0 s, and before all else."""
     for position, (beat, *_) in enumerate(story.steps):
         if beat is None or beat.at > 0 or beat.kinds != {"submit"}:
             return position

@@ -193,6 +193,8 @@ class Guide:
             tenants or bands, if the story is about those.
         reference: a further line in that picture.
         crowd_as: a word for the jobs that aren't followed, such as "old", if that picture shows them too.
+        premise: the number of the caption, from 1, whose picture stands behind the question. It must show the
+            setup, and not the answer. With 0, that picture is the story's start.
     """
 
     subject: Subject
@@ -214,6 +216,7 @@ class Guide:
     lanes: tuple[str, ...] = ()
     reference: Reference | None = None
     crowd_as: str = ""
+    premise: int = 0
 
 
 def jobs(first: int, last: int) -> tuple[str, ...]:

@@ -55,6 +55,7 @@ EFFECT_THEN_CRASH = story(
         ),
         question="How many mails does the customer get?",
         options=(Option("1 mail", value=1), Option("2 mails", value=2), Option("3 mails", value=3)),
+        premise=2,
         captions=(
             Caption(
                 On("effect", "J1", attempt=1),
@@ -166,6 +167,7 @@ LOST_ACKNOWLEDGEMENT = story(
             Option("It runs again", value=(2, 1)),
             Option("It counts as done anyway", value=(1, 1)),
         ),
+        premise=2,
         captions=(
             Caption(
                 On("effect", "J1", attempt=1), "A charges the card.", "All that's left is to tell the queue."

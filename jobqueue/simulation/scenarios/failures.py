@@ -70,6 +70,7 @@ BACKOFF = story(
             Option("8 attempts", 8),
             Option("About 20 attempts", 20),
         ),
+        premise=1,
         captions=(
             Caption(
                 On("fail", "J1", 1),
@@ -210,6 +211,7 @@ REDRIVE = story(
             Option("J1:3, the last one again", "J1:3"),
             Option("J1:4, a new one", "J1:4"),
         ),
+        premise=2,
         captions=(
             Caption(
                 On("fail", "J1", 1), "The archive is down, so the first attempt fails.", "Its token was J1:1."
@@ -331,6 +333,7 @@ DEADLINE = story(
         numbers=(Count(On("submit", ("J1", "J2", "J4"))), When(On("fail", "J1"))),
         question="How many of the login codes become dead letters?",
         options=(Option("None", 0), Option("1 code", 1), Option("2 codes", 2), Option("All 3", 3)),
+        premise=1,
         captions=(
             Caption(On("lease", "J1"), "A tries to send the first code.", "No attempt can start from 6 s on."),
             Caption(
@@ -436,6 +439,7 @@ JITTER = story(
         ),
         question="With jitter, how many retries are at the bank at the busiest instant?",
         options=(Option("2 retries", 2), Option("4 retries", 4), Option("All 6", 6)),
+        premise=1,
         captions=(
             Caption(
                 On("lease", "J6", 1),
@@ -583,6 +587,7 @@ RETRY_STORM = story(
         question="The first new payment waits 4.5 s for a worker. How long does the last one wait?",
         numbers=(wait("J11"),),
         options=(Option("Less", "less"), Option("The same", "same"), Option("Longer", "more")),
+        premise=2,
         captions=(
             Caption(
                 On("lease", "J1", 1),
@@ -723,6 +728,7 @@ RETRY_STORM_BUDGET = story(
             Option("Both together", "same"),
             Option("The one without", "more"),
         ),
+        premise=1,
         captions=(
             Caption(
                 On("submit", "J11"),

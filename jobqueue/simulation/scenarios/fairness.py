@@ -258,6 +258,7 @@ NOISY_NEIGHBOUR = story(
             "queue?"
         ),
         options=(Option("About 1 s", 1000), Option("About 5 s", 5000), Option("About 10 s", 10_500)),
+        premise=1,
         captions=(
             Caption(
                 On("lease", "J1"),
@@ -376,6 +377,7 @@ FAIR_NEIGHBOURS = story(
             Option("6 s later", 6000),
             Option("12 s later", 12_000),
         ),
+        premise=2,
         captions=(
             Caption(
                 On("lease", "J2"),
@@ -455,6 +457,7 @@ STARVATION = story(
         ),
         question="How many payments run before the report?",
         options=(Option("None", 0), Option("1 payment", 1), Option("5 payments", 5), Option("All 30", 30)),
+        premise=1,
         captions=(
             Caption(
                 On("lease", "J2"),
@@ -567,6 +570,7 @@ AGING = story(
             Option("At 18 s", 18_000),
             Option("At 30 s", 30_000),
         ),
+        premise=1,
         captions=(
             Caption(
                 On("lease", "J2"),
@@ -841,6 +845,7 @@ BAND_LIMIT = story(
             Option("At 40 s", 40_000),
             Option("At 60 s", 60_000),
         ),
+        premise=2,
         captions=(
             Caption(
                 On("lease", "J1"),

@@ -47,6 +47,7 @@ LATE_BY_ONE = story(
             Option("The right one", (0, 1)),
             Option("Neither", (0, 0)),
         ),
+        premise=1,
         captions=(
             Caption(
                 On("lease", "J1", 1),
@@ -113,6 +114,7 @@ SWEEPS_ONLY_IN_POLL = story(
         numbers=(When(On("done", "J1")),),
         question="What does the flawed queue do with A's report?",
         options=(Option("Accepts it", 1), Option("Refuses it", 0)),
+        premise=2,
         captions=(
             Caption(
                 On("lease", "J2"),
@@ -176,6 +178,7 @@ DATES_BY_THE_SWEEP = story(
         ),
         question="When does B get the job?",
         options=(Option("At 60 s", 60_000), Option("At 61 s", 61_000), Option("At 66 s", 66_000)),
+        premise=1,
         captions=(
             Caption(On("crash", "J1"), "A crashes.", "Its lease runs until 5 s."),
             Caption(
@@ -238,6 +241,7 @@ LEAVES_THE_LAST_RUNNING = story(
             Option("In the dead letters", (3, 1)),
             Option("Back in line, again and again", (None, 0)),
         ),
+        premise=2,
         captions=(
             Caption(
                 On("expire", "J1", 1),
@@ -314,6 +318,7 @@ COUNTS_AT_THE_END = story(
         ),
         question="How many times is the job handed out?",
         options=(Option("3 times", 3), Option("4 times", 4), Option("5 times", 5), Option("6 times", 6)),
+        premise=1,
         captions=(
             Caption(
                 On("crash", "J1", 1), "A crashes without reporting.", "So this queue has nothing to count."
@@ -379,6 +384,7 @@ RENEWALS_ADD_UP = story(
             Option("At 18 s", 18_000),
             Option("Never", None),
         ),
+        premise=1,
         captions=(
             Caption(
                 On("lease", "J1", 1),
@@ -456,6 +462,7 @@ RENEWS_AFTER_THE_END = story(
             Option("Once, as a failure", (1, 0)),
             Option("Twice", (1, 1)),
         ),
+        premise=2,
         captions=(
             Caption(On("freeze", "J1"), "A freezes.", "It stops renewing, so its lease runs down."),
             Caption(

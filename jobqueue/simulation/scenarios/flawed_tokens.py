@@ -68,6 +68,7 @@ BELIEVES_ANYBODY = story(
             Option("Only B's", value=(0, 1)),
             Option("Both", value=(1, 1)),
         ),
+        premise=2,
         captions=(
             Caption(On("freeze", "J1"), "A freezes with the job.", "Its token is J1:1."),
             Caption(
@@ -128,6 +129,7 @@ BELIEVES_WHILE_RUNNING = story(
             Option("Only B's", value=(0, 1)),
             Option("Both", value=(1, 1)),
         ),
+        premise=2,
         captions=(
             Caption(
                 On("expire", "J1"),
@@ -189,6 +191,7 @@ COUNTS_TOKENS_ANEW = story(
             Option("B's, at 41 s", value=41_000),
             Option("Neither", value=None),
         ),
+        premise=1,
         captions=(
             Caption(On("freeze", "J1"), "A freezes with the job.", "It keeps its token, J1:1."),
             Caption(
@@ -242,6 +245,7 @@ DOUBLES_TOO_EARLY = story(
         ),
         question="How long is the first backoff in the flawed queue?",
         options=(Option("1 s", value=1000), Option("2 s", value=2000), Option("4 s", value=4000)),
+        premise=1,
         captions=(
             Caption(
                 On("lease", "J1", attempt=1),
@@ -310,6 +314,7 @@ NO_CAP = story(
             Option("At 34 s", value=34_000),
             Option("At 66 s", value=66_000),
         ),
+        premise=1,
         captions=(
             Caption(
                 On("fail", "J1", attempt=1),
@@ -376,6 +381,7 @@ JITTER_ON_TOP = story(
             Option("About 14 s", value=14_431),
             Option("About 48 s", value=48_000),
         ),
+        premise=1,
         captions=(
             Caption(
                 On("lease", "J6", attempt=1),
@@ -441,6 +447,7 @@ KEEPS_ATTEMPTS = story(
         ),
         question="How many more times is the job handed out?",
         options=(Option("Not once", value=0), Option("Once", value=1), Option("3 times", value=3)),
+        premise=2,
         captions=(
             Caption(On("fail", "J1", attempt=1), "The archive is down.", "Each failure uses up an attempt."),
             Caption(On("dead", "J1"), "No attempts are left.", "Both queues make the job a dead letter."),
@@ -495,6 +502,7 @@ COUNTS_TOKENS_ANEW_AFTER_REDRIVE = story(
             Option("Yes, the latest one", value="J1:3"),
             Option("No, each is new", value="J1:4"),
         ),
+        premise=2,
         captions=(
             Caption(
                 On("lease", "J1", attempt=1),

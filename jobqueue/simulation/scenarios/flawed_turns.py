@@ -120,6 +120,7 @@ MOVES_WHILE_IDLE = story(
         numbers=(Polls(On("empty")),),
         question="Which band is served first?",
         options=(Option("High", "H"), Option("Normal", "N"), Option("Low", "L")),
+        premise=1,
         captions=(
             Caption(
                 On("submit", "J1"),
@@ -187,6 +188,7 @@ NO_TENANTS = story(
         ),
         question="How many of acme's pictures start while bo waits?",
         options=(Option("None", 0), Option("1 picture", 1), Option("10 pictures", 10), Option("All 12", 12)),
+        premise=2,
         captions=(
             Caption(
                 On("lease", "J2"),

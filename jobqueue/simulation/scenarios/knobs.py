@@ -88,6 +88,7 @@ def _guide_at(stop: Stop, answer: Answer, knob: Knob, guide: Guide, turned: Scen
         question=knob.question,
         numbers=(),
         options=(),
+        premise=0,
         captions=stop.captions,
         answer=replace(answer, mark=answer.mark or guide.answer.mark, line=answer.line or guide.answer.line),
         beside=knob.name_at(guide.beside, stop) if guide.beside else "",

@@ -66,6 +66,7 @@ LIFE_OF_A_JOB = story(
             Option("The first mail", value="J1"),
             Option("The second mail", value="J2"),
         ),
+        premise=1,
         captions=(
             Caption(
                 On("lease", "J1", attempt=1),
@@ -187,6 +188,7 @@ LATE_POLL = story(
             Option("At 60 s", value=60_000),
             Option("At 61 s", value=61_000),
         ),
+        premise=2,
         captions=(
             Caption(On("lease", "J1", attempt=1), "A takes the job.", "Its lease lasts 5 s."),
             Caption(
@@ -316,6 +318,7 @@ HEARTBEAT = story(
             Option("At 8 s", value=8000),
             Option("At 12 s", value=12_000),
         ),
+        premise=2,
         captions=(
             Caption(
                 On("lease", "J1", attempt=1),
@@ -463,6 +466,7 @@ ZOMBIE = story(
             Option("B's report, 1 invoice", value=("B", 1)),
             Option("B's report, 2 invoices", value=("B", 2)),
         ),
+        premise=4,
         captions=(
             Caption(
                 On("lease", "J1", attempt=1),
@@ -644,6 +648,7 @@ CRASH_LOOP = story(
             Option("4 times", value=4),
             Option("It never stops", value=None),
         ),
+        premise=1,
         captions=(
             Caption(On("crash", "J1", attempt=1), "The picture crashes A.", "Nobody tells the queue."),
             Caption(

@@ -63,6 +63,7 @@ function shown() {
     dims,
     selected,
     isVeiled: caption.predicts,
+    isAsking: shownCard === "question" && !tinkers, // Tinker acts on the start, so it shows the start
     isTinkering: tinkers,
     showsIds: tinkers,
     canAct: tinkers && Boolean(drawers.card),
@@ -161,7 +162,7 @@ function update() {
   drawScrubber(find("#scrubber"), player);
   showsFuture ||= isOver && Boolean(story.told);
   updateTinker();
-  find("#described").textContent = described(stage.scenes[0].states[stage.view.position]);
+  find("#described").textContent = described(stage.scenes[0].states[stage.picture.position]);
   drawers.mark();
   stage.wake();
   if (isNewCard) return fit();
@@ -256,6 +257,12 @@ function poke(verb, undo, state) {
   if (worker) drawers.act(`${base}/${worker[state] ? undo : verb}`, { target: worker.name });
 }
 
+/** A card describes the player's moment. So if the picture shows a story's premise, go to that moment first. */
+function enterPremise() {
+  const { told } = player.story;
+  if (stage.view.isAsking && told.premise) player.place(told.moments[told.premise]);
+}
+
 async function copy() {
   const { href } = find("#share-link"),
     said = find("#copied");
@@ -324,11 +331,15 @@ const CLICKS = {
   }),
   step: moving(({ dataset: { step, at = 0 } }) => player.place({ position: Number(step) + 1, at: Number(at) })),
   worker(target) {
+    enterPremise();
     selected = target.dataset.worker;
     update();
     drawers.openCard(`workers/${encodeURIComponent(selected)}`, target);
   },
-  job: (target) => drawers.openCard(`jobs/${target.dataset.job}`, target),
+  job(target) {
+    enterPremise();
+    drawers.openCard(`jobs/${target.dataset.job}`, target);
+  },
 };
 
 document.addEventListener("click", (event) => {

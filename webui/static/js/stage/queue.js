@@ -29,7 +29,9 @@ export function pending(view) {
 
 function noteOf(view, waiting) {
   const [first] = waiting;
-  if (view.isVeiled) return "in order of arrival";
+  // Behind a story's question, only the jobs of several tenants stand in another order than they'll go.
+  const tenants = new Set(jobsIn(view.state, "ready").map((job) => job.tenant));
+  if (view.isVeiled) return (!view.isAsking || tenants.size > 1) && "in order of arrival";
   if (Object.values(view.state.jobs).some((job) => job.redriven === view.now && !job.worker && job.state !== "succeeded")) return "redriven by an operator";
   if (!first) return view.state.forgotten && `${view.state.forgotten.map((job) => job.id).join(", ")} vanished`;
   if (waiting.length === 1) return `${first.attempts ? "retry" : "due"} in ${seconds(first.due - view.now)}`;
@@ -120,7 +122,7 @@ function waited(view, row, ready) {
   if (!first) return h("small.waited", `${who}waited ${jobs.length > 1 ? "up to " : ""}${seconds(longest)}`);
   const words = [waitOf(first, now) >= 100 && `waiting ${seconds(waitOf(first, now))}`];
   if (!row.name && !view.isVeiled) words.push(ahead ? `behind ${ahead} ${plural(ahead, "job")}` : "next in line");
-  return h("small.waited", who + words.filter(Boolean).join(", "));
+  return words.some(Boolean) ? h("small.waited", who + words.filter(Boolean).join(", ")) : null;
 }
 
 /** A tenant's credit, on the scale of its jobs' cost: a job goes when the coins reach across it. */

@@ -45,6 +45,15 @@ export class Stage {
     return { position: position || (story.told?.opening ?? 0), now, scale: this.scale, ...this.shown() };
   }
 
+  /** The view to draw. Behind a story's question, that is its premise, and a flawed queue doesn't show who is next. */
+  get picture() {
+    const { view } = this,
+      { told, flawed } = this.player.story;
+    if (!view.isAsking) return view;
+    const { position, at } = told.premise ? told.moments[told.premise] : { position: view.position, at: 0 };
+    return { ...view, position, now: at, isVeiled: view.isVeiled || flawed };
+  }
+
   /** Choose the layout and the font size with which the tallest moment fits a height. If none does, the page scrolls. */
   fit(room, largest = 19) {
     const { root, scenes, scale, player } = this,
@@ -98,8 +107,8 @@ export class Stage {
   }
 
   draw(glides = !this.player.isStill) {
-    const { view } = this;
-    for (const scene of this.scenes) scene.draw(view, glides);
+    const { picture } = this;
+    for (const scene of this.scenes) scene.draw(picture, glides);
     this.root.classList.toggle("moving", this.player.isMoving);
   }
 
