@@ -14,6 +14,7 @@ SLOW = {
     "exercises/": (
         "test_commands.py",
         "test_grading_pass.py",
+        "test_setbacks.py::test_a_slip_that_breaks",
         "test_tasks.py::test_a_learner_goes_through",
         "test_pytest.py::test_a_right_answer_passes_each_check",
         "test_pytest.py::test_a_failure_shows_the_report",
@@ -48,6 +49,7 @@ WEEKLY = {
     "exercises/test_job_exercises.py::": (),
     "exercises/test_later_slips.py::": (),
     "exercises/test_learners_tests.py::": (),
+    "exercises/test_marks.py::": ("test_a_token_that_repeats_late",),
     "exercises/test_own_exercises.py::": (),
     "exercises/test_own_queue.py::": ("test_an_example_", "test_it_knows_", "test_a_retry_"),
     "exercises/test_pytest.py::": (),

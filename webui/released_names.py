@@ -3,7 +3,8 @@
 MOVED = {
     "webui.bench.growth": "webui.bench.latency",
     "webui.bench.races": "webui.bench.tables",
-    "webui.cli.checking": "exercises.grader.checking",
     "webui.compare.driver": "webui.compare.processes",
     "webui.site.manual": "webui.reading.manual",
 }
+
+MOVED_WHOLE = {"webui.cli.checking": "exercises.grader.checking"}

@@ -7,6 +7,7 @@ from exercises.grader.judging.case import Case
 from exercises.harness.driver import AnswerClass
 from exercises.harness.oracle import Followed, Oracle
 from exercises.harness.queues.crowds import DENSE, TIED, WIDE, Crowd, crowded_walks
+from exercises.harness.queues.long_runs import with_many_leases
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import Kind, hard_walk, walk
 from exercises.harness.queues.removals import removal_walks
@@ -53,4 +54,5 @@ def _followed(case: Case) -> Followed:
     return Followed(QueueDriver(QUEUE, case), new_oracle(), token_is_text=False)
 
 
-CHECKS = checks(Path(__file__).parent, partial(QueueDriver, QUEUE), any_story)
+new_queue = partial(QueueDriver, QUEUE)
+CHECKS = with_many_leases(checks(Path(__file__).parent, new_queue, any_story), "any_story", new_queue)

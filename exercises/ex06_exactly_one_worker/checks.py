@@ -8,6 +8,7 @@ from exercises.grader.judging.check import check
 from exercises.grader.judging.race_checks import all_hold, none_waits, pairs_of
 from exercises.grader.races.race_test import Call
 from exercises.harness.queues.crowds import Crowd, crowded_walks
+from exercises.harness.queues.long_runs import with_many_leases
 from exercises.harness.queues.queue_scripts import hard_walk, walk
 from exercises.harness.queues.race_tests import (
     ONE_SWITCH,
@@ -61,7 +62,9 @@ def any_story(case: Case) -> None:
     crowded_walks(case, FollowedAlone, CROWDS)
 
 
-CHECKS = checks(Path(__file__).parent, SharedQueue, two_queues, any_story)
+CHECKS = with_many_leases(
+    checks(Path(__file__).parent, SharedQueue, two_queues, any_story), "new_tokens", SharedQueue
+)
 
 
 # What one thread must be able to do before several do it. No more than that: one mistake costs what it breaks.

@@ -6,7 +6,8 @@ from pathlib import Path
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import check
 from exercises.harness.queues.coding_round import CodingRound
-from exercises.harness.queues.every_method import in_every_method, reports_after_waiting
+from exercises.harness.queues.every_method import in_every_method, reports_after_waiting, with_due_leases
+from exercises.harness.queues.long_runs import WORKLOADS, result_of, with_many_leases
 from exercises.harness.queues.whole_queue_families import FAMILIES
 from exercises.harness.queues.whole_queue_races import RACES
 from exercises.harness.scripts import checks
@@ -17,18 +18,24 @@ BASE, CAP = 1_000, 60_000
 
 def many_attempts(case: Case) -> None:
     """Fail one job again and again, and compare its last backoff with the cap."""
-    workload = case.make("exercises.harness.queues.workloads.Workload", library=True)
+    workload = case.make(f"{WORKLOADS}.Workload", library=True)
+    run = case.make(f"{WORKLOADS}.ManyFailures", workload, ATTEMPTS, BASE, CAP, library=True)
     words = f"with base {BASE:_} and cap {CAP:_}, J1 fails {ATTEMPTS:,} times; its last backoff"
-    got = case.call(words, workload, "fail_often", ATTEMPTS, BASE, CAP, expected=f"backoff {CAP}")
-    case.same("backoff", CAP, got)
+    case.same("backoff", CAP, result_of(case, run, words, expected=f"backoff {CAP}"))
 
 
 CHECKS = (
-    *checks(Path(__file__).parent, CodingRound, many_attempts, all_can_go=True),
+    *with_many_leases(
+        checks(Path(__file__).parent, CodingRound, many_attempts, all_can_go=True),
+        "fresh_token",
+        CodingRound.without_limits,
+    ),
     *in_every_method(FAMILIES.bound_to(CodingRound, without={"renewals"}), CodingRound),
     *(
         replace(race, points=1) if race.name == "time_while_waiting" else race  # shared with the check below
-        for race in RACES.bound_to(CodingRound.declared, without={"own_lease"})
+        for race in with_due_leases(
+            RACES.bound_to(CodingRound.declared, without={"own_lease"}), CodingRound.declared
+        )
     ),
 )
 

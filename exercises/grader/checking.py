@@ -1,19 +1,23 @@
 """Checks an answer and saves the progress, for the command, the page and pytest alike. It prints nothing."""
 
+import secrets
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from exercises import grader
-from exercises.course import OWN_QUEUE_ID
 from exercises.grader import ExerciseError
 from exercises.grader.debugging.breakpoints import first_breakpoint
 from exercises.grader.judging import runner
-from exercises.grader.judging.answers import AnswerFile, below_a_blank_line, source_of
+from exercises.grader.judging.answer_session import Answer, Unloadable
+from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile, read_regular
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.closer_look import Kept, with_closer_look
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.stubs import furthest_task_written
 from exercises.grader.lines import Line
+from exercises.grader.process.workspace import host
 from exercises.grader.progress import challenge
 from exercises.grader.progress.progress_file import Progress, mark
 from exercises.grader.reports import report
@@ -25,33 +29,35 @@ class Checked:
     """An answer that was checked.
 
     Attributes:
+        text: The file's bytes.
+        source: Their text, numbered as in the report; empty if they are no text.
         result: What the learner can see of the result: in a rehearsal, it has no diagnosis.
         hints: False in a rehearsal.
         warnings: What went wrong with the progress file, or with keeping a first pass.
         shown_before: The furthest task that the learner had been shown before this check.
-        in_cell: Whether lines are numbered as in a notebook's cell.
     """
 
     exercise: Exercise
     answer: AnswerFile
     text: bytes
+    source: str
     result: Result
     progress: Progress
     hints: bool
     warnings: list[str]
     shown_before: int = 1
-    in_cell: bool = False
 
     @property
     def has_finished_a_task(self) -> bool:
         """Whether the answer has reached a task that the learner hadn't been shown."""
-        return self.result.open_task > max(self.shown_before, self.exercise.tasks[0].number)
+        is_further = self.result.open_task > max(self.shown_before, self.exercise.tasks[0].number)
+        return is_further and not self.result.setback_in
 
     @property
     def has_written_ahead(self) -> bool:
         """Whether the answer seems to have code for the task that it has just reached."""
         number = self.result.open_task
-        if furthest_task_written(self.exercise, source_of(self.text)) >= number:
+        if furthest_task_written(self.exercise, self.source) >= number:
             return True
         if self.result.named(Verdict.NOT_ATTEMPTED):
             return False
@@ -62,23 +68,13 @@ class Checked:
         return number > self.shown_before + 1 or (passes_later and not self.exercise.threads)
 
     @property
-    def setback_note(self) -> str:
-        """One line if a task fails that has passed before; else empty."""
-        failed = self.result.reported_check
-        if failed is None or not failed.trace or failed.task >= self.shown_before:
-            return ""
-        return f"Task {failed.task} has passed before, so look at what you have changed since."
-
-    @property
     def breakpoint_note(self) -> str:
         """One line on how to stop at the answer's breakpoint; empty if it has none."""
-        line = first_breakpoint(self.text)
+        line = first_breakpoint(self.source)
         if line is None:
             return ""
         if grader.IN_BROWSER:
             return "A browser's Python can't stop at your breakpoint. Use print() instead."
-        if self.in_cell:
-            line += 1  # the magic is line 1
         return f"Line {line} has a breakpoint. To stop there: jobkit check {self.exercise.as_argument} --debug"
 
     @property
@@ -102,25 +98,59 @@ class Checked:
         return report.lines(self.result, self.exercise, watch, every=every, hints=self.hints, commands=commands)
 
 
-class _FirstPasses:
-    """Keeps the text of a learner's own queue as soon as it has passed a task, and all tasks before that."""
+class _Versions:
+    """Keeps an answer's text as soon as it has passed a task, and all tasks before that."""
 
     def __init__(self, exercise: Exercise, answer: AnswerFile, text: bytes) -> None:
         self.warnings: list[str] = []
         self._answer = answer
         self._text = text
-        self._open_tasks = [task.number for task in exercise.tasks] if exercise.id == OWN_QUEUE_ID else []
+        self._open_tasks = [task.number for task in exercise.tasks] if exercise.task_by_task else []
         self._open_checks = {check.name: check.task for check in exercise.checks}
+        if answer.first_passes():
+            self._notice_a_step_back(exercise.text("starter.py").encode())
 
     def note(self, check: CheckResult) -> None:
         """Take note of a check that has ended."""
         if check.verdict is Verdict.PASS:
             self._open_checks.pop(check.name, None)
         while self._open_tasks and self._open_tasks[0] not in self._open_checks.values():
+            task = self._open_tasks.pop(0)
             try:
-                self._answer.keep_first_pass(self._open_tasks.pop(0), self._text)
+                self._answer.keep_first_pass(task, self._text)
+                self._answer.go_on_from(max(task, self._answer.previous_task()))
             except OSError as problem:
                 self.warnings = [f"No copy of this version was kept: {problem}"]
+
+    def of_previous_task(self) -> Kept | None:
+        """Return the version that first passed the previous task; None if there is none that can be read."""
+        task = self._answer.previous_task()
+        if path := self._answer.first_passes().get(task):
+            with suppress(OSError, Unloadable):
+                return Kept(task, runner.decode(read_regular(path, LARGEST_ANSWER_BYTES)))
+        return None
+
+    def _notice_a_step_back(self, starter: bytes) -> None:
+        """A learner who restores a kept version works on from there. The later tasks are no setback then."""
+        with suppress(OSError):
+            if self._text == starter:
+                self._answer.go_on_from(0)
+            for task, path in reversed(self._answer.first_passes().items()):
+                if self._text == read_regular(path, LARGEST_ANSWER_BYTES):
+                    self._answer.go_on_from(task)
+                    return
+
+
+def code_of(answer: AnswerFile, text: bytes, *, in_cell: bool = False) -> Answer | None:
+    """Decode a file's bytes into the code to run; None if they are too many, or no text.
+
+    With `in_cell`, the lines are numbered as in a notebook's cell, whose first line is the magic.
+    """
+    try:
+        source = runner.decode(text)
+    except Unloadable:
+        return None
+    return Answer(f"\n{source}" if in_cell else source, answer.path, answer.helpers(source))
 
 
 def check_answer(
@@ -138,26 +168,37 @@ def check_answer(
 
     The exercise becomes the one that the learner worked on last. With `only_changes_count`, that happens only
     if the text has changed since its last check. `runner.run` explains `printed` and `on_result`.
-    `shows_task` says that the caller shows the next task, if the answer has reached one. `in_cell` numbers the
-    lines as a notebook's cell does, whose first line is the magic.
+    `shows_task` says that the caller shows the next task, if the answer has reached one. `code_of` explains
+    `in_cell`.
     """
-    begun = _task_worked_on(Progress.read(answer.path.parent.parent), exercise, text)
-    source = below_a_blank_line(text) if in_cell else text
-    first_passes = _FirstPasses(exercise, answer, text)
+    before = Progress.read(answer.path.parent.parent)
+    code = code_of(answer, text, in_cell=in_cell)
+    versions = _Versions(exercise, answer, text)
+    begun = max(_task_worked_on(before, exercise, text), answer.previous_task())
+    seed = secrets.randbelow(runner.LARGEST_SEED)
 
     def note(check: CheckResult) -> None:
-        first_passes.note(check)  # first, because `on_result` can show the pass, or end the check
+        versions.note(check)  # first, because `on_result` can show the pass, or end the check
         on_result(check)
 
-    result = runner.run(
-        exercise,
-        source,
-        answer.path,
-        helpers=answer.helpers(text),
-        printed=printed,
-        begun=begun,
-        on_result=note,
-    )
+    with host() as at:
+        result = runner.run(
+            exercise,
+            text,
+            answer.path,
+            source=code.source if code else None,
+            at=at,
+            seed=seed,
+            helpers=code.helpers if code else {},
+            printed=printed,
+            begun=begun,
+            on_result=note,
+        )
+        if code:
+            task_shown = before.of(exercise.id).task_shown
+            kept = versions.of_previous_task()
+            result = with_closer_look(result, exercise, code, kept, task_shown=task_shown, at=at, seed=seed)
+
     # Read again: the board or a notebook may have written it meanwhile.
     progress = Progress.read(answer.path.parent.parent)
     last = progress.last
@@ -166,23 +207,27 @@ def check_answer(
     met_before = state.met
     progress.note_result(result, text)
     state.way_on = way_on(result, exercise)
+    if result.setback_in:  # the learner stays on their task
+        state.open_task = result.setback_in
+        state.verdict = Verdict.FAIL  # even for a method that has gone missing
+        state.misconception = None  # its hints are about the earlier task
     if only_changes_count and is_unchanged:
         progress.last = last  # `note_result` has set it to this exercise
     checked = Checked(
         exercise,
         answer,
         text,
+        code.source if code else "",
         result,
         progress,
         hints=True,
         warnings=[],
         shown_before=state.task_shown,
-        in_cell=in_cell,
     )
     if shows_task:
         _note_task_shown(checked, met_before)
     challenge.note(state, exercise, result, now())
-    warnings = save(progress) + first_passes.warnings
+    warnings = save(progress) + versions.warnings
 
     hints = not is_rehearsed(progress, exercise)
     if not hints:  # the progress keeps the diagnosis, for `jobkit hint` afterwards
@@ -200,7 +245,9 @@ def _note_task_shown(checked: Checked, met_before: list[str]) -> None:
         state.misconception = None
         state.way_on = []
         state.verdict = Verdict.NOT_ATTEMPTED
-    state.task_shown = max(state.task_shown, checked.result.open_task or exercise.tasks[-1].number)
+    state.task_shown = max(
+        state.task_shown, checked.result.setback_in or checked.result.open_task or exercise.tasks[-1].number
+    )
 
 
 def _task_worked_on(progress: Progress, exercise: Exercise, text: bytes) -> int:

@@ -65,7 +65,9 @@ def _is_valid_field(name: str, value: object) -> bool:
             return isinstance(value, str)
         case "ancestors" | "present":
             return isinstance(value, list) and all(isinstance(item, str) for item in value)
-        case "line":
+        case "ran":
+            return isinstance(value, list) and all(type(item) is int for item in value)
+        case "line" | "clock_moved_at":
             return value is None or _is_location(value)
     return name in UNCHECKED_FIELDS
 

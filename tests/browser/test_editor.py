@@ -111,6 +111,23 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
     check_access(tab, [*ALL_LOOKS, ("light", 800)])
 
 
+def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, answer):
+    answer.write_text(after_task(3))
+    tab.goto(with_key(f"{board}build?task=3"))
+    tab.get_by_role("link", name="Next task").click()
+    answer.write_text(after_task(4).replace("at + min(", "at + max("))
+
+    expect(tab.locator("#verdict")).to_have_text("A check of task 2 fails now")
+    expect(tab.locator("#failing-step")).to_contain_text("next_run_at 65.0 s")
+    listed = tab.locator(".changed li", has_text="at + max(")
+    expect(listed).to_be_in_viewport(ratio=1)
+    expect(tab.locator(".cm-line.run", has_text="at + max(")).to_be_attached()
+    expect(tab.locator(".cm-line.dead, .hint")).to_have_count(0)
+    listed.get_by_role("button").click()
+    expect(tab.locator(".cm-line", has_text="at + max(")).to_be_in_viewport()
+    check_access(tab, ALL_LOOKS)
+
+
 def test_one_screen_holds_each_tasks_rules_the_editor_the_picture_and_the_verdict(tab, board, answer):
     answer.write_text(after_task(1))
     methods = ["submit", "poll", "complete", "fail", "dead_letters", "poll", "submit", "__init__"]

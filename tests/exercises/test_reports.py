@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from exercises.grader.judging.case import source_line
-from exercises.grader.judging.records import Verdict
+from exercises.grader.judging.records import RaceRow, RowKind, Verdict
 from exercises.grader.process import answer_process
 from exercises.grader.reports import report
 from exercises.grader.reports.trace import HERE, folded
@@ -109,7 +109,9 @@ def test_of_threads_that_meet_the_interruption_is_shown() -> None:
         "-> J1",
         "more",
     )
-    check = replace(named(known(SOLUTION), "handed_out"), trace=(*rows, *others), here=10)
+    kinds = "alone call line line switch call line result line line result alone"
+    typed = tuple(RaceRow(RowKind(kind)) for kind in kinds.split())
+    check = replace(named(known(SOLUTION), "handed_out"), trace=(*rows, *others), rows=typed, here=10)
     short = folded(check)
     assert short.trace == (*rows[:2], *rows[3:], others[0], others[2], others[3], "-> J1")
     assert short.here == 7

@@ -125,10 +125,10 @@ def test_an_error_or_an_endless_loop_is_shown_with_its_line(line, said):
 )
 def test_two_polls_race_until_one_has_to_wait_for_the_lock(source, said, leases, waits):
     frames = record_race(EXERCISE, Answer(source, FILE), runner.run(EXERCISE, source.encode(), FILE))
-    rows = frames[-1].rows
+    rows = [shown.row for shown in frames[-1].rows]
     assert ending_of(frames).startswith(said)
-    assert len({row.thread for row in rows if row.text.startswith("→ J1")}) == leases
-    assert len([row for row in rows if row.text.startswith("B waits")]) == waits
+    assert len({row.thread for row in rows if row.kind == "result" and row.words.startswith("J1")}) == leases
+    assert len([row for row in rows if row.words.startswith("B waits")]) == waits
 
 
 def test_a_race_that_ends_in_an_error_is_not_called_a_second_hand_out():

@@ -50,7 +50,12 @@ def watch_line(exercise: Exercise, result: Result, work: Path = Path()) -> str |
         return None
     if exercise.id == OWN_QUEUE_ID:
         board = board_with(exercise, AnswerFile.of(exercise, work))
-        return _link_line("Watch your queue", board, f"build?task={failed.task}", otherwise="jobkit build")
+        return _link_line(
+            "Watch your queue",
+            board,
+            f"build?task={result.setback_in or failed.task}",
+            otherwise="jobkit build",
+        )
     if shown_check(exercise, failed.name) is not None:
         board = board_with(exercise, AnswerFile.of(exercise, work))
         page = f"answers/{exercise.short}?check={failed.name}"

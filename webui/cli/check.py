@@ -142,7 +142,7 @@ def _report_lines(checked: Checked, *, every: bool, commands: bool, pauses: bool
         yield from _next_task(checked, commands=commands)
     else:
         yield from checked.report(_watch_line(checked), every=every, commands=commands)
-    yield from map(Line, filter(None, [checked.setback_note, checked.breakpoint_note, checked.clock_note]))
+    yield from map(Line, filter(None, [checked.breakpoint_note, checked.clock_note]))
     if checked.result.passed:
         yield from _interview(checked, pauses=pauses)
         yield from _offers(checked, commands=commands)

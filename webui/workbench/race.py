@@ -1,44 +1,33 @@
-"""The last task's scene: two threads side by side, as the check ran them.
+"""The last task's scene: two threads side by side, as the check ran them."""
 
-It reads the rows of `two_column_trace`, in which a row's indent is its thread.
-"""
-
-import re
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check_loop import run_checks
-from exercises.grader.judging.records import WITHOUT_END, CheckResult, How, Result, Verdict
+from exercises.grader.judging.records import WITHOUT_END, CheckResult, How, RaceRow, Result, RowKind, Verdict
 from exercises.grader.judging.runner import with_only
-from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.workspace import host
-from exercises.grader.races.two_column_trace import AFTERWARDS, COLUMN_HEAD, WIDTH
-from exercises.grader.reports.trace import DIVIDER
 from webui.workbench.world import Caption, Frame
 
 TWO_POLLS = "one_job_two_workers"  # the check to show once no race is left
 FRAMES_PER_STEP = 3
-_SOURCE_ROW = re.compile(r"(?P<number>\d+)  (?P<code>.*)")
 
 
-class RaceRow(NamedTuple):
-    """A row of the picture. Without a `thread`, it's before, between or after the threads' turns."""
+class ShownRow(NamedTuple):
+    """A row of the picture."""
 
-    thread: str
-    text: str
-    line: int = 0  # if `text` is a line of the answer
-    is_switch: bool = False
-    is_after_gap: bool = False  # whether lines that ran just before it are left out
+    row: RaceRow
+    is_after_gap: bool  # whether lines that ran just before it are left out
 
 
 @dataclass(frozen=True)
 class RaceFrame(Frame):
     """A frame with the rows so far."""
 
-    threads: tuple[str, ...] = ("A", "B")
-    rows: tuple[RaceRow, ...] = ()
+    threads: tuple[str, ...] = ("A", "B")  # every race of ex18 has these
+    rows: tuple[ShownRow, ...] = ()
 
 
 def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Frame]:
@@ -50,19 +39,18 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
     if check is None or not check.schedule:
         return [RaceFrame(_without_a_race(check))]
 
-    threads, rows = _rows_of(check, answer.source)
     question = Caption("Real workers don't take turns.", "What if one thread interrupts another in your code?")
-    frames: list[Frame] = [RaceFrame(question, "Race two threads", threads=threads)]
-    rows = _around_switches(rows, check.line.number if check.line else 0)
+    frames: list[Frame] = [RaceFrame(question, "Race two threads")]
+    rows = _around_switches(check.rows, check.line.number if check.line else 0)
     for count in range(1, len(rows) + 1):
-        frames += [RaceFrame(Caption("", check.about), threads=threads, rows=rows[:count])] * FRAMES_PER_STEP
+        frames += [RaceFrame(Caption("", check.about), rows=rows[:count])] * FRAMES_PER_STEP
 
     if check.verdict is Verdict.PASS:
         ending = Caption(
             "Only one thread got the job.", "The check found no race in any run that it tried.", "ok"
         )
     elif check.expected.endswith(How.NO_ERROR):  # the check's promise can still hold
-        is_race = any(row.is_switch for row in rows)
+        is_race = _switches_in(check) > 0
         ending = Caption(
             "The race made your code raise an error." if is_race else "Your code raised an error.",
             check.got,
@@ -73,7 +61,7 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
         ending = Caption("This run fails a check:", check.promise, "dead")
     else:
         ending = Caption("The check couldn't judge this run.", check.reason, "dead")
-    return [*frames, RaceFrame(ending, threads=threads, rows=rows)]
+    return [*frames, RaceFrame(ending, rows=rows)]
 
 
 def _without_a_race(check: CheckResult | None) -> Caption:
@@ -93,51 +81,32 @@ def _two_polls(exercise: Exercise, answer: Answer) -> CheckResult:
     with host() as answers_host:
         session = AnswerSession(with_only(exercise, TWO_POLLS), answer, answers_host)
         in_turn = run_checks(session, replay="AB")[0]
-        _, rows = _rows_of(in_turn, answer.source)
-        shown = [row.line for row in rows if row.thread == "A" and row.line]
+        shown = [row.line for row in in_turn.rows if row.thread == "A" and row.line]
         # The trace leaves out the middle of a call. Most answers take their lock within its first lines.
         first_lines = range(shown[0], shown[0] + 15) if shown else []
         for line in [*first_lines, *shown]:
             interrupted = run_checks(session, replay=f"AB-A{line}")[0]
-            switches = [row for row in interrupted.trace if row.startswith(DIVIDER)]
-            if len(switches) > 1:  # the schedule has one switch, so the other is a wait
+            if _switches_in(interrupted) > 1:  # the schedule has one switch, so the other is a wait
                 return interrupted
     return in_turn
 
 
-def _rows_of(check: CheckResult, source: str) -> tuple[tuple[str, ...], tuple[RaceRow, ...]]:
-    """Return the threads of a race check's trace, and its rows. Source lines get their full length back."""
-    lines = lines_of(source)
-    threads: tuple[str, ...] = ()
-    rows = []
-    for row in check.trace:
-        text = row.strip()
-        if text.startswith(COLUMN_HEAD):
-            threads = tuple(text.replace(COLUMN_HEAD, "").split())
-        elif not threads or text.startswith((DIVIDER, AFTERWARDS)):
-            rows.append(RaceRow("", text.strip("- ").replace("->", "→"), is_switch=text.startswith(DIVIDER)))
-        else:
-            indent = len(row) - len(row.lstrip())
-            thread = threads[indent // (WIDTH // len(threads))]
-            if found := _SOURCE_ROW.fullmatch(text):
-                number = int(found["number"])
-                code = lines[number - 1].strip() if text.endswith("...") else found["code"]
-                rows.append(RaceRow(thread, code, number))
-            else:
-                rows.append(RaceRow(thread, text.replace("->", "→")))
-    return threads, tuple(rows)
+def _switches_in(check: CheckResult) -> int:
+    return sum(row.kind is RowKind.SWITCH for row in check.rows)
 
 
-def _around_switches(rows: tuple[RaceRow, ...], blamed_line: int) -> tuple[RaceRow, ...]:
+def _around_switches(rows: tuple[RaceRow, ...], blamed_line: int) -> tuple[ShownRow, ...]:
     """Return the rows with fewer source lines: two before a switch, one after it, and the blamed one."""
     kept = []
     is_after_gap = False
     for index, row in enumerate(rows):
-        is_before_switch = any(later.is_switch for later in rows[index + 1 : index + 3])
+        if row.kind is RowKind.HEADING:  # the table has its own
+            continue
+        is_before_switch = any(later.kind is RowKind.SWITCH for later in rows[index + 1 : index + 3])
         resumes = row.thread != rows[index - 1].thread
         matters = not row.line or is_before_switch or resumes or row.line == blamed_line
-        is_kept = matters and not row.text.startswith("...")  # the trace's own mark for a gap
+        is_kept = matters and row.kind is not RowKind.GAP
         if is_kept:
-            kept.append(row._replace(is_after_gap=is_after_gap))
+            kept.append(ShownRow(row, is_after_gap))
         is_after_gap = not is_kept
     return tuple(kept)

@@ -7,9 +7,9 @@ from concurrent.futures import CancelledError, Future
 from functools import partial
 from typing import Any, TypeVar
 
-from exercises.grader.checking import Checked, check_answer
+from exercises.grader.checking import Checked, check_answer, code_of
 from exercises.grader.judging.answer_session import Answer
-from exercises.grader.judging.answers import AnswerFile, below_a_blank_line, source_of
+from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Verdict
 from webui.workbench.editing import version_of
@@ -32,13 +32,12 @@ class Revision:
 
     def __init__(self, exercise: Exercise, file: AnswerFile, text: bytes, *, in_cell: bool) -> None:
         self.id = secrets.token_hex(8)
-        helpers = file.helpers(text)
-        self.content = (text, helpers)
+        self.content = (text, file.helpers(text))
         self.version = version_of(text)
         self.is_outdated = False
         self.verdicts: dict[str, Verdict] = {}  # of the checks so far, by name
         self._exercise = exercise
-        self.answer = _answer_of(text, file, helpers, in_cell=in_cell)
+        self.answer = code_of(file, text, in_cell=in_cell)
         self.types = given_types(self.answer.source if self.answer else "", exercise.text("starter.py"))
         self.pay_line = line_of_pay(self.answer.source) if self.answer else 0
         self._runs: dict[str, Future[Any]] = {}  # of scenes and trials, each begun when a page first asks
@@ -113,14 +112,6 @@ class Revisions:
             if in_cell not in self._latest or self._latest[in_cell].is_outdated:
                 self._latest[in_cell] = Revision(exercise, file, text, in_cell=in_cell)
             return self._latest[in_cell]
-
-
-def _answer_of(text: bytes, file: AnswerFile, helpers: dict[str, str], *, in_cell: bool) -> Answer | None:
-    """Return the code to run; None if the file isn't text."""
-    try:
-        return Answer(source_of(below_a_blank_line(text) if in_cell else text), file.path, helpers)
-    except ValueError:
-        return None
 
 
 def _in_background(compute: Callable[[], T]) -> Future[T]:

@@ -2,20 +2,17 @@
 
 import ast
 
-from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, source_of
 from exercises.grader.judging.syntax import parse
 
 
-def first_breakpoint(answer: bytes) -> int | None:
+def first_breakpoint(source: str) -> int | None:
     r"""Return the number of the first line that calls `breakpoint` or `set_trace`; None if there is none.
 
-    >>> first_breakpoint(b"# breakpoint()\nimport pdb; pdb.set_trace()")
+    >>> first_breakpoint("# breakpoint()\nimport pdb; pdb.set_trace()")
     2
     """
-    if len(answer) > LARGEST_ANSWER_BYTES:
-        return None
     try:
-        tree = parse(source_of(answer))
+        tree = parse(source)
     except (SyntaxError, ValueError, RecursionError, MemoryError):
         return None
     return min(

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 
+from exercises.grader.checking import code_of
 from exercises.grader.debugging.breakpoints import first_breakpoint
 from exercises.grader.debugging.check_run import AnswerCode
 from exercises.grader.debugging.debug_run import debug_run
@@ -46,7 +47,8 @@ class Session:
 
     def _plan_for_breakpoint(self, result: Result) -> Plan:
         """Plan a run of the first check that reaches a breakpoint in the answer. No check has failed."""
-        if first_breakpoint(self.text) is None:
+        code = code_of(self.file, self.text)
+        if code is None or first_breakpoint(code.source) is None:
             state = result.reported_check.reason.rstrip(".") if result.reported_check else "All checks pass"
             raise CannotDebugError(f"{state}. To stop in your code, put breakpoint() into {result.path}.")
         for check in result.checks:

@@ -22,6 +22,7 @@ diagnosis.py          matches the failures with a known mistake
 repairs.py            mistakes of any exercise, found by repairing them in a copy of the answer
 order_repairs.py, time_repairs.py, lock_repairs.py   the repairs for heaps, for rounded times, and for locks
 repaired_lines.py     the learner's lines that a repair has changed
+closer_look.py        runs the reported check again, also on a kept version; edits.py compares the two
 records.py            the result
 syntax.py             reads Python text as a tree
 """

@@ -20,7 +20,7 @@ from collections.abc import Callable
 from typing import Any, NoReturn, Protocol
 
 from exercises.grader.judging.endings import Broken, Hole, Stop, Undecided
-from exercises.grader.judging.records import How, SourceLine
+from exercises.grader.judging.records import How, RaceRow, SourceLine
 from exercises.grader.judging.replies import (
     SLIPS,
     SLIPS_WHERE_ALL_IS_WELL,
@@ -73,6 +73,16 @@ def _cannot_reload(**_: bool) -> None:
     raise RuntimeError("there is no answer to begin again with")
 
 
+class Subject(Protocol):
+    """The object that a script is about, as its driver can describe it after a failure."""
+
+    def changed_setting(self) -> str:
+        """Return how its settings differ from those that it was given; empty if they don't."""
+
+    def view_in_words(self, job_id: str) -> str:
+        """Return what its `view` says of a job; empty if that gives no view."""
+
+
 class Case:
     """A check's interface to the learner's answer. There is a new one for each check.
 
@@ -95,9 +105,13 @@ class Case:
         self.line: SourceLine | None = None  # the learner's line; each call sets it to where the call ended
         self.here: int | None = None  # the index of the failing step; None for the last
         self.schedule = ""  # in a race test, the id of the thread schedule that is shown
+        self.rows: tuple[RaceRow, ...] = ()  # in a race test, what each step of the trace shows
         self.note = ""  # in a race test, how much was searched
         self.is_cut = False  # whether the script has lost steps that the check's description can mention
         self.depends_on_earlier_runs: Callable[[], bool] = lambda: False  # of the failing script
+        self.subject: Subject | None = None  # of the script that ran last
+        self.clock_moved_at: SourceLine | None = None  # where the answer has moved the check's clock
+        self.raced_lines: set[int] = set()  # in a race test, the lines that ran in the run that is shown
 
         # For a check with hidden inputs; see `hide`.
         self.hidden = ""  # the description that replaces the trace
@@ -232,7 +246,13 @@ class Case:
 
     def broken(self, expected: str, got: object, how: str) -> NoReturn:
         """Fail the check by raising `Broken`. `how` classifies the failure; see `How`."""
-        raise Broken(expected, str(got), self.line, how, gave_none=self._last_call_gave_none)
+        broken = Broken(expected, str(got), self.line, how, gave_none=self._last_call_gave_none)
+        broken.subject = self.subject
+        raise broken
+
+    def subject_of(self, broken: Broken) -> Subject | None:
+        """Return the object that has failed; None if a later script has replaced it."""
+        return self.subject if broken.subject is self.subject else None
 
     # What the report shows
 
@@ -245,6 +265,9 @@ class Case:
         """Replace the whole trace. A check that runs several scripts uses this to show only one of them."""
         self._trace = list(trace)
         self.here = None
+        self.rows = ()
+        if not trace:
+            self.subject = None
 
     def replace_last(self, words: str) -> None:
         """Rewrite the last step of the trace: some steps are known in full only afterwards."""
@@ -305,6 +328,7 @@ class Case:
         """Send a command, keep the line at which the answer's code ended, and return the reply."""
         reply = self._ask(command)
         self.line = source_line(reply.get("line"), self.source)
+        self.clock_moved_at = self.clock_moved_at or source_line(reply.get("clock_moved_at"), self.source)
         return reply
 
     def _value_of(self, command: dict[str, Any], expected: str) -> Any:

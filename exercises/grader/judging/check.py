@@ -10,8 +10,8 @@ by returning:
 """
 
 import inspect
-from collections.abc import Callable
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, replace
 
 from exercises.grader.judging.case import Case
 
@@ -79,6 +79,19 @@ def check(
         )
 
     return make
+
+
+def followed_by(checks: Iterable[Check], name: str, more: Story) -> tuple[Check, ...]:
+    """Return the checks, with `more` at the end of the named one. Its points stay the same."""
+    by_name = {check.name: check for check in checks}
+    first = by_name[name].run
+
+    def run(case: Case) -> None:
+        first(case)
+        more(case)
+
+    by_name[name] = replace(by_name[name], run=run)
+    return tuple(by_name.values())
 
 
 def _name(need: Check | str) -> str:

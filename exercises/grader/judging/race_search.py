@@ -22,10 +22,10 @@ from exercises.grader.judging.race_failures import (
     line_to_blame,
 )
 from exercises.grader.judging.replies import problem_of, source_line
-from exercises.grader.races.events import Event
+from exercises.grader.races.events import Event, EventKind
 from exercises.grader.races.race_test import Got, Judge, RaceTest, Seen, Wrong
 from exercises.grader.races.schedules import Bounds, Tried
-from exercises.grader.races.two_column_trace import two_column_trace
+from exercises.grader.races.two_column_trace import printed, race_rows
 
 BATCH_SECONDS = 0.25  # how long the answer's process searches before it reports back
 LONGEST_SHOWN_ID = 60
@@ -118,8 +118,10 @@ class RaceSearch:
         events = [Event(*fields) for fields in reply["events"]]
         schedule_id = str(reply["id"])
         case.schedule = f"{self.name}/{schedule_id}" if self.name else schedule_id
-        rows = two_column_trace(self.test, seen, events, case.source)
-        case.retell(tuple(row.text for row in rows))
+        rows = race_rows(self.test, seen, events, case.source)
+        case.retell(printed(rows, self.test))
+        case.rows = rows
+        case.raced_lines = {event.line for event in events if event.kind == EventKind.RUNS_LINE}
 
         wrong = self._failure_in(seen)
         if wrong is not None:

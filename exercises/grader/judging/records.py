@@ -1,10 +1,11 @@
 """The result records of grading an answer. Every report format is built from these alone."""
 
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from enum import StrEnum
-from typing import Any
+from typing import Any, ClassVar
 
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
+CHANGES_A_GIVEN = "Your code changes what it was given: "  # how a cause begins that leaves nothing to guess
 SEEN_AT_THE_END = "The check sees this only when the job ends, not at one of its calls."
 
 
@@ -77,6 +78,41 @@ class RepairedLine:
     repaired: str
 
 
+class RowKind(StrEnum):
+    """What a row of a race's trace shows."""
+
+    ALONE = "alone"  # a call before or after the race, with its result
+    HEADING = "heading"  # the threads' names
+    CALL = "call"
+    LINE = "line"  # a line of the answer that has run
+    GAP = "gap"  # further such lines, which are left out
+    RESULT = "result"
+    SWITCH = "switch"  # a thread waits, or is interrupted
+
+
+@dataclass(frozen=True, slots=True)
+class RaceRow:
+    """One row of a race's trace. races/two_column_trace.py makes the rows, and prints them.
+
+    Attributes:
+        words: Its content, without layout and at full length. For `LINE`, that is the code.
+        thread: The thread in whose column it stands; empty if it spans all.
+        line: For `LINE`, the line's number.
+        call: The thread and the index of the call whose result it shows, if any.
+    """
+
+    kind: RowKind
+    words: str = ""
+    thread: str = ""
+    line: int = 0
+    call: tuple[str, int] | None = None
+
+    @property
+    def is_source(self) -> bool:
+        """Whether it stands for one or more lines of the answer."""
+        return self.kind in {RowKind.LINE, RowKind.GAP}
+
+
 @dataclass(frozen=True, slots=True)
 class CheckResult:
     """The result of one check on one answer.
@@ -90,6 +126,7 @@ class CheckResult:
         schedule: For a race test, the id of the thread schedule that is shown.
         note: For a race test, how much was searched. For a script, what the trace doesn't show.
         hidden: Whether the check's inputs are random for each run and not shown.
+        rows: For a race test, what each step of `trace` shows.
     """
 
     name: str
@@ -110,6 +147,7 @@ class CheckResult:
     schedule: str = ""
     note: str = ""
     hidden: bool = False
+    rows: tuple[RaceRow, ...] = ()
 
     @property
     def hides_its_script(self) -> bool:
@@ -169,14 +207,62 @@ class Diagnosis:
         return bool(self.repaired)
 
 
+class Change(StrEnum):
+    """What the changed lines of an `Edit` are. Each value is their label in a report."""
+
+    RAN = "Changed lines that ran in this check"
+    ANY = "Changed lines"  # if it isn't known which ran
+    INDENTED = "Lines whose indentation has changed"
+
+
+@dataclass(frozen=True, slots=True)
+class Edit:
+    """How an answer differs from an earlier version. A removed line has its number in that version."""
+
+    REMOVED: ClassVar = "Removed or replaced lines"  # their label in a report
+
+    change: Change = Change.RAN
+    changed: tuple[SourceLine, ...] = ()
+    removed: tuple[SourceLine, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class CloserLook:
+    """What a second run of the reported check has shown.
+
+    Attributes:
+        afterwards: What the answer's `view` says after the failing step, for each job that it's about.
+        edit: The changes since the version that first passed the task `since_task`; 0 without such a version.
+        setback_in: The learner's task, if the check has passed on that version, which is a *setback*; else 0.
+    """
+
+    afterwards: tuple[str, ...] = ()
+    edit: Edit = field(default_factory=Edit)
+    since_task: int = 0
+    setback_in: int = 0
+
+    @property
+    def finding(self) -> list[str]:
+        """The same in a few lines, for `Result.finding`."""
+        found = [f"afterwards {view}" for view in self.afterwards]
+        if self.edit.changed:
+            numbers = ", ".join(str(line.number) for line in self.edit.changed)
+            found.append(f"{self.edit.change}, since task {self.since_task} first passed: {numbers}")
+        return found
+
+
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The result of grading one answer: the result of each check, and the diagnosis if there is one."""
+    """The result of grading one answer: the result of each check, and the diagnosis if there is one.
+
+    Only a learner's own check, which knows their earlier versions, takes a `closer_look`.
+    """
 
     exercise: str
     path: str
     checks: tuple[CheckResult, ...]
     diagnosis: Diagnosis | None = None
+    closer_look: CloserLook | None = field(default=None, kw_only=True)
 
     @property
     def points(self) -> int:
@@ -202,6 +288,11 @@ class Result:
     def open_task(self) -> int:
         """The first task with a check that doesn't pass; 0 if all pass."""
         return min((check.task for check in self.checks if check.verdict is not Verdict.PASS), default=0)
+
+    @property
+    def setback_in(self) -> int:
+        """The learner's task, if an edit has broken a check that passed before; else 0."""
+        return self.closer_look.setback_in if self.closer_look else 0
 
     @property
     def reported_check(self) -> CheckResult | None:
@@ -239,10 +330,12 @@ class Result:
         if self.diagnosis and self.diagnosis.is_proved:
             line = self.diagnosis.repaired[0].line
             found.append(f"your line {self.path}:{line.number}: {line.text}")
-        elif check.line:
+        elif check.line and not (self.setback_in and check.has_returned):
             found.append(f"{check.line_label} {self.path}:{check.line.number}: {check.line.text}")
-        if check.expected and check.how != How.CRASHED:
+        if check.expected and check.how != How.CRASHED and not self.setback_in:
             found.append(f"What the check is about: {check.purpose}")
+        if self.closer_look:
+            found += self.closer_look.finding
         return tuple(found)
 
     def named(self, verdict: Verdict) -> list[str]:
@@ -252,8 +345,12 @@ class Result:
     def as_json(self) -> dict[str, Any]:
         """Return this result as JSON-serializable values, with its totals."""
         fields = asdict(self)
+        # Programs rely on the released fields.
+        del fields["closer_look"]
+        for check in fields["checks"]:
+            del check["rows"]
         if self.diagnosis:
-            del fields["diagnosis"]["repaired"]  # programs rely on the released fields
+            del fields["diagnosis"]["repaired"]
         return {"points": self.points, "possible": self.possible, "passed": self.passed, **fields}
 
 

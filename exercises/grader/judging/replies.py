@@ -6,7 +6,8 @@ process/loaded_answer.py writes a reply as a dict. Its `kind` says which other k
     "raised"   `error`, `message`, and `ancestors`: the names of the error's class and its base classes
     "missing"  `name`, which the answer lacks, and `present`, the names that it has
 
-Any reply can have a `line`, and `peeked` if the answer has tried to get at the solution.
+Any reply can have a `line`, and `peeked` if the answer has tried to get at the solution. It has
+`clock_moved_at`, a line too, if the answer has moved the check's clock; and `ran` after a "watch".
 """
 
 import re

@@ -1,14 +1,18 @@
-"""Finds the line of the answer that a report points to: where a call returned from, or where it raised.
+"""Finds the lines of the answer that a report points to: where a call returned or raised, and what it ran.
 
 This runs in the answer's process, for `loaded_answer.py`. The grader turns a `Place` into the text of a line;
 see `source_line` in judging/replies.py.
 """
 
+from collections.abc import Iterable
 from functools import lru_cache
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
+from jobqueue import ManualClock
+
 MOST_LINES_BEFORE = 12
+_MOVES_A_CLOCK = {ManualClock.advance.__code__, ManualClock.advance_to.__code__}
 
 Place = tuple[Any, ...]
 """A line's number, the name of its function, and then the numbers of the lines before it, nearest first.
@@ -29,9 +33,15 @@ class ReturnWatcher:
     Args:
         path: The answer's file. Returns in other files are ignored.
         method: The name of the method that is called; empty for a constructor or a function.
+        givens: The objects that the check has made.
+
+    Attributes:
+        clock_moved_at: Where the answer has moved a clock that is among the `givens`, if it has.
     """
 
-    def __init__(self, path: str, method: str) -> None:
+    def __init__(self, path: str, method: str, givens: Iterable[object] = ()) -> None:
+        self.clock_moved_at: Place | None = None
+        self._givens = givens
         self._path = path
         self._method = method
         self._latest: _Return | None = None
@@ -45,11 +55,19 @@ class ReturnWatcher:
         if value is True and code.co_name == "__exit__" and frame.f_back:
             self._left_by_error = frame.f_back.f_code
         if code.co_filename != self._path:
+            if code.co_name.startswith("advance") and code in _MOVES_A_CLOCK:
+                self._note_moved_clock(frame)
             return
         # A decorator's wrapper returns even later than the method, but merely passes the value on.
         method_has_returned = self._latest is not None and self._latest.code.co_name == self._method
         if code.co_name == self._method or not method_has_returned:
             self._latest = _Return(code, frame.f_lasti, frame.f_lineno)
+
+    def _note_moved_clock(self, frame: FrameType) -> None:
+        caller = frame.f_back
+        is_given = any(frame.f_locals["self"] is given for given in self._givens)
+        if is_given and caller and caller.f_code.co_filename == self._path:
+            self.clock_moved_at = (caller.f_lineno, caller.f_code.co_name)
 
     def place(self) -> Place | None:
         """Return the place of that return; None if nothing in the answer's file has returned."""
@@ -58,6 +76,30 @@ class ReturnWatcher:
         if self._latest.code is self._left_by_error:  # the lines before the return may never have run
             return self._latest.line, self._latest.code.co_name
         return _place_of_return(self._latest)
+
+
+class LineWatcher:
+    """Notes which of the answer's lines run during one command. `on_event` is the trace function.
+
+    With `most_steps`, it ends a call that runs more lines than that, so an endless loop has a reply too.
+    """
+
+    def __init__(self, path: str, most_steps: int) -> None:
+        self.lines: set[int] = set()
+        self._path = path
+        self._most_steps = most_steps
+        self._steps = 0
+
+    def on_event(self, frame: FrameType, event: str, _: object) -> Any:
+        """Note a line, and go on tracing the frame if it's the answer's."""
+        if frame.f_code.co_filename != self._path:
+            return None
+        if event == "line":
+            self.lines.add(frame.f_lineno)
+            self._steps += 1
+            if self._steps == self._most_steps:
+                raise SystemExit
+        return self.on_event
 
 
 @lru_cache(maxsize=256)

@@ -47,7 +47,8 @@ def is_rehearsal(state: ExerciseProgress, exercise: Exercise, now: int) -> bool:
 
 def without_hints(result: Result) -> Result:
     """Return a result without its diagnosis and check descriptions, leaving only traces and values."""
-    return replace(result, diagnosis=None, checks=tuple(replace(check, about="") for check in result.checks))
+    checks = tuple(replace(check, about="") for check in result.checks)
+    return replace(result, diagnosis=None, closer_look=None, checks=checks)
 
 
 def note(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) -> None:

@@ -13,6 +13,6 @@ points.py              the instructions before which a thread switch can change 
 tracer.py              reports which instruction each thread is about to run
 patched_primitives.py  replaces Python's sleep and clocks, and its locks with those of patched_locks.py
 events.py              what is recorded during a replay
-two_column_trace.py    a run as text, with a column for each thread
+two_column_trace.py    a run as rows, and as text with a column for each thread
 self_test.py           checks that the finder works on this Python
 """

@@ -5,12 +5,21 @@ other comes from a likeness of failed checks, which many slips share, and is off
 """
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from textwrap import shorten
 
 from exercises import grader
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import CheckResult, Diagnosis, How, RepairedLine, Result, Verdict
+from exercises.grader.judging.records import (
+    CheckResult,
+    CloserLook,
+    Diagnosis,
+    Edit,
+    How,
+    RepairedLine,
+    Result,
+    Verdict,
+)
 
 LONGEST_VALUE = 160  # characters, in a headline
 MOST_REPAIRED_LINES = 2
@@ -33,6 +42,7 @@ _CLOSED_CONNECTION = (
     "For a transaction, write `with connection.transaction():`."
 )
 _IDS_FROM_ZERO = "The ids begin at J1, and yours at J0. Add one to the number in each id."
+_ANYWHERE = "The fault can be in these lines, in a line that is missing, or in older code."
 _NO_INPUT = "Nobody can answer input() during a check, so remove that call."
 
 
@@ -41,6 +51,7 @@ class Explanation:
     """The sentences about a check that didn't pass. Any can be empty.
 
     Attributes:
+        setback: That the check has passed before. It stands above the headline.
         headline: What went wrong.
         states_values: Whether the headline is the expected and the actual value.
         rule: The rule that the check tests, unless that is the headline.
@@ -48,6 +59,10 @@ class Explanation:
         details: The paragraphs below it.
         repaired: The lines whose repair has proved the diagnosis.
         hints: For the diagnosis, each clearer than the one before.
+        afterwards: What the answer's `view` says after the failing step.
+        since: Since when the lines of `edit` have changed; empty if there are none to show.
+        edit: The learner's changes.
+        caveat: That those lines are no diagnosis.
         debugging: How to look into the failure, unless a repair has settled it.
     """
 
@@ -58,25 +73,41 @@ class Explanation:
     details: tuple[str, ...] = ()
     repaired: tuple[RepairedLine, ...] = ()
     hints: tuple[str, ...] = ()
+    setback: str = ""
+    afterwards: tuple[str, ...] = ()
+    since: str = ""
+    edit: Edit = field(default_factory=Edit)
+    caveat: str = ""
     debugging: str = ""
 
 
 def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
     """Explain a result's reported check. Without `hints`, as in a rehearsal, say only what went wrong."""
     explanation = _what_went_wrong(check, result, exercise)
+    if hints and result.closer_look:
+        explanation = _with_closer_look(explanation, result.closer_look, check)
     if not hints or check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.GRADER_FAULT}:
         return explanation
 
     explanation = replace(explanation, debugging=_debugging(check, result, exercise))
+    if result.setback_in and result.diagnosis:  # its hints are about the earlier task
+        return replace(_with_diagnosis(explanation, result.diagnosis), hints=(), since="", caveat="")
     if result.diagnosis:
         return _with_diagnosis(explanation, result.diagnosis)
-    if advice := _advice_on(check):
+    advice = _advice_on(check)
+    if advice or result.setback_in:
         return replace(explanation, lead=advice)
+    return _without_a_diagnosis(explanation, check, result)
+
+
+def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: Result) -> Explanation:
     if check.cause:
-        return replace(explanation, lead="Start with that line of your code.")
+        return replace(explanation, lead="Start with that line of your code." if check.line else "")
     if not _breaks_its_promise(check):
         return explanation
-    lead = "This matches no single known mistake. What the check is about:"
+    lead = "What the check is about:"
+    if result.closer_look is None:
+        lead = f"This matches no single known mistake. {lead}"
     return replace(explanation, lead=lead, details=(check.purpose,))
 
 
@@ -84,6 +115,8 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
     """Return what `jobkit hint` says after the last hint; nothing for a starter's stub or a proved mistake."""
     check = result.reported_check
     if check is None or (result.diagnosis and result.diagnosis.is_proved):
+        return []
+    if result.setback_in and check.verdict is Verdict.NOT_ATTEMPTED:
         return []
     if check.how == How.STUB_LEFT:
         return ["Once that line is gone, the checks can judge the rest."]
@@ -139,6 +172,18 @@ def _what_went_wrong(check: CheckResult, result: Result, exercise: Exercise) -> 
     if _breaks_its_promise(check) and not check.cause:
         return Explanation(broken_promise(check, exercise))
     return Explanation(plain_headline(check), rule="" if _never_ran(check, result) else rule)
+
+
+def _with_closer_look(explanation: Explanation, look: CloserLook, check: CheckResult) -> Explanation:
+    explanation = replace(explanation, afterwards=look.afterwards)
+    version = f"the version that first passed task {look.since_task}"
+    if look.setback_in:
+        setback = f"Task {check.task} has passed before. This check still passes on {version}."
+        explanation = replace(explanation, setback=setback)
+    if not look.edit.changed and not look.edit.removed:
+        return explanation
+    since = "Since that version:" if look.setback_in else f"Since {version}:"
+    return replace(explanation, since=since, edit=look.edit, caveat=_ANYWHERE)
 
 
 def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanation:

@@ -1,7 +1,8 @@
 """Formats the middle of a report: the one problem that the learner should work on next.
 
-For a failed check, that is a headline, the trace, and the diagnosis with a first hint. For a task that isn't
-begun, it's what to write and how to start. `report.py` says how many lines there is room for.
+For a failed check, that is a headline, the trace, and the diagnosis with a first hint, or else the lines that
+the learner has changed. For a task that isn't begun, it's what to write and how to start. `report.py` says how
+many lines there is room for.
 """
 
 from collections.abc import Iterator
@@ -12,10 +13,15 @@ from exercises.grader.judging.records import CheckResult, How, Result, Verdict
 from exercises.grader.lines import WIDTH, Line, wrapped
 from exercises.grader.reports.explanation import Explanation, explain, if_already_written
 from exercises.grader.reports.hints import hint_line
-from exercises.grader.reports.trace import FAULT_OR_NEW_OBJECT, HERE, folded, own_line, story
+from exercises.grader.reports.trace import FAULT_OR_NEW_OBJECT, HERE, folded, own_line, story, value_lines
+from jobqueue.display.markup import excerpt
+from jobqueue.wording import plural
 
 FEWEST_STEPS = 5  # a trace is never shortened below this
 PRINTED_LINES_IF_SHORTENED = 2
+MOST_CHANGED_LINES = 12
+MOST_REMOVED_LINES = 4
+LONGEST_LINE = 2 * WIDTH  # of those: the slip can be at a line's end
 
 
 def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
@@ -24,9 +30,9 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     if check is None:
         return [Line("There is nothing to check here.")]
 
-    if check.how == How.STUB_LEFT:
+    if check.how == How.STUB_LEFT and not result.setback_in:
         return [*wrapped(check.reason, "strong"), *own_line(check.line, result.path)]
-    if check.verdict is Verdict.NOT_ATTEMPTED:
+    if check.verdict is Verdict.NOT_ATTEMPTED and not result.setback_in:
         task = next(task for task in exercise.tasks if task.number == check.task)
         above = _next_task(check, task, exercise)
         first_step = list(_indented(f"A first step: {task.first_step}")) if hints else []
@@ -36,12 +42,11 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
         below = [Line(), *first_step, *_indented(if_already_written(check, result, exercise))] if hints else []
     else:
         explanation = explain(check, result, exercise, hints=hints)
-        above = [*wrapped(explanation.headline, "bad"), *wrapped(explanation.rule, "quiet")]
-        above += _note_on_earlier_task(result, check)
-        advice = list(_advice(explanation, result.path))
-        below = [Line(), *advice] if advice else []
-        if explanation.repaired:  # the line at which the call ended would only distract
-            check = replace(check, line=None)
+        above = [*wrapped(explanation.setback, "strong"), *wrapped(explanation.headline, "bad")]
+        above += [*wrapped(explanation.rule, "quiet"), *_note_on_earlier_task(result, check)]
+        below = _below_the_trace(explanation, result.path, is_whole=room is None)
+        if explanation.repaired or (explanation.since and check.has_returned):
+            check = replace(check, line=None)  # the line at which the call ended would only distract
 
     if room is None:
         return [*above, *story(check, result), *below]
@@ -52,7 +57,7 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     lines = [*map(_truncate, [*above, *trace]), *below]
     if len(lines) > room:
         lines = [line for line in lines if line.text]
-    return lines[:room]
+    return lines if result.closer_look else lines[:room]  # the learner's own lines are worth a second screen
 
 
 def _fitted_trace(check: CheckResult, result: Result, room: int) -> list[Line]:
@@ -91,7 +96,16 @@ def _note_on_earlier_task(result: Result, check: CheckResult) -> Iterator[Line]:
     yield Line(f"(Task {first} fails too.{why})", "quiet")
 
 
-def _advice(explanation: Explanation, path: str) -> Iterator[Line]:
+def _below_the_trace(explanation: Explanation, path: str, *, is_whole: bool) -> list[Line]:
+    lines = []
+    for view in explanation.afterwards:
+        lines += value_lines("  afterwards ", view)
+    if advice := list(_advice(explanation, path, is_whole=is_whole)):
+        lines += [Line(), *advice]
+    return lines
+
+
+def _advice(explanation: Explanation, path: str, *, is_whole: bool) -> Iterator[Line]:
     yield from wrapped(explanation.lead, "strong")
     for paragraph in explanation.details:
         yield from _indented(paragraph)
@@ -99,10 +113,30 @@ def _advice(explanation: Explanation, path: str) -> Iterator[Line]:
         yield from map(_truncate, own_line(repair.line, path))
         if repair.repaired:
             yield _truncate(Line(f"  repaired     {repair.repaired}", "good"))
+    if explanation.since:
+        yield from _edit_lines(explanation, is_whole=is_whole)
     if explanation.hints:  # `jobkit hint` goes on from here
         yield from _indented(hint_line(1, explanation.hints))
     elif explanation.debugging:
         yield Line(explanation.debugging)
+
+
+def _edit_lines(explanation: Explanation, *, is_whole: bool) -> Iterator[Line]:
+    edit = explanation.edit
+    changed = [f"{line.number:>6}  {excerpt(line.text, LONGEST_LINE)}" for line in edit.changed]
+    removed = [f"{'-':>6}  {excerpt(line.text, LONGEST_LINE)}" for line in edit.removed]
+    yield Line(explanation.since, "strong")
+    yield from _listed(str(edit.change), changed, None if is_whole else MOST_CHANGED_LINES)
+    yield from _listed(edit.REMOVED, removed, None if is_whole else MOST_REMOVED_LINES)
+    yield Line(explanation.caveat)
+
+
+def _listed(label: str, rows: list[str], most: int | None) -> Iterator[Line]:
+    if rows:
+        yield Line(f"  {label}:")
+    yield from map(Line, rows[:most])
+    if most is not None and len(rows) > most:
+        yield Line(f"   ...  {plural(len(rows) - most, 'more line')}, see --all", "quiet")
 
 
 def _indented(text: str) -> Iterator[Line]:

@@ -8,7 +8,7 @@
     got        accepted
     returned   at answers/ex03_tokens.py:41, in complete
 
-A check's trace is plain text, so the patterns below depend on how the harness words its steps.
+A script's trace is plain text, so the patterns below depend on how the harness words its steps.
 
 In a `CheckResult`, `trace` has the rows, and `here` is the index of the failing one, or None for the last. Only
 a race test has a `schedule`, which is the id of its thread switches. A `Line`'s second argument is its tone.
@@ -22,7 +22,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from exercises.grader.judging.catalogue import option_for
-from exercises.grader.judging.records import NEW_OBJECT, CheckResult, Result, SourceLine
+from exercises.grader.judging.records import NEW_OBJECT, CheckResult, Result, RowKind, SourceLine
 from exercises.grader.lines import WIDTH, Line, wrapped
 from jobqueue.wording import plural
 
@@ -40,9 +40,6 @@ FAULT = re.compile(
     r"crashes before|freezes;|raises; no effect|the reply is lost|the power (fails|will fail)|is restarted"
 )
 FAULT_OR_NEW_OBJECT = re.compile(f"{FAULT.pattern}|^{NEW_OBJECT}")
-# From races/two_column_trace.py: a row like "  12  job.status = RUNNING", and the divider at a thread switch.
-SOURCE_ROW = re.compile(r" +(\d+|\.\.\.)  \S")
-DIVIDER = "- - "
 
 
 class Step(NamedTuple):
@@ -71,8 +68,8 @@ def story(
         yield from _step_lines(check, where, most, keeps)
     if check.expected:
         yield Line()
-        yield from _value_lines("  expected   ", check.expected)
-        yield from _value_lines("  got        ", check.got)
+        yield from value_lines("  expected   ", check.expected)
+        yield from value_lines("  got        ", check.got)
     if check.expected and not check.schedule:
         yield from wrapped(check.note, indent="  ")
     yield from own_line(check.line, result.path, label=check.line_label)
@@ -84,7 +81,7 @@ def story(
         yield from (Line(f"    {text}", "quiet") for text in check.printed.strip().splitlines()[:printed])
 
 
-def _value_lines(label: str, value: str) -> list[Line]:
+def value_lines(label: str, value: str) -> list[Line]:
     """Return a value with its label. It's wrapped, so that a report doesn't cut off an error's message."""
     line = Line(label + value)
     texts = textwrap.wrap(line.text, WIDTH, subsequent_indent=" " * len(label), break_on_hyphens=False)
@@ -191,24 +188,19 @@ def folded(check: CheckResult) -> CheckResult:
           12  job = self._first_pending()          kept
         - - A is interrupted before line 13 - -    kept
     """
-    steps = _steps_of(check)
-    if check.here is not None:
-        steps = steps[: check.here + 1]
-    runs = [list(run) for _, run in groupby(steps, key=_is_source_row)]
+    if not check.rows:
+        return check
+    rows = check.rows if check.here is None else check.rows[: check.here + 1]
+    runs = [list(run) for _, run in groupby(range(len(rows)), key=lambda index: rows[index].is_source)]
 
-    kept: list[Step] = []
-    for index, run in enumerate(runs):
-        if not _is_source_row(run[0]) or run is runs[-1]:
+    kept: list[int] = []
+    for run in runs:
+        first, last = run[0], run[-1]
+        if not rows[first].is_source or run is runs[-1]:
             kept += run
-            continue
-        row_before = runs[index - 1][-1].text.strip() if index > 0 else ""
-        row_after = runs[index + 1][0].text
-        if row_after.startswith(DIVIDER):
-            kept.append(run[-1])
-        elif row_before.startswith(("->", DIVIDER)):
-            kept.append(run[0])
-    return replace(check, trace=tuple(step.text for step in kept), here=len(kept) - 1)
-
-
-def _is_source_row(step: Step) -> bool:
-    return SOURCE_ROW.match(step.text) is not None
+        elif rows[last + 1].kind is RowKind.SWITCH:
+            kept.append(last)
+        elif rows[first - 1].kind in {RowKind.RESULT, RowKind.SWITCH}:
+            kept.append(first)
+    trace = tuple(check.trace[index] for index in kept)
+    return replace(check, trace=trace, rows=tuple(rows[index] for index in kept), here=len(kept) - 1)

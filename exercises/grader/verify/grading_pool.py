@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, patient
 from exercises.grader.judging.diagnosis import diagnose
-from exercises.grader.judging.records import CheckResult, Result, SourceLine, Verdict
+from exercises.grader.judging.records import CheckResult, RaceRow, Result, RowKind, SourceLine, Verdict
 from exercises.grader.process.interpreter import usable_processors
 from exercises.grader.process.workspace import Host, host
 from exercises.grader.verify.cache import GradingCache
@@ -108,10 +108,20 @@ def _has_verdict(checks: Iterable[CheckResult], verdicts: set[Verdict]) -> bool:
 
 
 def _check_from_cache(
-    *, verdict: str, trace: Sequence[str], line: dict[str, Any] | None, **others: Any
+    *,
+    verdict: str,
+    trace: Sequence[str],
+    line: dict[str, Any] | None,
+    rows: list[dict[str, Any]],
+    **others: Any,
 ) -> CheckResult:
     source_line = SourceLine(**line) if line is not None else None
-    return CheckResult(verdict=Verdict(verdict), trace=tuple(trace), line=source_line, **others)
+    race_rows = tuple(_row_from_cache(**fields) for fields in rows)
+    return CheckResult(verdict=Verdict(verdict), trace=tuple(trace), line=source_line, rows=race_rows, **others)
+
+
+def _row_from_cache(*, kind: str, call: list[Any] | None, **others: Any) -> RaceRow:
+    return RaceRow(RowKind(kind), call=(call[0], call[1]) if call else None, **others)
 
 
 def _run_only(names: frozenset[str], run: Run, exercise: Exercise) -> tuple[CheckResult, ...]:

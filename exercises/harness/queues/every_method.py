@@ -9,15 +9,37 @@ from dataclasses import replace
 from itertools import product
 
 from exercises.grader.judging.case import Case
-from exercises.grader.judging.check import Check
+from exercises.grader.judging.check import Check, followed_by
+from exercises.grader.judging.race_checks import all_hold
 from exercises.grader.races.play import AFTER, BEFORE
-from exercises.grader.races.race_test import Call, Seen, Take, Wrong
+from exercises.grader.races.race_test import Call, RaceTest, Seen, Take, Wrong
+from exercises.grader.races.schedules import Bounds
 from exercises.harness.driver import AnswerClass, HeldLease, seconds
 from exercises.harness.oracle import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED
-from exercises.harness.queues.two_threads import COMPLETE, FAIL, RUNNING_CLOCK, SUBMIT, VIEW, Race, require
+from exercises.harness.queues.two_threads import (
+    CANCEL,
+    COMPLETE,
+    DEAD_LETTERS,
+    FAIL,
+    RENEW,
+    RETRY_DEAD,
+    RUNNING_CLOCK,
+    SUBMIT,
+    VIEW,
+    Race,
+    constructor_arguments,
+    crash,
+    describe,
+    describer,
+    on_job,
+    require,
+)
 from exercises.harness.queues.whole_queue import WholeQueue, made_up
 
 LEASE_MILLIS = 1_000
+HOUR = 3_600_000  # as a lease, it outlasts a race on the running clock
+DUE = "due:"  # how the names of the races around an expired lease begin
+EXPIRED_UNLOCKED = "expired without the lock"
 
 Act = Callable[[WholeQueue, HeldLease], object]
 WITH_A_TOKEN: tuple[Act, ...] = (
@@ -35,10 +57,8 @@ WITHOUT_A_JOB: tuple[Act, ...] = (lambda queue, _: queue.poll("C"), lambda queue
 
 def in_every_method(families: tuple[Check, ...], kind: type[WholeQueue]) -> tuple[Check, ...]:
     """Return the families, with these scripts at the end of the one that mixes all rules."""
-    anything = next(family for family in families if family.name == "anything")
 
     def run(case: Case) -> None:
-        anything.run(case)
         case.hidden_how = "in one method"
         _sees_expiry(case, kind)
         _refuses_without_a_change(case, kind)
@@ -46,7 +66,7 @@ def in_every_method(families: tuple[Check, ...], kind: type[WholeQueue]) -> tupl
         if "renew" not in kind.declared.lacks:
             _renewal_returns_the_same_lease(case, kind)
 
-    return tuple(replace(family, run=run) if family is anything else family for family in families)
+    return followed_by(families, "anything", run)
 
 
 def _sees_expiry(case: Case, kind: type[WholeQueue]) -> None:
@@ -123,14 +143,12 @@ def _look(queue: WholeQueue, number: int) -> None:
 
 def with_waiting_reports(races: tuple[Check, ...], queue: AnswerClass) -> tuple[Check, ...]:
     """Return the race checks, with waiting reports and renewals at the end of the one about the clock."""
-    waiting = next(race for race in races if race.name == "time_while_waiting")
 
     def run(case: Case) -> None:
-        waiting.run(case)
         reports_after_waiting(case, queue)
         _renewal_after_waiting(case, queue)
 
-    return tuple(replace(race, run=run) if race is waiting else race for race in races)
+    return followed_by(races, "time_while_waiting", run)
 
 
 def reports_after_waiting(case: Case, queue: AnswerClass) -> None:
@@ -188,3 +206,54 @@ def _renewal_after_waiting(case: Case, queue: AnswerClass) -> None:
         clock=RUNNING_CLOCK,
     )
     require(case, queue, race, judge)
+
+
+def with_due_leases(races: tuple[Check, ...], queue: AnswerClass) -> tuple[Check, ...]:
+    """Return the race checks, with a race of each method against a poll that takes over an expired lease."""
+    own_hand_out = next(race for race in races if race.name == "own_hand_out")
+
+    def run(case: Case) -> None:
+        replays_due = case.replay is not None and case.replay.startswith(DUE)
+        if not replays_due:
+            own_hand_out.run(case)
+        if replays_due or case.replay is None:
+            all_hold(case, _races_for_a_due_lease(queue), _keeps_its_new_lease, Bounds(two=0, drawn=0))
+
+    stricter = replace(
+        own_hand_out,
+        run=run,
+        promise="When a lease expires during another call, the job's next worker gets and keeps its own lease.",
+        about="Time passes, a lease lasts 1 ms, and B polls for that job while A's call hasn't returned yet.",
+    )
+    return tuple(stricter if race is own_hand_out else race for race in races)
+
+
+def _races_for_a_due_lease(queue: AnswerClass) -> dict[str, RaceTest]:
+    """Return a race for each method: A calls it while W holds J1, and the lease on J2 is due."""
+
+    def long_poll(worker_id: str) -> Call:
+        return Call(f"{worker_id} polls, lease 1 h", "poll", (worker_id, HOUR))
+
+    before = (SUBMIT, long_poll("W"), SUBMIT, Call("V polls, lease 1 ms", "poll", ("V", 1)))
+    after = (on_job("view", "J2"),)
+    arguments = constructor_arguments(queue, RUNNING_CLOCK, max_attempts=3)
+    races = {}
+    for call in (FAIL, COMPLETE, RENEW, long_poll("A"), CANCEL, RETRY_DEAD, SUBMIT, VIEW, DEAD_LETTERS):
+        if call.method not in queue.lacks:
+            threads = {"A": (call,), "B": (long_poll("B"),)}
+            races[DUE + call.method] = RaceTest(queue.name, threads, before, after, describer(queue), arguments)
+    return races
+
+
+def _keeps_its_new_lease(_: RaceTest, seen: Seen) -> Wrong | None:
+    if crashed := crash(seen, EXPIRED_UNLOCKED):
+        return crashed
+    holders = [thread for thread in "AB" if seen.of(thread)[0].field("job_id") == "J2"]
+    if len(holders) != 1:
+        found = "A and B get J2" if holders else "nobody gets J2"
+        return Wrong("one worker gets J2", found, EXPIRED_UNLOCKED, calls=(("A", 0), ("B", 0)))
+    (view,) = seen.of(AFTER)
+    if view.field("status") != RUNNING:
+        wanted = f"J2 is RUNNING, since {holders[0]} holds it"
+        return Wrong(wanted, describe(view), EXPIRED_UNLOCKED, calls=((AFTER, 0),))
+    return None

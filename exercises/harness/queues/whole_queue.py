@@ -68,6 +68,11 @@ class WholeQueue:
         self._has_preferred = False  # whether a poll has rightly passed over a lower priority
         self._polled_at: list[int] = []  # for each lease in `handed_out`
 
+    @classmethod
+    def without_limits(cls, case: Case) -> QueueDriver:
+        """Create a queue that has no backoff, and allows more attempts than any check makes."""
+        return QueueDriver(cls.declared, case, 9_999, 0)
+
     @property
     def now(self) -> int:
         """The current time on the queue's clock, in milliseconds."""

@@ -1,13 +1,21 @@
-"""Long runs of calls to the queue of ex17. They run in the answer's process, so each is one step of a check.
+"""Long runs of calls to an answer's queue. They run in its process, since a round trip for each is too slow.
+
+A `LongRun` makes its calls in short batches, because a time limit applies to a command as a whole. long_runs.py
+is the grader's side of that.
 
 reports/interview.py uses `steps_per_poll` to show how a poll's cost grows. It counts steps instead of timing
 them: lines through `sys.settrace`, and comparisons through `_Number`.
 """
 
 import sys
+from collections.abc import Generator
+from contextlib import redirect_stderr, redirect_stdout, suppress
+from io import StringIO
+from time import perf_counter
 from types import FrameType
 from typing import Any
 
+from exercises.grader.process.seeding import seeded
 from jobqueue import RetryPolicy
 
 LEASE_MILLIS = 10_000
@@ -15,6 +23,84 @@ LATER = 10**9  # a run_at that the clock never reaches
 POLLS = 20
 ENOUGH_STEPS = 100_000  # counting is slow, and a poll that looks at every job costs about the same each time
 COMPARISONS = ("__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__")
+BATCH_CALLS = 40
+BATCH_SECONDS = 0.05  # after that, a batch begins no further call
+JOBS = 12  # and as many attempts of each: J1's 11th and J11's first can run together in a token
+LEASES_OF_ONE_JOB = 1_001  # with those 12, still below 1,024, where a backoff in floats overflows
+
+Calls = Generator[None, None, Any]
+"""Yields after each call to the queue, and returns the result of them all."""
+
+
+class LongRun:
+    """Makes a generator's calls, a batch at a time."""
+
+    def __init__(self, calls: Calls) -> None:
+        self._calls = calls
+        self._batches = 0
+
+    def go_on(self) -> list[Any] | None:
+        """Make the next batch of calls. After the last, return a list that holds the result."""
+        self._batches += 1
+        deadline = perf_counter() + BATCH_SECONDS
+        # With a fixed seed, random tokens get the same verdict tomorrow. A print in each of thousands of calls
+        # would break the limit on output.
+        with seeded(f"batch {self._batches}"), redirect_stdout(StringIO()), redirect_stderr(StringIO()):
+            try:
+                for _ in range(BATCH_CALLS):
+                    next(self._calls)
+                    if perf_counter() > deadline:
+                        break
+            except StopIteration as end:
+                return [end.value]
+        return None
+
+
+class ManyLeases(LongRun):
+    """Has jobs handed out and fail, on a queue without backoff, until a token repeats.
+
+    The result is None, or the token with the number and the job of both its leases.
+    """
+
+    def __init__(self, queue: Any, submit_args: list[Any], poll_args: list[Any]) -> None:
+        super().__init__(self._until_a_token_repeats())
+        self._queue = queue
+        self._submit_args = submit_args
+        self._poll_args = poll_args
+
+    def _until_a_token_repeats(self) -> Calls:
+        earlier: dict[Any, list[Any]] = {}  # by token
+        with suppress(Exception):  # whatever else goes wrong is another check's business
+            for lease in self._leases():
+                if lease is not None:
+                    place = [len(earlier) + 1, lease.job_id]
+                    if lease.token in earlier:
+                        return lease.token, earlier[lease.token], place
+                    earlier[lease.token] = place
+                yield
+        return None
+
+    def _leases(self) -> Generator[Any, None, None]:
+        """Yield after each call: the lease after a poll, and None after any other."""
+        for _ in range(JOBS):
+            self._queue.submit(*self._submit_args)
+            yield None
+        # In the last of the rounds with all jobs, only one of them is reported. The others stay RUNNING.
+        for polls, fails in [(JOBS, JOBS)] * JOBS + [(JOBS, 1)] + [(1, 1)] * LEASES_OF_ONE_JOB:
+            held = []
+            for _ in range(polls):
+                held.append(self._queue.poll(*self._poll_args))
+                yield held[-1]
+            for lease in held[:fails]:
+                self._queue.fail(lease.job_id, lease.token, "disk full")
+                yield None
+
+
+class ManyFailures(LongRun):
+    """Runs `Workload.failures`."""
+
+    def __init__(self, workload: "Workload", attempts: int, base: int, cap: int) -> None:
+        super().__init__(workload.failures(attempts, base, cap))
 
 
 class _Number(int):
@@ -46,7 +132,7 @@ class Workload:
         """Return the time. The workload is the queue's clock."""
         return self._number(self._instant)
 
-    def fail_often(self, attempts: int, base: int, cap: int) -> Any:
+    def failures(self, attempts: int, base: int, cap: int) -> Calls:
         """Fail one job `attempts` times, and return its last backoff in ms; None if a poll finds nothing."""
         queue = self._create(2 * attempts, base, cap)  # a limit that is off by one is another check's business
         job_id = queue.submit("mail", "", 0, None)
@@ -55,8 +141,17 @@ class Workload:
             lease = queue.poll("A", LEASE_MILLIS)
             if lease is None:
                 return None
+            yield
             queue.fail(job_id, lease.token, "disk full")
+            yield
         return queue.view(job_id).next_run_at - self._instant
+
+    def fail_often(self, attempts: int, base: int, cap: int) -> Any:
+        """Return the result of `failures` in one command. Teachers' copies of ex17 call this."""
+        run = LongRun(self.failures(attempts, base, cap))
+        while (result := run.go_on()) is None:
+            pass
+        return result[0]
 
     def steps_per_poll(self, jobs: int) -> int:
         """Fill the queue up to `jobs` waiting jobs, and return the mean number of steps of a poll.

@@ -209,10 +209,10 @@ function follow() {
   seenRevision = revision;
   if (!view || draftOf(path) || version !== file?.version) return; // the lines are those of the checked text
 
-  const named = [".report > p", "#news"].map((place) => [...world.querySelectorAll(`${place} [data-line]`)]);
+  const named = [".report > :is(p, .changed)", "#news"].map((place) => [...world.querySelectorAll(`${place} [data-line]`)]);
   const lines = (named.find((buttons) => buttons.length) ?? []).map((button) => ({
     number: Number(button.dataset.line),
-    hue: button.closest("#caption.run, .report.to-write") ? "run" : "dead",
+    hue: button.closest("#caption.run, .report.to-write, .changed") ? "run" : "dead",
   }));
   const description = JSON.stringify([revision, lines]);
   if (description !== marked) view.mark(lines);

@@ -1,0 +1,172 @@
+"""Takes a closer look at a learner's failure, with the version that first passed their previous task.
+
+An edit for one task often breaks a check of an earlier one: a *setback*. The known mistakes of that earlier
+task then blame code that was right. So the check runs on the kept version too. If it passes there, the report
+shows what has changed since, and guesses no cause.
+
+To see which lines run and what `view` says, the check runs a second time. The first run, which gives the
+verdict, is left alone: tracing is slow, and a `view` can expire a lease.
+"""
+
+import re
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import Any
+
+from exercises.course import OWN_QUEUE_ID
+from exercises.grader.judging.answer_session import Answer, AnswerSession, OutOfTime
+from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.check_loop import run_checks
+from exercises.grader.judging.edits import edit_between
+from exercises.grader.judging.records import CheckResult, CloserLook, Edit, Result, Verdict
+from exercises.grader.judging.replies import Reply
+from exercises.grader.judging.runner import REFUTING, with_only
+from exercises.grader.process.answer_process import Serve, Stopped
+from exercises.grader.process.workspace import Host
+
+STEPS_OF_AN_ENDLESS_CALL = 100_000  # lines; few enough to trace them well within a call's time limit
+MOST_VIEWS = 2
+_JOB_ID = re.compile(r"\bJ\d+\b")
+
+Views = tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Kept:
+    """The source of an answer as it first passed a task."""
+
+    task: int
+    source: str
+
+
+def with_closer_look(
+    result: Result,
+    exercise: Exercise,
+    answer: Answer,
+    kept: Kept | None,
+    *,
+    task_shown: int,
+    at: Host,
+    seed: int,
+) -> Result:
+    """Return the result with a closer look, where one helps. `seed` must be that of the result's own run."""
+    undiagnosed = replace(result, diagnosis=None)
+    first_failure = undiagnosed.reported_check
+    reported = result.reported_check
+    is_own_queue = exercise.id == OWN_QUEUE_ID
+    if first_failure is None or reported is None or result.is_unloadable or not (kept or is_own_queue):
+        return result
+
+    def look_at(check: CheckResult, since: Kept | None) -> CloserLook:
+        afterwards, ran = _watch(check, _WatchedSession(with_only(exercise, check.name), answer, at, seed))
+        if since is None:
+            return CloserLook(afterwards)
+        return CloserLook(afterwards, edit_between(since.source, answer.source, ran), since.task)
+
+    def passes_on(kept: Kept) -> bool:
+        one_check = with_only(exercise, first_failure.name)
+        session = AnswerSession(one_check, replace(answer, source=kept.source), at, seed)
+        return run_checks(session)[0].verdict is Verdict.PASS
+
+    has_passed_task = kept is not None and first_failure.task <= kept.task
+    is_judged = first_failure.verdict in {*REFUTING, Verdict.NOT_ATTEMPTED}
+    if kept and has_passed_task and is_judged and passes_on(kept):
+        # In the other exercises, the first task that fails is always the current one.
+        own_task = min(kept.task + 1, exercise.tasks[-1].number) if is_own_queue else first_failure.task
+        look = replace(look_at(first_failure, kept), setback_in=own_task)
+        return replace(result if _repairs_the_edit(result, look.edit) else undiagnosed, closer_look=look)
+
+    if reported.verdict not in REFUTING:
+        return result
+    if has_passed_task or first_failure.task < task_shown:
+        return replace(result, closer_look=look_at(reported, since=None))
+    if result.diagnosis or reported.cause:
+        return result
+    return replace(result, closer_look=look_at(reported, kept))
+
+
+def _repairs_the_edit(result: Result, edit: Edit) -> bool:
+    """Return whether a repair of changed lines proves the diagnosis. One elsewhere can just hide a slip."""
+    repaired = {repair.line.number for repair in result.diagnosis.repaired} if result.diagnosis else set()
+    is_first_failure = result.reported_check == replace(result, diagnosis=None).reported_check
+    return is_first_failure and not repaired.isdisjoint(line.number for line in edit.changed)
+
+
+class _WatchedSession(AnswerSession):
+    """Notes the lines that the answer runs. After a script has been shrunk, only the short one counts.
+
+    Attributes:
+        most_steps: After this many lines, a call is ended; 0 for no limit.
+        sees_all: False once a command has run whose lines can't be watched.
+    """
+
+    def __init__(self, exercise: Exercise, answer: Answer, host: Host, seed: int) -> None:
+        super().__init__(exercise, answer, host, seed)
+        self.most_steps = 0
+        self.sees_all = True
+        self._lines_on_import: set[int] = set()
+        self._lines_in_calls: set[int] = set()
+
+    @property
+    def lines(self) -> set[int]:
+        return self._lines_on_import | self._lines_in_calls
+
+    def begin_output(self) -> None:
+        super().begin_output()
+        self._lines_in_calls = set()
+
+    def _ask_in_time(self, command: dict[str, Any], serve: Serve | None = None) -> Reply:
+        if command["do"] in {"meet", "crash_test"}:  # these trace the answer themselves
+            self.sees_all = self.sees_all and command["do"] == "meet"  # a race reports its own lines
+            return super()._ask_in_time(command, serve)
+        try:
+            reply = super()._ask_in_time(command | {"watch": self.most_steps}, serve)
+        except (Stopped, OutOfTime):
+            self.sees_all = False
+            raise
+        lines = self._lines_on_import if command["do"] == "load" else self._lines_in_calls
+        lines.update(reply.get("ran", ()))
+        return reply
+
+
+def _watch(failed: CheckResult, session: _WatchedSession) -> tuple[Views, set[int] | None]:
+    """Run a failed check again. Return the views after its failure, and the lines that ran, if known."""
+    (check,) = session.exercise.checks
+    if failed.verdict is Verdict.STOPPED:
+        session.most_steps = STEPS_OF_AN_ENDLESS_CALL
+    afterwards: Views = ()
+    ran: set[int] | None = None
+
+    def run(case: Case) -> None:
+        nonlocal afterwards, ran
+        try:
+            check.run(case)
+        except Exception as ending:
+            if session.sees_all:
+                ran = session.lines | case.raced_lines
+            if isinstance(ending, Broken):
+                afterwards = _views_afterwards(failed, case, ending, session.end_process)
+            case.depends_on_earlier_runs = lambda: False  # the first run has found that out
+            raise
+
+    (again,) = run_checks(session, checks=[replace(check, run=run)])
+    is_same_failure = again.expected == failed.expected and len(again.trace) == len(failed.trace)
+    return (afterwards, ran) if is_same_failure else ((), None)
+
+
+def _views_afterwards(
+    failed: CheckResult, case: Case, broken: Broken, end_process: Callable[[], None]
+) -> Views:
+    """Return what `view` says of the jobs that the failure names, or else of the last one in the trace."""
+    subject = case.subject_of(broken)
+    if subject is None or failed.hides_its_script or not failed.trace:
+        return ()
+    job_ids = _JOB_ID.findall(f"{failed.trace[-1]} {failed.expected}")
+    job_ids = job_ids or _JOB_ID.findall(" ".join(failed.trace))[-1:]
+    with suppress(Stopped, OutOfTime):
+        views = [subject.view_in_words(job_id) for job_id in list(dict.fromkeys(job_ids))[:MOST_VIEWS]]
+        return tuple(filter(None, views))
+    end_process()
+    return ()

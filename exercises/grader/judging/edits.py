@@ -1,0 +1,174 @@
+"""Compares two versions of an answer: which lines of code are new or changed, and which are gone.
+
+Comments, docstrings and blank lines don't count. `closer_look.py` supplies the lines that ran in a check.
+"""
+
+import ast
+import tokenize
+from collections.abc import Iterator
+from difflib import SequenceMatcher
+from functools import lru_cache
+from io import StringIO
+from itertools import pairwise
+from typing import NamedTuple
+
+from exercises.grader.judging.records import Change, Edit, SourceLine
+from exercises.grader.judging.syntax import FUNCTIONS, lines_of, statements
+
+STUB = "raise NotImplementedError"
+Function = ast.FunctionDef | ast.AsyncFunctionDef
+
+
+class _Code(NamedTuple):
+    """A line of code. `function` is the innermost one that it belongs to."""
+
+    number: int
+    text: str  # without its indentation and its comment
+    indent: int
+    function: Function | None
+
+    @property
+    def function_name(self) -> str:
+        return self.function.name if self.function else ""
+
+    def as_source_line(self) -> SourceLine:
+        return SourceLine(self.number, self.function_name, self.text)
+
+
+def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
+    """Return what an edit has changed, as far as it can matter to one check.
+
+    Args:
+        before: The earlier source.
+        after: The source now.
+        ran: The numbers of the lines of `after` that ran in the check; None if they aren't known.
+    """
+    if not statements(lines_of(before)) or not statements(lines_of(after)):  # Python can't read one of them
+        return Edit()
+    old_code = _code_of(before)
+    new_code = _code_of(after)
+    reach = _Reach(after, new_code, ran)
+    old_names = {line.function_name for line in old_code}
+
+    changed = []
+    removed = []
+    indented = []
+    for old, new in _aligned(old_code, new_code):
+        if old and new:
+            # A line that has slipped into a branch can be at fault just because it didn't run.
+            if old.indent != new.indent and reach.has_entered(new.function_name):
+                indented.append(new.as_source_line())
+        elif new:
+            is_new_head = new.text.startswith("def ") and new.function_name not in old_names
+            if reach.has_run(new) and not is_new_head:
+                changed.append(new.as_source_line())
+        elif old and reach.has_entered(old.function_name) and not old.text.startswith(STUB):
+            removed.append(old.as_source_line())
+
+    moved = {line.text for line in changed}
+    removed = [line for line in removed if line.text not in moved]
+    if not changed and not removed:
+        return Edit(Change.INDENTED, tuple(indented))
+    return Edit(Change.ANY if ran is None else Change.RAN, tuple(changed), tuple(removed))
+
+
+def _aligned(old_code: list[_Code], new_code: list[_Code]) -> Iterator[tuple[_Code | None, _Code | None]]:
+    """Yield each line with its twin in the other version, or with None. Equal functions are left out."""
+    unchanged = _functions_of(old_code) & _functions_of(new_code)  # wherever they stand now
+    old_code = [line for line in old_code if _text_of(line.function) not in unchanged]
+    new_code = [line for line in new_code if _text_of(line.function) not in unchanged]
+
+    matcher = SequenceMatcher(
+        None, [line.text for line in old_code], [line.text for line in new_code], autojunk=False
+    )
+    for kind, old_start, old_end, new_start, new_end in matcher.get_opcodes():
+        old_lines = old_code[old_start:old_end]
+        new_lines = new_code[new_start:new_end]
+        if kind == "equal":
+            yield from zip(old_lines, new_lines, strict=True)
+        else:
+            yield from ((line, None) for line in old_lines)
+            yield from ((None, line) for line in new_lines)
+
+
+class _Reach:
+    """Says which parts of a source a check has reached. If that isn't known, it says yes to all."""
+
+    def __init__(self, source: str, code: list[_Code], ran: set[int] | None) -> None:
+        self._functions = {line.function_name for line in code}
+        self._ran = {line.number for line in code} if ran is None else set(ran)
+        self._entered = {
+            line.function.name
+            for line in code
+            if line.function and line.number in self._ran and line.number >= line.function.body[0].lineno
+        }
+
+        in_statements: set[int] = set()
+        for statement in statements(lines_of(source)):
+            own_lines = _own_lines(statement)
+            in_statements.update(own_lines)
+            if isinstance(statement, FUNCTIONS):  # its head runs on import, but matters only in a call
+                self._ran.difference_update(own_lines)
+                if statement.name in self._entered:
+                    self._ran.update(own_lines)
+            elif not self._ran.isdisjoint(own_lines):  # Python reports only some lines of a long statement
+                self._ran.update(own_lines)
+        for line, following in pairwise(code):  # nor does it report an `else:`
+            if line.number not in in_statements and following.number in self._ran:
+                self._ran.add(line.number)
+
+    def has_run(self, line: _Code) -> bool:
+        return line.number in self._ran
+
+    def has_entered(self, function_name: str) -> bool:
+        """Return whether this function has run. Code outside of any has, and a missing one may be missed."""
+        return not function_name or function_name in self._entered or function_name not in self._functions
+
+
+def _own_lines(statement: ast.stmt) -> range:
+    """Return a statement's lines: with its decorators, and without its blocks."""
+    first = min(part.lineno for part in (statement, *getattr(statement, "decorator_list", ())))
+    if isinstance(statement, ast.Match):
+        return range(first, statement.cases[0].pattern.lineno)
+    if body := getattr(statement, "body", None):
+        return range(first, max(_own_lines(body[0]).start, statement.lineno + 1))
+    return range(first, (statement.end_lineno or first) + 1)
+
+
+def _code_of(source: str) -> list[_Code]:
+    lines = list(lines_of(source))
+    for token in tokenize.generate_tokens(StringIO("\n".join(lines)).readline):
+        if token.type == tokenize.COMMENT:
+            number, column = token.start
+            lines[number - 1] = lines[number - 1][:column]
+
+    functions: dict[int, Function] = {}
+    docstrings: set[int] = set()
+    for statement in statements(lines_of(source)):  # the outer ones come first
+        if isinstance(statement, FUNCTIONS):
+            numbers = range(_own_lines(statement).start, (statement.end_lineno or 0) + 1)
+            functions |= dict.fromkeys(numbers, statement)
+        elif _is_a_docstring(statement) and not lines[statement.lineno - 1][: statement.col_offset].strip():
+            docstrings.update(_own_lines(statement))
+
+    return [
+        _Code(number, line.strip(), len(line) - len(line.lstrip()), functions.get(number))
+        for number, line in enumerate(lines, start=1)
+        if line.strip() and number not in docstrings
+    ]
+
+
+def _is_a_docstring(statement: ast.stmt) -> bool:
+    match statement:
+        case ast.Expr(value=ast.Constant(value=str())):
+            return True
+    return False
+
+
+def _functions_of(code: list[_Code]) -> set[str]:
+    return {_text_of(line.function) for line in code if line.function}
+
+
+@lru_cache(maxsize=1_000)  # each line of a function asks for it
+def _text_of(function: Function | None) -> str:
+    return ast.dump(function) if function else ""

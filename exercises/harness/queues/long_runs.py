@@ -1,0 +1,52 @@
+"""Checks that need thousands of calls. workloads.py makes those calls, in the answer's process.
+
+An exercise asks for these itself, so a teacher's copy without them still fits its verdicts.toml.
+"""
+
+from collections.abc import Callable, Iterable
+from typing import Any
+
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.check import Check, followed_by
+from exercises.grader.wire import Handle
+from exercises.harness.queues.queue_driver import TOKEN_AGAIN, QueueDriver
+
+WORKLOADS = "exercises.harness.queues.workloads"
+
+
+def result_of(case: Case, run: Handle, words: str, expected: str) -> Any:
+    """Let a `LongRun` go on until it ends, and return its result. The trace is one step, with these words."""
+    while True:
+        case.retell(())
+        if ended := case.call(words, run, "go_on", expected=expected):
+            case.replace_last(f"{words} -> {ended[0]}")
+            return ended[0]
+
+
+def with_many_leases(
+    checks: Iterable[Check], name: str, new_queue: Callable[[Case], QueueDriver]
+) -> tuple[Check, ...]:
+    """Return the checks, with a search for a repeated token at the end of the named one.
+
+    `new_queue` creates a queue that has no backoff, and on which no job dies.
+    """
+
+    def no_token_repeats(case: Case) -> None:
+        script = case.trace
+        queue = new_queue(case)
+        submit_args = ["mail", "", 0, None] if queue.declared.settings else ["mail"]
+        poll_args = ["A", queue.lease_millis] if queue.lease_millis else ["A"]
+        run = case.make(f"{WORKLOADS}.ManyLeases", queue.object, submit_args, poll_args, library=True)
+
+        words = "a new queue hands out lease after lease, and A fails them"
+        case.is_cut = True  # the check's description is about its script
+        if repeated := result_of(case, run, words, expected="a new token for each"):
+            token, *leases = repeated
+            case.retell((words, *(f"lease {number:,}, of {job} -> token {token!r}" for number, job in leases)))
+            case.broken(
+                "a token that was never given before", f"token {token!r} again", f"{TOKEN_AGAIN}, later"
+            )
+        case.is_cut = False
+        case.retell(script)
+
+    return followed_by(checks, name, no_token_repeats)

@@ -1,0 +1,268 @@
+"""An edit breaks a check that passed before: the report shows the edit, and says only what it has seen."""
+
+import json
+import textwrap
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.edits import edit_between
+from exercises.grader.judging.records import Change
+from exercises.grader.progress.progress_file import Progress
+from tests.exercises.newcomers import changed
+from tests.exercises.own_queue_stages import STARTER, after_task
+from webui.cli import main
+
+EXERCISE = find("ex18")
+FILE = AnswerFile.of(EXERCISE, Path())
+MAX_FOR_MIN = ("at + min(backoff", "at + max(backoff")
+SLIP = "job.run_at = at + max(backoff, self.policy.max_backoff_millis)"
+PASSED_BEFORE = "Task 2 has passed before. This check still passes on the version that first passed task 3."
+GUESSES = ("common cause", "Common causes", "Hint 1", "no single known mistake", "What the check is about")
+
+
+@pytest.fixture(autouse=True)
+def own_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    jobkit("start", "ex18")
+
+
+def jobkit(*words):
+    return CliRunner().invoke(main, words, catch_exceptions=False).output
+
+
+def check(*sources, options=()):
+    """Save and check each source in turn, and return the last report."""
+    for source in sources:
+        FILE.path.write_text(source, encoding="utf-8")
+        report = jobkit("check", "ex18", *options)
+    return report
+
+
+def number_of(text, source):
+    return next(number for number, line in enumerate(source.splitlines(), start=1) if text in line)
+
+
+def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view():
+    slipped = changed(after_task(4), MAX_FOR_MIN)
+    # This save has the slip already, and still passes task 3.
+    halfway = changed(slipped, (" and job.run_at <= now", ""))
+    report = check(after_task(3), halfway, slipped)
+
+    assert "task 4 of 8" in report
+    assert PASSED_BEFORE in report
+    assert "8.0 s  B polls, lease 5 s -> nothing   <-- here" in report
+    assert "view J1 -> status 'PENDING', attempts 1, next_run_at 65.0 s" in report
+    assert "Changed lines that ran in this check:" in report
+    assert f"{number_of(SLIP, slipped)}  {SLIP}\n" in report
+    assert "Removed or replaced lines:\n     -  ready = " in report
+    assert "returned   at" not in report
+    assert [guess for guess in GUESSES if guess in report] == []
+
+    assert "Hint" not in jobkit("hint")
+    assert f", {number_of(SLIP, slipped)}" in jobkit("hint")
+    assert "Task 4 of 8: backoff" in jobkit("start", "ex18")
+    assert Progress.read(Path()).has_built(3)
+
+
+def test_the_fields_of_json_stay():
+    fields = json.loads(check(after_task(3), changed(after_task(4), MAX_FOR_MIN), options=["--json"]))
+    assert list(fields) == ["points", "possible", "passed", "exercise", "path", "checks", "diagnosis"]
+    assert list(fields["checks"][0])[-3:] == ["schedule", "note", "hidden"]
+
+
+def test_without_a_terminal_check_before_no_task_is_announced_as_done():
+    """With --json, as under pytest, the progress doesn't note that a task was shown."""
+    check(after_task(3), options=["--json"])
+    report = check(changed(after_task(4), MAX_FOR_MIN))
+    assert report.startswith("ex18 Build your own queue, task 4 of 8")
+
+
+def test_in_a_cell_the_lines_are_those_of_the_cell():
+    slipped = changed(after_task(4), MAX_FOR_MIN)
+    assert f"{number_of(SLIP, slipped) + 1}  {SLIP}\n" in check(after_task(3), slipped, options=["--in-cell"])
+
+
+@pytest.mark.parametrize("kept", [STARTER.encode(), b"def (", b"# coding: rot13", None], ids=str)
+def test_without_a_kept_version_that_passes_the_report_is_the_usual_one_with_the_view(kept):
+    check(after_task(3))
+    version = FILE.first_passes()[3]
+    version.unlink()
+    if kept:
+        version.write_bytes(kept)
+    else:
+        version.mkdir()
+
+    report = check(changed(after_task(4), MAX_FOR_MIN))
+    assert "task 2 of 8" in report
+    assert "afterwards view J1" in report
+    assert "passed before" not in report
+    assert "Changed lines" not in report
+
+
+def test_a_failure_of_the_own_task_keeps_its_guessed_cause():
+    report = check(after_task(3), changed(after_task(4), ("(job.attempts - 1)", "job.attempts")))
+    assert "A common cause of this failure" in report
+    assert "Changed lines" not in report
+
+
+def test_a_failure_of_the_own_task_without_a_cause_shows_the_edit():
+    slip = "job.run_at = at + 7 * min(backoff"
+    report = check(after_task(3), changed(after_task(4), ("job.run_at = at + min(backoff", slip)))
+    assert "Since the version that first passed task 3:" in report
+    assert slip in report
+    assert "passed before" not in report
+    assert "no single known mistake" not in report
+
+
+def test_an_exception_is_named_as_the_cause():
+    report = check(after_task(3), changed(after_task(4), ("at + min(backoff", "at + min(backof")))
+    assert PASSED_BEFORE in report
+    assert "_end_attempt stops with an error. NameError" in report
+
+
+def test_a_repair_of_a_changed_line_names_the_cause_and_gives_no_hints():
+    slipped = changed(after_task(4), ("token != job.token", "token is not job.token"))
+    report = check(after_task(3), slipped)
+    assert "has passed before" in report
+    assert "The mistake in your code: Equal values are compared with `is`." in report
+    assert "int" not in report.replace("Points", "").replace("points", "")
+
+
+def test_an_endless_loop_shows_the_lines_of_that_call():
+    loop = "while job.run_at < at + 1:\n            backoff += 0"
+    report = check(after_task(3), changed(after_task(4), ("job.run_at = at + min(", f"{loop}\n        min(")))
+    assert "gave no answer" in report
+    assert "Changed lines that ran in this check:" in report
+    assert "backoff += 0" in report.partition("Changed lines")[2]
+
+
+def test_a_view_that_never_returns_is_left_out():
+    hangs = (
+        "        return JobView(",
+        "        while job.attempts == 7:\n            pass\n        return JobView(",
+    )
+    report = check(after_task(3), changed(after_task(3), ("attempts += 1", "attempts += 7"), hangs))
+    assert "job.attempts += 7" in report
+    assert "afterwards" not in report
+    assert "while job.attempts" not in report
+
+
+def test_a_method_that_has_gone_missing_is_a_setback_and_no_task_to_begin():
+    report = check(after_task(3), changed(after_task(3), ("def complete(", "def compleet(")))
+    assert "Task 1 has passed before" in report
+    assert "There is no JobQueue.complete" in report
+    assert "-  def complete(" in report
+    assert "first step" not in report
+    assert "Task 1. " not in jobkit("hint")
+
+
+def test_a_learner_who_goes_back_works_on_from_that_version():
+    check(after_task(2), after_task(3), after_task(4), after_task(2))
+    assert "passed before" not in check(after_task(2) + "# once more\n")
+
+    report = check(after_task(3) + "# once more\n", changed(after_task(4), MAX_FOR_MIN))
+    assert PASSED_BEFORE in report
+
+
+def test_a_race_after_the_last_task_shows_the_lines_that_ran_in_it():
+    finished = after_task(8).replace("a job needs a type", "name a type")
+    unlocked = changed(
+        finished,
+        (
+            "with self.lock:\n            now = self._expire_due()\n            ready",
+            "if True:\n            now = self._expire_due()\n            ready",
+        ),
+    )
+    report = check(finished, changed(unlocked, ("self.hand_outs = 0", "self.hand_outs = 100")))
+    assert "Task 8 has passed before" in report
+    assert "if True:" in report.partition("Changed lines that ran")[2]
+
+
+def test_a_rehearsal_shows_no_edit():
+    check(after_task(3))
+    jobkit("start", "ex18", "--clock", "--minutes", "30", "--no-hints")
+    report = check(changed(after_task(4), MAX_FOR_MIN))
+    assert "<-- here" in report
+    assert "Changed lines" not in report
+
+
+def test_an_answer_that_moves_the_clock_is_told_where():
+    moves = "self.time.advance(min(backoff, self.policy.max_backoff_millis))"
+    source = changed(after_task(4), (SLIP.replace("max(", "min("), moves))
+    report = check(after_task(3), source)
+    assert "Your code changes what it was given: it moves the clock." in report
+    assert f"your line  {FILE.path}:{number_of(moves, source)}" in report
+    assert "common cause" not in report
+
+
+def test_an_answer_can_move_a_clock_of_its_own():
+    own_clock = "ManualClock().advance(1)\n        job.run_at = at + 7 * min("
+    assert "was given" not in check(changed(after_task(4), ("job.run_at = at + min(", own_clock)))
+
+
+def test_an_answer_that_changes_its_policy_is_told_so():
+    source = changed(
+        after_task(4),
+        ("@dataclass(frozen=True, slots=True)\nclass RetryPolicy", "@dataclass\nclass RetryPolicy"),
+        (
+            "backoff = self.policy.base",
+            "self.policy.base_backoff_millis *= 2\n        backoff = self.policy.base",
+        ),
+    )
+    said = "the RetryPolicy's base_backoff_millis is 2_000, but the check set it to 1_000."
+    assert said in " ".join(check(source).split())
+
+
+BEFORE = '''
+def first(x):
+    """Return x."""
+    y = x + 1
+    return y
+
+def second(x):
+    if x:
+        x += 1
+    return x
+'''
+
+
+def edit(after, ran=range(100)):
+    """Return the texts of the changed and of the removed lines."""
+    found = edit_between(BEFORE, after, set(ran))
+    return [line.text for line in found.changed], [line.text for line in found.removed]
+
+
+def test_comments_docstrings_and_the_order_of_functions_are_no_change():
+    first, second = BEFORE.replace("Return x.", "Other\n    words.").replace("1\n", "1  # more\n").split("\n\n")
+    assert edit(f"{second}\n# between\n{first}") == ([], [])
+
+
+def test_only_what_ran_is_listed():
+    after = BEFORE.replace("+ 1", "+ 2").replace("+= 1", "+= 2")
+    assert edit(after, ran=[2, 7, 8, 9, 10]) == (["x += 2"], ["x += 1"])
+    assert edit(after, ran=[2, 7]) == ([], [])
+    assert edit_between(BEFORE, after, None).change is Change.ANY
+
+
+def test_a_changed_part_of_a_long_statement_runs_with_it():
+    after = BEFORE.replace("x + 1", "(\n        2\n    )")
+    assert edit(after, ran=[4])[0] == ["y = (", "2", ")"]
+
+
+def test_a_changed_default_counts_only_if_the_function_is_called():
+    after = BEFORE.replace("first(x)", "first(x=5)")
+    assert edit(after, ran=[2, 4, 5])[0] == ["def first(x=5):"]
+    assert edit(after, ran=[2])[0] == []
+
+
+def test_indentation_counts_only_if_nothing_else_is_left():
+    body = "    y = x + 1\n    return y\n"
+    locked = BEFORE.replace(body, "    with lock:\n" + textwrap.indent(body, "    "))
+    assert edit(locked) == (["with lock:"], [])
+
+    slipped = edit_between(BEFORE, BEFORE.replace("    return x", "        return x"), {7, 8})
+    assert (slipped.change, [line.number for line in slipped.changed]) == (Change.INDENTED, [10])
