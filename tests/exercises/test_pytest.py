@@ -69,6 +69,7 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     assert "Task 3 of 4: " in jobkit("start")
     assert jobkit("check", "ex03") in done.stdout
     assert "pytest_plugin" not in done.stdout
+    assert "Captured stdout" not in done.stdout  # this answer prints nothing
     assert "run pytest again with --pdb" in done.stdout
     assert "ex03_tokens.py: It waits for zombie_fails.\n" in done.stdout
     assert "::made_up_token - Complete with a made-up token is refused." in done.stdout

@@ -10,7 +10,6 @@ from click.testing import CliRunner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.edits import edit_between
-from exercises.grader.judging.records import Change
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import STARTER, after_task
@@ -245,7 +244,7 @@ def test_only_what_ran_is_listed():
     after = BEFORE.replace("+ 1", "+ 2").replace("+= 1", "+= 2")
     assert edit(after, ran=[2, 7, 8, 9, 10]) == (["x += 2"], ["x += 1"])
     assert edit(after, ran=[2, 7]) == ([], [])
-    assert edit_between(BEFORE, after, None).change is Change.ANY
+    assert edit_between(BEFORE, after, None).lists[0].label == "Changed lines"
 
 
 def test_a_changed_part_of_a_long_statement_runs_with_it():
@@ -259,10 +258,31 @@ def test_a_changed_default_counts_only_if_the_function_is_called():
     assert edit(after, ran=[2])[0] == []
 
 
-def test_indentation_counts_only_if_nothing_else_is_left():
+def moved(after, ran=range(100)):
+    return [line.text for line in edit_between(BEFORE, after, set(ran)).moved]
+
+
+def test_indentation_alone_counts_only_if_nothing_else_is_left():
     body = "    y = x + 1\n    return y\n"
     locked = BEFORE.replace(body, "    with lock:\n" + textwrap.indent(body, "    "))
-    assert edit(locked) == (["with lock:"], [])
+    assert (edit(locked), moved(locked)) == ((["with lock:"], []), [])
 
-    slipped = edit_between(BEFORE, BEFORE.replace("    return x", "        return x"), {7, 8})
-    assert (slipped.change, [line.number for line in slipped.changed]) == (Change.INDENTED, [10])
+    unlocked = edit_between(locked, locked.replace("        return y", "    return y"), set(range(100)))
+    assert [line.text for line in unlocked.moved] == ["return y"]
+
+
+def test_a_line_that_slips_into_a_branch_counts_beside_other_changes_and_without_running():
+    after = BEFORE.replace("    return x", "        return x").replace("if x:", "if not x:")
+    assert (edit(after, ran=[7, 8]), moved(after, ran=[7, 8])) == ((["if not x:"], ["if x:"]), ["return x"])
+
+
+def test_a_line_that_has_moved_behind_a_return_is_not_called_removed():
+    after = BEFORE.replace("    y = x + 1\n", "").replace(
+        "    return y\n", "    z = 2\n    return y\n    y = x + 1\n"
+    )
+    found = edit_between(BEFORE.replace("    return y", "    z = 2\n    return y"), after, {2, 4, 5})
+    assert ([line.text for line in found.moved], found.removed) == (["y = x + 1"], ())
+
+
+def test_other_quotes_are_no_change():
+    assert edit_between("a = 'x'\nb = 1", 'a = "x"\nb = 2', {1, 2}).changed[0].text == "b = 2"

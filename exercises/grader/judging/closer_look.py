@@ -91,7 +91,7 @@ def _repairs_the_edit(result: Result, edit: Edit) -> bool:
     """Return whether a repair of changed lines proves the diagnosis. One elsewhere can just hide a slip."""
     repaired = {repair.line.number for repair in result.diagnosis.repaired} if result.diagnosis else set()
     is_first_failure = result.reported_check == replace(result, diagnosis=None).reported_check
-    return is_first_failure and not repaired.isdisjoint(line.number for line in edit.changed)
+    return is_first_failure and not repaired.isdisjoint(line.number for line in (*edit.changed, *edit.moved))
 
 
 class _WatchedSession(AnswerSession):

@@ -1,10 +1,13 @@
 """Compares two versions of an answer: which lines of code are new or changed, and which are gone.
 
-Comments, docstrings and blank lines don't count. `closer_look.py` supplies the lines that ran in a check.
+Comments, docstrings, blank lines and the kind of quotes don't count. Nor does indentation, as under a new
+`with`, unless nothing else has changed. But a line that has entered or left a branch or a loop does something
+else now, so it counts as moved. `closer_look.py` supplies the lines that ran in a check.
 """
 
 import ast
 import tokenize
+from collections import Counter
 from collections.abc import Iterator
 from difflib import SequenceMatcher
 from functools import lru_cache
@@ -12,9 +15,10 @@ from io import StringIO
 from itertools import pairwise
 from typing import NamedTuple
 
-from exercises.grader.judging.records import Change, Edit, SourceLine
+from exercises.grader.judging.records import Edit, SourceLine
 from exercises.grader.judging.syntax import FUNCTIONS, lines_of, statements
 
+BRANCHING = (ast.If, ast.For, ast.While, ast.Match)
 STUB = "raise NotImplementedError"
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 
@@ -25,14 +29,17 @@ class _Code(NamedTuple):
     number: int
     text: str  # without its indentation and its comment
     indent: int
+    depth: int  # how many branches and loops are around it
     function: Function | None
 
     @property
     def function_name(self) -> str:
         return self.function.name if self.function else ""
 
-    def as_source_line(self) -> SourceLine:
-        return SourceLine(self.number, self.function_name, self.text)
+    @property
+    def key(self) -> str:
+        """What two versions of a line must have in common to be the same."""
+        return self.text.replace("'", '"')
 
 
 def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
@@ -48,28 +55,31 @@ def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
     old_code = _code_of(before)
     new_code = _code_of(after)
     reach = _Reach(after, new_code, ran)
+    pairs = list(_aligned(old_code, new_code))
+    twins = [(old, new) for old, new in pairs if old and new and reach.has_entered(new.function_name)]
+    added = [new for old, new in pairs if new and not old]
+    dropped = [old for old, new in pairs if old and not new and reach.has_entered(old.function_name)]
+
     old_names = {line.function_name for line in old_code}
-
     changed = []
-    removed = []
-    indented = []
-    for old, new in _aligned(old_code, new_code):
-        if old and new:
-            # A line that has slipped into a branch can be at fault just because it didn't run.
-            if old.indent != new.indent and reach.has_entered(new.function_name):
-                indented.append(new.as_source_line())
-        elif new:
-            is_new_head = new.text.startswith("def ") and new.function_name not in old_names
-            if reach.has_run(new) and not is_new_head:
-                changed.append(new.as_source_line())
-        elif old and reach.has_entered(old.function_name) and not old.text.startswith(STUB):
-            removed.append(old.as_source_line())
+    moved = [new for old, new in twins if old.depth != new.depth]  # at fault, perhaps, because it didn't run
+    for line in added:
+        is_new_head = line.text.startswith("def ") and line.function_name not in old_names
+        if reach.has_run(line) and not is_new_head:
+            changed.append(line)
+        elif any((old.key, old.function_name) == (line.key, line.function_name) for old in dropped):
+            moved.append(line)
 
-    moved = {line.text for line in changed}
-    removed = [line for line in removed if line.text not in moved]
-    if not changed and not removed:
-        return Edit(Change.INDENTED, tuple(indented))
-    return Edit(Change.ANY if ran is None else Change.RAN, tuple(changed), tuple(removed))
+    still_there = {line.key for line in (*changed, *moved)}
+    removed = [line for line in dropped if line.key not in still_there and not line.text.startswith(STUB)]
+    if not (changed or moved or removed):
+        moved = [new for old, new in twins if old.indent != new.indent]
+    return Edit(_source_lines(changed), _source_lines(moved), _source_lines(removed), ran is not None)
+
+
+def _source_lines(code: list[_Code]) -> tuple[SourceLine, ...]:
+    in_order = sorted(code, key=lambda line: line.number)
+    return tuple(SourceLine(line.number, line.function_name, line.text) for line in in_order)
 
 
 def _aligned(old_code: list[_Code], new_code: list[_Code]) -> Iterator[tuple[_Code | None, _Code | None]]:
@@ -79,7 +89,7 @@ def _aligned(old_code: list[_Code], new_code: list[_Code]) -> Iterator[tuple[_Co
     new_code = [line for line in new_code if _text_of(line.function) not in unchanged]
 
     matcher = SequenceMatcher(
-        None, [line.text for line in old_code], [line.text for line in new_code], autojunk=False
+        None, [line.key for line in old_code], [line.key for line in new_code], autojunk=False
     )
     for kind, old_start, old_end, new_start, new_end in matcher.get_opcodes():
         old_lines = old_code[old_start:old_end]
@@ -144,15 +154,20 @@ def _code_of(source: str) -> list[_Code]:
 
     functions: dict[int, Function] = {}
     docstrings: set[int] = set()
+    depths: Counter[int] = Counter()
     for statement in statements(lines_of(source)):  # the outer ones come first
         if isinstance(statement, FUNCTIONS):
             numbers = range(_own_lines(statement).start, (statement.end_lineno or 0) + 1)
             functions |= dict.fromkeys(numbers, statement)
+        elif isinstance(statement, BRANCHING):
+            # An `elif` is an `if` inside an `else`, but its lines stand no deeper.
+            if not lines[statement.lineno - 1].lstrip().startswith("elif"):
+                depths.update(range(_own_lines(statement).stop, (statement.end_lineno or 0) + 1))
         elif _is_a_docstring(statement) and not lines[statement.lineno - 1][: statement.col_offset].strip():
             docstrings.update(_own_lines(statement))
 
     return [
-        _Code(number, line.strip(), len(line) - len(line.lstrip()), functions.get(number))
+        _Code(number, line.strip(), len(line) - len(line.lstrip()), depths[number], functions.get(number))
         for number, line in enumerate(lines, start=1)
         if line.strip() and number not in docstrings
     ]

@@ -2,7 +2,7 @@
 
 from dataclasses import asdict, dataclass, field
 from enum import StrEnum
-from typing import Any, ClassVar
+from typing import Any, NamedTuple
 
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
 CHANGES_A_GIVEN = "Your code changes what it was given: "  # how a cause begins that leaves nothing to guess
@@ -207,23 +207,40 @@ class Diagnosis:
         return bool(self.repaired)
 
 
-class Change(StrEnum):
-    """What the changed lines of an `Edit` are. Each value is their label in a report."""
+class LineList(NamedTuple):
+    """Some lines of an `Edit`, with their label in a report. `are_present` is False for the removed ones."""
 
-    RAN = "Changed lines that ran in this check"
-    ANY = "Changed lines"  # if it isn't known which ran
-    INDENTED = "Lines whose indentation has changed"
+    label: str
+    lines: tuple[SourceLine, ...]
+    are_present: bool = True
 
 
 @dataclass(frozen=True, slots=True)
 class Edit:
-    """How an answer differs from an earlier version. A removed line has its number in that version."""
+    """How an answer differs from an earlier version, as far as that can matter to one check.
 
-    REMOVED: ClassVar = "Removed or replaced lines"  # their label in a report
+    Attributes:
+        changed: The new and the changed lines that ran; all of them, unless `knows_what_ran`.
+        moved: The lines that only stand elsewhere, or are indented differently.
+        removed: The lines that are gone, with their numbers in the earlier version.
+    """
 
-    change: Change = Change.RAN
     changed: tuple[SourceLine, ...] = ()
+    moved: tuple[SourceLine, ...] = ()
     removed: tuple[SourceLine, ...] = ()
+    knows_what_ran: bool = True
+
+    @property
+    def lists(self) -> list[LineList]:
+        """The lists that aren't empty, in the order of a report."""
+        lists = [
+            LineList(
+                "Changed lines that ran in this check" if self.knows_what_ran else "Changed lines", self.changed
+            ),
+            LineList("Moved or reindented lines", self.moved),
+            LineList("Removed or replaced lines", self.removed, are_present=False),
+        ]
+        return [listed for listed in lists if listed.lines]
 
 
 @dataclass(frozen=True, slots=True)
@@ -245,9 +262,10 @@ class CloserLook:
     def finding(self) -> list[str]:
         """The same in a few lines, for `Result.finding`."""
         found = [f"afterwards {view}" for view in self.afterwards]
-        if self.edit.changed:
-            numbers = ", ".join(str(line.number) for line in self.edit.changed)
-            found.append(f"{self.edit.change}, since task {self.since_task} first passed: {numbers}")
+        for listed in self.edit.lists:
+            if listed.are_present:
+                numbers = ", ".join(str(line.number) for line in listed.lines)
+                found.append(f"{listed.label}, since task {self.since_task} first passed: {numbers}")
         return found
 
 

@@ -53,7 +53,7 @@ class OutputReader:
         with self._has_grown:
             self._has_grown.wait_for(lambda: end in self._output, timeout)
             _, _, after_start = bytes(self._output).rpartition(start)
-        printed, _, _ = after_start.partition(end)
+        printed, _, _ = after_start.partition(self._separator_start)  # an earlier read has left its own
         return printed[:SHOWN_BYTES].decode("utf-8", "replace")
 
     def after(self, start: bytes) -> str:

@@ -176,11 +176,12 @@ def _what_went_wrong(check: CheckResult, result: Result, exercise: Exercise) -> 
 
 def _with_closer_look(explanation: Explanation, look: CloserLook, check: CheckResult) -> Explanation:
     explanation = replace(explanation, afterwards=look.afterwards)
-    version = f"the version that first passed task {look.since_task}"
+    is_same_task = look.setback_in and check.task == look.since_task
+    version = "the version that first passed " + ("it" if is_same_task else f"task {look.since_task}")
     if look.setback_in:
         setback = f"Task {check.task} has passed before. This check still passes on {version}."
         explanation = replace(explanation, setback=setback)
-    if not look.edit.changed and not look.edit.removed:
+    if not look.edit.lists:
         return explanation
     since = "Since that version:" if look.setback_in else f"Since {version}:"
     return replace(explanation, since=since, edit=look.edit, caveat=_ANYWHERE)

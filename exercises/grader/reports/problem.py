@@ -122,21 +122,16 @@ def _advice(explanation: Explanation, path: str, *, is_whole: bool) -> Iterator[
 
 
 def _edit_lines(explanation: Explanation, *, is_whole: bool) -> Iterator[Line]:
-    edit = explanation.edit
-    changed = [f"{line.number:>6}  {excerpt(line.text, LONGEST_LINE)}" for line in edit.changed]
-    removed = [f"{'-':>6}  {excerpt(line.text, LONGEST_LINE)}" for line in edit.removed]
     yield Line(explanation.since, "strong")
-    yield from _listed(str(edit.change), changed, None if is_whole else MOST_CHANGED_LINES)
-    yield from _listed(edit.REMOVED, removed, None if is_whole else MOST_REMOVED_LINES)
+    for listed in explanation.edit.lists:
+        most = MOST_CHANGED_LINES if listed.are_present else MOST_REMOVED_LINES
+        shown = listed.lines if is_whole else listed.lines[:most]
+        yield Line(f"  {listed.label}:")
+        for line in shown:
+            yield Line(f"{line.number if listed.are_present else '-':>6}  {excerpt(line.text, LONGEST_LINE)}")
+        if left_out := len(listed.lines) - len(shown):
+            yield Line(f"   ...  {plural(left_out, 'more line')}, see --all", "quiet")
     yield Line(explanation.caveat)
-
-
-def _listed(label: str, rows: list[str], most: int | None) -> Iterator[Line]:
-    if rows:
-        yield Line(f"  {label}:")
-    yield from map(Line, rows[:most])
-    if most is not None and len(rows) > most:
-        yield Line(f"   ...  {plural(len(rows) - most, 'more line')}, see --all", "quiet")
 
 
 def _indented(text: str) -> Iterator[Line]:
