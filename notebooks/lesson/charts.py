@@ -32,7 +32,7 @@ def bars(
         words: how a number is written, such as `lesson.seconds` for durations.
         full: how much a bar of full height stands for, so that pictures can be compared; else their highest.
         looks: colours, by a row's name or a label: "good", "bad", "other", "followed", "H", "N" or "L".
-        limit: the name and the height of a dashed line across each row.
+        limit: the name and the height of a dashed line across the first row.
         says: a sentence to stand below it.
     """
     if any(len(row) != len(labels) for row in rows.values()):
@@ -44,13 +44,13 @@ def bars(
     top = plot.round_top(max(highest, full, limit_height))
 
     parts = []
-    for name, row in rows.items():
+    for index, (name, row) in enumerate(rows.items()):
         if len(rows) > 1:
             parts.append(legend({name: looks.get(name, "plain")}))
         row_looks = [looks.get(name) or looks.get(label, "plain") for label in names]
         tooltips = [f"{name}, {label}: {words(number)}" for label, number in zip(names, row, strict=True)]
         marks = [plot.bars(row, top, row_looks, tooltips), plot.numbers_on_bars(row, top, words)]
-        if limit:
+        if limit and index == 0:
             marks.append(plot.threshold(limit_name, limit_height, top))
         parts.append(plot.plot(marks, top, words, f"{title}: {_describe_peak(name, row, names, axis, words)}"))
 

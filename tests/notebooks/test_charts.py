@@ -111,8 +111,3 @@ def test_a_lesson_draws_the_load_labs_own_curves():
     lab = charts_of(storm, None, 0)
     assert paths(lesson.load_chart(storm).html) == paths(lab["work"] + lab["backlog"])
     assert len(paths(lab["backlog"])[0].split()) == 121
-
-
-def test_a_limit_is_drawn_across_each_row():
-    chart = lesson.bars({"one": [1], "other": [2]}, [0], title="Jobs", limit=("the ceiling", 3))
-    assert chart.html.count("the ceiling") == 2

@@ -131,8 +131,9 @@ OVERLOAD = "so many calls at once make the bank too slow to answer"
         ("storm", {"arrivals": 45, "budget": True}, OVERLOAD),
         ("storm", {"budget": True}, "retries wait their turn, for up to 43.8 s, so the bank stays fast"),
         ("storm", {"deadline": True}, "the deadline drops the jobs that the workers can't reach in time"),
-        # Twenty workers can't overload the bank, and no job waits for five seconds.
+        # Here the budget or the deadline is on, but isn't what helps.
         ("outage", {"budget": True}, "spare capacity"),
+        ("burst", {"budget": True, "workers": 30}, "spare capacity"),
         ("outage", {"deadline": True, "attempts": 1, "outage_millis": 8000}, "spare capacity"),
         # The outage makes bo wait, and not the neighbour.
         ("noisy", {"outage_millis": 30_000, "burst": 10}, "spare capacity"),
