@@ -106,6 +106,11 @@ def test_tokens_that_repeat_by_chance_get_the_same_verdict_each_time():
     assert len(traces) == 1
 
 
+@pytest.mark.parametrize("token", ["random.randint(0, 999_999)", "random.randint(100_000, 999_999)"])
+def test_six_random_digits_are_too_few(token):
+    assert token_check("ex18", f"str({token})").how == "token again, later"
+
+
 def with_first_line_in_poll(line):
     first = "        if not worker_id.strip():\n"
     return changed(find("ex18").text("solution.py"), (first, f"        {line}\n{first}"))

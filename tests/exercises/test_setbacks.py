@@ -216,6 +216,18 @@ def test_an_answer_that_changes_its_policy_is_told_so():
     assert said in " ".join(check(source).split())
 
 
+def test_an_assignment_to_the_frozen_policy_gets_no_advice_to_copy_it():
+    report = check(
+        changed(after_task(4), ("backoff = self", "self.policy.max_attempts += 1\n        backoff = self"))
+    )
+    assert "_end_attempt assigns to the policy." in report
+
+
+def test_an_error_in_a_decorator_is_shown_at_the_decorator():
+    source = changed(after_task(4), ("    def view(", "    @lockd\n    def view("))
+    assert f"{FILE.path}:{number_of('@lockd', source)}, in JobQueue" in check(source)
+
+
 BEFORE = '''
 def first(x):
     """Return x."""
@@ -282,6 +294,12 @@ def test_a_line_that_has_moved_behind_a_return_is_not_called_removed():
     )
     found = edit_between(BEFORE.replace("    return y", "    z = 2\n    return y"), after, {2, 4, 5})
     assert ([line.text for line in found.moved], found.removed) == (["y = x + 1"], ())
+
+
+def test_of_two_equal_lines_the_one_in_the_new_block_is_new():
+    before = "def f():\n  for job in jobs:\n    if a:\n      continue\n    x = job\n    y = x\n    z = y\n    return z\n"
+    after = before.replace("    x =", "    if b:\n      continue\n    x =")
+    assert [line.number for line in edit_between(before, after, None).changed] == [5, 6]
 
 
 def test_other_quotes_are_no_change():

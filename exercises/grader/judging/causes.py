@@ -5,10 +5,11 @@ with a NameError needs to know that, and nothing about leases. `check_loop.py` c
 """
 
 import ast
+import re
 from collections.abc import Iterator, Sequence
 
 from exercises.grader.judging.endings import Broken
-from exercises.grader.judging.records import How
+from exercises.grader.judging.records import CHANGES_A_GIVEN, How
 from exercises.grader.judging.syntax import FUNCTIONS, last_name, spans, statements
 
 # By a part of the database's message: what the function did. The rule that the check tests says nothing here.
@@ -22,6 +23,7 @@ SQL_CAUSES = {
     "OperationalError: no such column": "names a column that the table doesn't have.",
     "UndefinedColumn: ": "names a column that the table doesn't have.",
 }
+_SETS_THE_POLICY = re.compile(r"(self\.)?_?policy\.\w+ *\S{0,2}=")  # as in `self.policy.max_attempts += 1`
 
 
 def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> str:
@@ -42,15 +44,21 @@ def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> s
     if not broken.how.startswith(How.CRASHED):
         return next((f"{name} {cause}" for message, cause in SQL_CAUSES.items() if message in broken.got), "")
     if "FrozenInstanceError" in broken.got:
-        return (
-            f"{name} changes a frozen record. Make a changed copy with dataclasses.replace, "
-            "or keep what changes in a class of your own, and make the record from that."
-        )
+        return _changed_frozen_record(name, line.text)
     if "NoneType" in broken.got:
         for callee in _calls_with_used_results(lines, line.number):
             if never_returns(lines, callee):
                 return f"{callee} never returns a value, so {name} gets None from it."
     return f"{name} stops with an error. {broken.got}"
+
+
+def _changed_frozen_record(name: str, line_text: str) -> str:
+    if _SETS_THE_POLICY.match(line_text):
+        return f"{CHANGES_A_GIVEN}{name} assigns to the policy. All jobs share it, so only read it."
+    return (
+        f"{name} changes a frozen record. Make a changed copy with dataclasses.replace, "
+        "or keep what changes in a class of your own, and make the record from that."
+    )
 
 
 def _forgotten_return(lines: Sequence[str], name: str) -> str:

@@ -42,6 +42,9 @@ class _Code(NamedTuple):
         return self.text.replace("'", '"')
 
 
+_Pair = tuple[_Code | None, _Code | None]  # a line in the old and in the new version
+
+
 def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
     """Return what an edit has changed, as far as it can matter to one check.
 
@@ -55,7 +58,7 @@ def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
     old_code = _code_of(before)
     new_code = _code_of(after)
     reach = _Reach(after, new_code, ran)
-    pairs = list(_aligned(old_code, new_code))
+    pairs = _with_whole_blocks(list(_aligned(old_code, new_code)))
     twins = [(old, new) for old, new in pairs if old and new and reach.has_entered(new.function_name)]
     added = [new for old, new in pairs if new and not old]
     dropped = [old for old, new in pairs if old and not new and reach.has_entered(old.function_name)]
@@ -65,10 +68,10 @@ def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
     moved = [new for old, new in twins if old.depth != new.depth]  # at fault, perhaps, because it didn't run
     for line in added:
         is_new_head = line.text.startswith("def ") and line.function_name not in old_names
-        if reach.has_run(line) and not is_new_head:
-            changed.append(line)
-        elif any((old.key, old.function_name) == (line.key, line.function_name) for old in dropped):
+        if any((old.key, old.function_name) == (line.key, line.function_name) for old in dropped):
             moved.append(line)
+        elif reach.has_run(line) and not is_new_head:
+            changed.append(line)
 
     still_there = {line.key for line in (*changed, *moved)}
     removed = [line for line in dropped if line.key not in still_there and not line.text.startswith(STUB)]
@@ -82,7 +85,7 @@ def _source_lines(code: list[_Code]) -> tuple[SourceLine, ...]:
     return tuple(SourceLine(line.number, line.function_name, line.text) for line in in_order)
 
 
-def _aligned(old_code: list[_Code], new_code: list[_Code]) -> Iterator[tuple[_Code | None, _Code | None]]:
+def _aligned(old_code: list[_Code], new_code: list[_Code]) -> Iterator[_Pair]:
     """Yield each line with its twin in the other version, or with None. Equal functions are left out."""
     unchanged = _functions_of(old_code) & _functions_of(new_code)  # wherever they stand now
     old_code = [line for line in old_code if _text_of(line.function) not in unchanged]
@@ -99,6 +102,23 @@ def _aligned(old_code: list[_Code], new_code: list[_Code]) -> Iterator[tuple[_Co
         else:
             yield from ((line, None) for line in old_lines)
             yield from ((None, line) for line in new_lines)
+
+
+def _with_whole_blocks(pairs: list[_Pair]) -> list[_Pair]:
+    """Of two equal lines, call the one new that makes the new lines begin at the head of a block.
+
+    A second `if ...:` with `continue` can look like a new `continue` and a new `if`, before the old `continue`.
+    """
+    for start, (old, first) in enumerate(pairs):
+        end = next((index for index in range(start, len(pairs)) if pairs[index][0]), start)
+        old_twin, new_twin = pairs[end]
+        if old or not first or not new_twin or new_twin.key != first.key:
+            continue
+        new_lines = [line for _, line in pairs[start:end] if line]
+        if any(line.indent < first.indent for line in new_lines):
+            pairs[start] = (old_twin, first)
+            pairs[end] = (None, new_twin)
+    return pairs
 
 
 class _Reach:

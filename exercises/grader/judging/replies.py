@@ -78,5 +78,5 @@ def source_line(place: Sequence[Any] | None, lines: Sequence[str]) -> SourceLine
 def _source_line(
     lines: tuple[str, ...], number: int, function: str, earlier_lines: tuple[int, ...]
 ) -> SourceLine:
-    number = shown_line(lines, number, earlier_lines)
+    number = shown_line(lines, number, earlier_lines, function)
     return SourceLine(number, function, statement_text(lines, number))

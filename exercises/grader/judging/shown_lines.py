@@ -16,7 +16,7 @@ LONGEST_TEXT = 90
 BRANCHING = ast.If | ast.For | ast.While | ast.Match | ast.Try
 
 
-def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] = ()) -> int:
+def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] = (), function: str = "") -> int:
     """Return the number of the line to show for a call that ended in line `number`.
 
     If that is cleanup code (a `with` line or a `finally` block), show what ran before the cleanup. If it's the
@@ -26,6 +26,7 @@ def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] =
         lines: The source.
         number: The last line that ran, from 1.
         earlier_lines: The lines whose bytecode comes before that of the return, the nearest first.
+        function: What was running, if known. In a class or a module, a function's head is itself the place.
 
     >>> text = ["def f():", "    with lock:", "        x = 1", "        return x"]
     >>> [shown_line(text, 2, [4, 3]), shown_line(text[:3], 2, [3, 1]), shown_line(text, 4, [3, 2])]
@@ -41,7 +42,7 @@ def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] =
         return _outside_branches(all_statements, before_cleanup, number)
 
     for statement in all_statements:
-        if isinstance(statement, FUNCTIONS):
+        if isinstance(statement, FUNCTIONS) and function in {"", statement.name}:
             head_start = min(part.lineno for part in (statement, *statement.decorator_list))
             if head_start <= number < statement.body[0].lineno:
                 return statement.body[-1].lineno

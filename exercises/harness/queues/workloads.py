@@ -25,6 +25,9 @@ ENOUGH_STEPS = 100_000  # counting is slow, and a poll that looks at every job c
 COMPARISONS = ("__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__")
 BATCH_CALLS = 40
 BATCH_SECONDS = 0.05  # after that, a batch begins no further call
+# Fixed, so that random tokens get the same verdict tomorrow. Six random digits repeat within these leases
+# for about every second seed, and this is one of those.
+SEED = 0
 JOBS = 12  # and as many attempts of each: J1's 11th and J11's first can run together in a token
 LEASES_OF_ONE_JOB = 1_001  # with those 12, still below 1,024, where a backoff in floats overflows
 
@@ -43,9 +46,8 @@ class LongRun:
         """Make the next batch of calls. After the last, return a list that holds the result."""
         self._batches += 1
         deadline = perf_counter() + BATCH_SECONDS
-        # With a fixed seed, random tokens get the same verdict tomorrow. A print in each of thousands of calls
-        # would break the limit on output.
-        with seeded(f"batch {self._batches}"), redirect_stdout(StringIO()), redirect_stderr(StringIO()):
+        # A print in each of thousands of calls would break the limit on output.
+        with seeded(f"{SEED} {self._batches}"), redirect_stdout(StringIO()), redirect_stderr(StringIO()):
             try:
                 for _ in range(BATCH_CALLS):
                     next(self._calls)
