@@ -129,8 +129,8 @@ OVERLOAD = "so many calls at once make the bank too slow to answer"
         ),
         ("storm", {}, "the retries keep the bank too slow to answer"),
         ("storm", {"arrivals": 45, "budget": True}, OVERLOAD),
-        ("storm", {"budget": True}, "retries wait their turn, for up to 43.8 s, so the bank stays fast"),
-        ("storm", {"deadline": True}, "the deadline drops the jobs that the workers can't reach in time"),
+        ("storm", {"budget": True}, "retries wait their turn, for up to 43.8 s"),
+        ("storm", {"deadline": True}, "the deadline drops the jobs that are too late"),
         # Here the budget or the deadline is on, but isn't what helps.
         ("outage", {"budget": True}, "spare capacity"),
         ("burst", {"budget": True, "workers": 30}, "spare capacity"),
@@ -138,6 +138,8 @@ OVERLOAD = "so many calls at once make the bank too slow to answer"
         # The outage makes bo wait, and not the neighbour.
         ("noisy", {"outage_millis": 30_000, "burst": 10}, "spare capacity"),
         ("noisy", {"outage_millis": 30_000, "turns": True}, "spare capacity"),
+        ("noisy", {"outage_millis": 30_000, "burst": 200}, "spare capacity"),
+        ("noisy", {"outage_millis": 2_000}, "jobs run in order of arrival"),
     ],
 )
 def test_the_verdict_names_the_cause_that_the_run_shows(preset, changes, reason):

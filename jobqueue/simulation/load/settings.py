@@ -84,7 +84,7 @@ class Preset:
 PRESETS = {
     "steady": Preset("Steady", "How few workers keep up?", LoadSettings()),
     "burst": Preset("Burst", "Do more workers clear it sooner?", LoadSettings(burst=1000)),
-    "outage": Preset("Outage", "How many attempts save every job?", LoadSettings(outage_millis=10_000)),
+    "outage": Preset("Outage", "How few attempts still save every job?", LoadSettings(outage_millis=10_000)),
     "storm": Preset(
         "The storm that doesn't end", "Can one switch end it?", LoadSettings(workers=100, outage_millis=10_000)
     ),

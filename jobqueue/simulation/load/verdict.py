@@ -57,9 +57,10 @@ def verdict_of(run: LoadRun) -> Verdict:
             )
         return Verdict(KEEPS_UP, f"The backlog stays small, and {deaths}", f"the slowest jobs wait {longest}")
 
-    # If bo waits long although tenants take turns, the neighbour isn't the cause.
+    # The neighbour isn't the cause of a long wait if tenants take turns, or if an outage explains most of it.
     waits_long = slowest_millis > _FAIR_WAIT_MILLIS
-    if _backlog_is_acmes(run) and not (waits_long and settings.turns):
+    has_another_cause = settings.turns or 2 * settings.outage_millis > slowest_millis
+    if _backlog_is_acmes(run) and not (waits_long and has_another_cause):
         order = "tenants take turns" if settings.turns else "jobs run in order of arrival"
         word = UNFAIR if waits_long else RECOVERS
         return Verdict(word, f"bo waits up to {longest} beside acme's burst, and {deaths}", order)
@@ -122,14 +123,14 @@ def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
     last = run.samples[-1]
     # Failed attempts can explain only so many deaths. The others are the deadline's.
     if last.dead > last.wasted // run.settings.attempts:
-        return "the deadline drops the jobs that the workers can't reach in time"
-    if _budget_spares_the_bank(run):
-        return f"retries wait their turn, for up to {longest_wait}, so the bank stays fast"
+        return "the deadline drops the jobs that are too late"
+    if _budget_holds_retries_back(run):
+        return f"retries wait their turn, for up to {longest_wait}"
     peak = max(sample.backlog for sample in run.samples)
     return f"spare capacity works off a peak of {peak:,} jobs"
 
 
-def _budget_spares_the_bank(run: LoadRun) -> bool:
+def _budget_holds_retries_back(run: LoadRun) -> bool:
     """Return whether the budget kept retries from workers that were idle, and enough to overload the bank."""
     settings = run.settings
     if not settings.budget or settings.workers <= BANK_CAPACITY:

@@ -25,7 +25,7 @@ class ThreadCalls:
     Attributes:
         runner: runs the threads by a schedule.
         test: describes their calls, for a trace.
-        source_lines: of the cell that defines the class.
+        source_lines: of the cell that defines the method, which the class can have inherited.
     """
 
     def __init__(self, kind: type, method: str, threads: str) -> None:
@@ -45,7 +45,7 @@ class ThreadCalls:
         )
         calls = {name: (Call(words=f"{method}({name!r})", method=method, args=(name,)),) for name in threads}
         self.test = RaceTest(kind.__name__, calls)
-        self.source_lines = linecache.getlines(method_codes[0].co_filename)
+        self.source_lines = linecache.getlines(getattr(kind, method).__code__.co_filename)
 
 
 def _value_reply(value: object) -> dict[str, Any]:
