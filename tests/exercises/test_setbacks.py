@@ -297,7 +297,8 @@ def test_a_line_that_has_moved_behind_a_return_is_not_called_removed():
 
 
 def test_of_two_equal_lines_the_one_in_the_new_block_is_new():
-    before = "def f():\n  for job in jobs:\n    if a:\n      continue\n    x = job\n    y = x\n    z = y\n    return z\n"
+    loop = "for job in jobs:\n  for _ in job:\n    if a:\n      continue\n"
+    before = loop + "    x = job\n    y = x\n    z = y\n    print(z)\n"
     after = before.replace("    x =", "    if b:\n      continue\n    x =")
     assert [line.number for line in edit_between(before, after, None).changed] == [5, 6]
 

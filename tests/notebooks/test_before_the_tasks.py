@@ -39,7 +39,7 @@ RULES = {
     "05_dead_letters": {
         "waits": ["J1 DEAD after 3 attempts: lease expired"],
         "redrive": ["J1 PENDING from 15000 ms, with 0 attempts"],
-        "order": ["login code", "overdue", "news", "receipt"],
+        "order": ["login code", "overdue", "receipt", "news"],
         "bad": [
             "a lease of 0 ms raises ValueError",
             "a blank worker id raises ValueError",

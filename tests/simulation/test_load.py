@@ -134,9 +134,9 @@ OVERLOAD = "so many calls at once make the bank too slow to answer"
         # Here the budget or the deadline is on, but isn't what helps.
         ("outage", {"budget": True}, "spare capacity"),
         ("burst", {"budget": True, "workers": 30}, "spare capacity"),
-        ("outage", {"deadline": True, "attempts": 1, "outage_millis": 8000}, "spare capacity"),
+        ("outage", {"deadline": True, "attempts": 1, "outage_millis": 8000}, "jobs run out of attempts"),
         # The outage makes bo wait, and not the neighbour.
-        ("noisy", {"outage_millis": 30_000, "burst": 10}, "spare capacity"),
+        ("noisy", {"outage_millis": 30_000, "burst": 10}, "jobs run out of attempts"),
         ("noisy", {"outage_millis": 30_000, "turns": True}, "spare capacity"),
         ("noisy", {"outage_millis": 30_000, "burst": 200}, "spare capacity"),
         ("noisy", {"outage_millis": 2_000}, "jobs run in order of arrival"),
@@ -144,6 +144,20 @@ OVERLOAD = "so many calls at once make the bank too slow to answer"
 )
 def test_the_verdict_names_the_cause_that_the_run_shows(preset, changes, reason):
     assert verdict_of(run_of(preset, **changes)).reason.partition(" works off")[0] == reason
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("turns", [False, True])
+def test_a_backlog_that_has_died_is_no_recovery(turns):
+    verdict = verdict_of(run_of("noisy", workers=200, turns=turns))
+    assert verdict.word == "Stuck"
+    assert verdict.reason == "so many calls at once make the bank too slow, and jobs run out of attempts"
+
+
+@pytest.mark.slow
+def test_more_workers_than_the_bank_can_serve_are_told_its_limit():
+    assert verdict_of(run_of("burst", workers=30)).reason.endswith(BANK.format(50))
+    assert "bank" not in verdict_of(run_of("burst")).reason
 
 
 @pytest.mark.parametrize(

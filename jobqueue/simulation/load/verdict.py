@@ -41,10 +41,17 @@ def verdict_of(run: LoadRun) -> Verdict:
 
     The verdict also counts the dead letters, since a cure can cause some.
     """
-    settings = run.settings
     if _is_stuck(run):
         return _stuck(run)
+    last = run.samples[-1]
+    if last.dead > last.done:  # if the backlog is gone, that's because it has died
+        return Verdict(STUCK, f"{last.dead:,} jobs die, and only {last.done:,} get through", _why_jobs_die(run))
+    return _not_stuck(run)
 
+
+def _not_stuck(run: LoadRun) -> Verdict:
+    """Return the verdict on a run that gets most of its jobs through."""
+    settings = run.settings
     last = run.samples[-1]
     deaths = _deaths(last.dead)
     slowest_millis = max(sample.slowest_wait_millis for sample in run.samples)
@@ -62,6 +69,8 @@ def verdict_of(run: LoadRun) -> Verdict:
     has_another_cause = settings.turns or 2 * settings.outage_millis > slowest_millis
     if _backlog_is_acmes(run) and not (waits_long and has_another_cause):
         order = "tenants take turns" if settings.turns else "jobs run in order of arrival"
+        if last.dead:
+            order += f"; {_why_jobs_die(run)}"
         word = UNFAIR if waits_long else RECOVERS
         return Verdict(word, f"bo waits up to {longest} beside acme's burst, and {deaths}", order)
 
@@ -120,14 +129,26 @@ def _recovery_time(settings: LoadSettings, gone: int) -> str:
 
 
 def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
-    last = run.samples[-1]
-    # Failed attempts can explain only so many deaths. The others are the deadline's.
-    if last.dead > last.wasted // run.settings.attempts:
-        return "the deadline drops the jobs that are too late"
+    if run.samples[-1].dead:
+        return _why_jobs_die(run)
     if _budget_holds_retries_back(run):
         return f"retries wait their turn, for up to {longest_wait}"
     peak = max(sample.backlog for sample in run.samples)
-    return f"spare capacity works off a peak of {peak:,} jobs"
+    reason = f"spare capacity works off a peak of {peak:,} jobs"
+    if max(sample.running for sample in run.samples) > BANK_CAPACITY:
+        reason += f"; {_limit_of_the_bank(run.settings)}"
+    return reason
+
+
+def _why_jobs_die(run: LoadRun) -> str:
+    settings = run.settings
+    last = run.samples[-1]
+    # Failed attempts can explain only so many deaths. The others are the deadline's.
+    if last.dead > last.wasted // settings.attempts:
+        return "the deadline drops the jobs that are too late"
+    if not settings.outage and max(sample.running for sample in run.samples) > BANK_CAPACITY:
+        return "so many calls at once make the bank too slow, and jobs run out of attempts"
+    return "jobs run out of attempts"
 
 
 def _budget_holds_retries_back(run: LoadRun) -> bool:
@@ -180,10 +201,17 @@ def _why_it_is_stuck(run: LoadRun, *, was_healthy: bool) -> str:
     return "failed jobs are still backing off"
 
 
+def _most_per_second(settings: LoadSettings) -> float:
+    return BANK_CAPACITY * 1000 / settings.work_millis
+
+
+def _limit_of_the_bank(settings: LoadSettings) -> str:
+    return f"the bank can do at most {_most_per_second(settings):.0f} a second, however many workers call it"
+
+
 def _limits_reached(settings: LoadSettings, calls: float) -> list[str]:
     """Return what limits the throughput, with this many calls at once: the workers, the bank, both or none."""
-    most_per_second = BANK_CAPACITY * 1000 / settings.work_millis
-    bank = f"the bank can do at most {most_per_second:.0f} a second, however many workers call it"
+    bank = _limit_of_the_bank(settings)
     if calls >= _BUSY * BANK_CAPACITY and settings.workers >= BANK_CAPACITY:
         return [bank]
     if calls < _BUSY * settings.workers:
@@ -191,7 +219,7 @@ def _limits_reached(settings: LoadSettings, calls: float) -> list[str]:
 
     workers = "1 worker is" if settings.workers == 1 else f"{settings.workers} workers are"
     limits = [f"{workers} too few for this load"]
-    if settings.arrivals >= most_per_second:
+    if settings.arrivals >= _most_per_second(settings):
         limits.append(bank)
     return limits
 

@@ -40,7 +40,7 @@ class Race:
         if self._failing is None and self._got_nothing:
             return message_card([f"No thread hangs in {self.tried} schedules. {_NOTHING_TO_RACE_FOR}"])
         if self._failing is None:
-            words = f"✓ No race in {self.tried} schedules. Each gave the result of threads that take turns."
+            words = f"✓ No race in {self.tried} schedules. Each ended as if the calls had run one by one."
             return Shown(card([tag("b", words)], right=True), words)
         words = f"✗ {self.found}. Found among {self.tried} schedules:"
         return show_trace(words, self._calls, self._failing, right=False)
