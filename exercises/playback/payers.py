@@ -5,7 +5,9 @@ picture's worker runs it in one piece once its `Fate` is known, and says what th
 Nothing here pays: `webui/workbench/paying.py` takes the calls to the picture's bank.
 """
 
+import datetime
 import os
+import re
 import sys
 import time
 from contextlib import redirect_stdout
@@ -16,10 +18,11 @@ from io import StringIO
 from types import CoroutineType, FrameType, GeneratorType
 from typing import Any, NoReturn
 
-from exercises.grader.process.stand_ins import REAL_SETTRACE, replaced
+from exercises.grader.process.stand_ins import REAL_SETTRACE, Replacement, replaced
 
 MOST_CALLS = 12  # to the bank, in one attempt
 LONGEST_KEY = 200  # characters; a longer one ends in its digest
+_LET_IT_FAIL = "If the bank is down, let the error through: your queue retries the job."
 _SLIPS = (AttributeError, NameError, TypeError)  # nobody raises these to have an attempt retried
 
 
@@ -42,6 +45,10 @@ class Lease:
     payload: str
     attempt: int
     lease_until: int
+
+    def __getattr__(self, name: str) -> NoReturn:
+        """Say why a field of the learner's own `Lease` can be missing here."""
+        raise AttributeError(f"The lease has no attribute {name!r}. A worker gets only the six given fields.")
 
 
 class Crash(BaseException):
@@ -100,7 +107,9 @@ class Bank:
         if lease is not self._lease:
             raise TypeError(f"bank.{method} takes the lease first, not {lease!r}")
         if len(self._calls) == MOST_CALLS:
-            _end_callers(TooManyCalls(f"It called the bank more than {MOST_CALLS} times in one attempt."))
+            _end_callers(
+                TooManyCalls(f"It called the bank more than {MOST_CALLS} times in one attempt. {_LET_IT_FAIL}")
+            )
         self._calls.append((method, value))
 
     def _refuse(self) -> NoReturn:
@@ -112,34 +121,75 @@ class Bank:
         _end_callers(Crash())
 
 
+class _ShiftedClocks:
+    """Stand-ins for Python's ways to tell the time, which are `seconds_ahead`. A sleep takes no time."""
+
+    def __init__(self) -> None:
+        self.seconds_ahead = 0.0
+        real_time, gmtime, localtime, strftime = time.time, time.gmtime, time.localtime, time.strftime
+
+        def now() -> float:
+            return real_time() + self.seconds_ahead
+
+        def sleep(seconds: float) -> None:
+            self.seconds_ahead += seconds
+
+        class Datetime(datetime.datetime):
+            @classmethod
+            def now(cls, tz: datetime.tzinfo | None = None) -> Any:
+                return cls.fromtimestamp(now(), tz)
+
+            @classmethod
+            def utcnow(cls) -> Any:
+                return cls.now(datetime.UTC).replace(tzinfo=None)
+
+        Datetime.__name__ = "datetime"  # for a key's repr
+        functions = {
+            "time": now,
+            "time_ns": lambda: int(now() * 10**9),
+            "sleep": sleep,
+            "gmtime": lambda at=None: gmtime(now() if at is None else at),
+            "localtime": lambda at=None: localtime(now() if at is None else at),
+            "strftime": lambda form, at=None: strftime(form, at or localtime(now())),
+        }
+        self.replacements: list[Replacement] = [(vars(datetime), "datetime", Datetime)]
+        self.replacements += [(vars(time), name, function) for name, function in functions.items()]
+
+
 class Payers:
     """Runs the answer's `pay`. Each worker has its own copy of the file's variables, as on its own machine."""
 
     def __init__(self, source: str, path: str) -> None:
         self._code = compile(source, path, "exec", dont_inherit=True)
         self._copies: dict[str, dict[str, Any]] = {}  # by the name of a worker's process
-        self._real_time = time.time
-        self._seconds_ahead = 0.0
+        self._source = source
+        self._clocks = _ShiftedClocks()
+        self._calls: list[tuple[str, object]] = []
 
     def pay(self, process: str, fields: list[Any], fate: str, *known: Any) -> tuple[list[Any], bool, str]:
         """Run one attempt. `known` has the `was_paid`, `is_paid` and `keys` of its `Bank`.
 
         Return its calls to the bank, whether it failed because the bank was down, and the name of a collection
-        that `pay` uses, if any.
+        in which `pay` looks something up, if any.
         """
         was_paid, is_paid, keys = known
         lease = Lease(*fields)
         bank = Bank(lease, Fate(fate), was_paid=was_paid, is_paid=is_paid, keys=keys)
+        self._calls = bank._calls  # noqa: SLF001
         # All attempts run within a second, in one process. A key must not be the same only because of that.
-        self._seconds_ahead = lease.lease_until / 1000
-        with replaced([(vars(time), "time", self._time), (vars(os), "getpid", lambda: hash(process) % 10**6)]):
+        self._clocks.seconds_ahead = lease.lease_until / 1000
+        with replaced([*self._clocks.replacements, (vars(os), "getpid", lambda: hash(process) % 10**6)]):
             names = self._names_in(process)
             pay = names.get("pay", Bank.pay)
             has_failed = _run(pay, bank, lease)
 
         used = getattr(getattr(pay, "__code__", None), "co_names", ())
-        memory = next((name for name in used if isinstance(names.get(name), set | list | dict)), "")
-        return bank._calls, has_failed, memory  # noqa: SLF001
+        memory = next((name for name in used if self._is_a_memory(name, names.get(name))), "")
+        return self._calls, has_failed, memory
+
+    def last_calls(self) -> list[Any]:
+        """Return the latest attempt's calls to the bank, also if it has ended with an error."""
+        return self._calls
 
     def keys_sent(self, attempts: list[list[Any]]) -> list[list[str | None]]:
         """Run attempts at unpaid invoices, each given as process, lease and fate. Return each one's keys."""
@@ -150,8 +200,9 @@ class Payers:
                 keys.append([key for method, key in calls if method == "pay"])
         return keys
 
-    def _time(self) -> float:
-        return self._real_time() + self._seconds_ahead
+    def _is_a_memory(self, name: str, value: object) -> bool:
+        looks_into_it = re.search(rf"\b(if|while|not)\b.*\b(in {name}\b|{name}\.get\()", self._source)
+        return isinstance(value, set | list | dict) and bool(looks_into_it)
 
     def _names_in(self, process: str) -> dict[str, Any]:
         if process not in self._copies:

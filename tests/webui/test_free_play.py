@@ -70,7 +70,9 @@ def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survive
 
     player.save(with_pay("bank.pay(lease)"))
     assert player.state.is_replaying
-    assert player.do(12).startswith("dead: J1 is paid twice.")  # the replayed "bank off" doesn't hide that
+    assert player.do(12).startswith(
+        "dead: J1 is paid twice, with no key."
+    )  # the replayed "bank off" doesn't hide that
     assert player.plays.goals == {"zombie", "rescue", "twice"}
     assert re.match(f"dead: The minute is over: . paid twice, 0 unpaid. This run met {survived}", player.do(50))
 
@@ -90,10 +92,12 @@ def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survive
         ),
         (with_pay("bank.pay(lease, key=1)"), (), "dead: The minute is over: 0 paid twice, 32 unpaid."),
         (with_pay(KEYED), ("tick", "freeze A", 2, "play", "tick", "wake A"), "ok: This run survived 1 zombie."),
+        (with_pay("bank.pay(lease)"), (1, "freeze A"), "run: .* met 1 zombie. A never woke up to finish."),
+        (with_pay(KEYED), ("crash A", "crash B", "crash C"), "run: .* unpaid. At its end, your view had"),
         (after_task(1), (1, "crash A"), "run: .* 1 unpaid. This run met 1 crash. .* your view had 1 RUNNING."),
         (with_pay(KEYED, after_task(2)), ZOMBIE, "dead: .* 0 paid twice, 0 unpaid. .* accepted 1 late report."),
     ],
-    ids=["no press", "no bank", "one key", "just too late", "no expiry", "no tokens"],
+    ids=["no press", "no bank", "one key", "just too late", "frozen", "no worker", "no expiry", "no tokens"],
 )
 def test_only_a_run_that_met_trouble_and_came_through_is_praised(player, source, moves, ending):
     player.save(source)
@@ -112,7 +116,7 @@ def test_only_a_run_that_met_trouble_and_came_through_is_praised(player, source,
         (
             after_task(3),
             ("freeze B", "freeze C", 2, "play", "tick", "tick", "crash A", "restart A", 7),
-            "dead: J1 is paid twice. A called",
+            "dead: J1 is paid twice, with no key. A called",
         ),
         (after_task(5), ("redrive",), ": Your dead_letters returned no job."),
         (after_task(5), ("submit broken", 8, "redrive"), ": Your retry_dead accepted J2. Somebody has fixed 1"),
@@ -161,7 +165,7 @@ def test_a_replay_slows_down_for_a_result(player):
 
 def test_different_keys_do_not_count_as_a_removed_key(player):
     player.save(with_pay("bank.pay(lease, key=lease.token)"))
-    assert player.do(*ZOMBIE).startswith("dead: J1 is paid twice.")
+    assert player.do(*ZOMBIE).startswith("dead: J1 is paid twice, with no key.")
     assert player.plays.goals == {"zombie"}
 
 
@@ -208,6 +212,10 @@ def test_no_folder_outlives_its_run(player, tmp_path, monkeypatch):
     for name in range(MOST_PLAYS):
         player.plays.named(str(name))
     assert list(tmp_path.iterdir()) == []
+
+    assert player.do("tick") == ": This run has been stopped. Only 3 tabs can play at once."
+    assert list(tmp_path.iterdir()) == []
+    assert "Three workers run" in player.do("again")
 
 
 def test_the_page_names_what_a_goal_needs_and_keeps_a_goal_over_a_reload(tmp_path):

@@ -20,6 +20,7 @@ from webui import create_app
 from webui.cli import board_link, main
 from webui.workbench.pay_once import STUB, line_of_pay, pay_once
 from webui.workbench.paying import PayingWorld
+from webui.workbench.picture import picture_of
 from webui.workbench.scenes import PATIENT_POLICY, record_scene
 
 KEYED = "bank.pay(lease, key=lease.job_id)"
@@ -28,7 +29,7 @@ HAS_HELD = "ok: 0 paid twice, 0 unpaid. Four invoices took 7 attempts"
 
 
 def with_pay(body, queue=FINISHED):
-    imports = "import os, time, uuid\nfrom pathlib import Path\nSEEN = set()\n"
+    imports = "import datetime, os, time, uuid\nfrom pathlib import Path\nSEEN = set()\n"
     return f"{queue}\n{imports}def pay(bank, lease):\n{indent(body, '    ')}\n"
 
 
@@ -40,6 +41,8 @@ def frames_of(source):
     "body",
     [
         KEYED,
+        f"time.sleep(0.5)\n{KEYED}",
+        f"started = datetime.datetime.now()\nassert time.gmtime(0).tm_year == 1970\n{KEYED}",
         "bank.pay(lease, (lease.type, 'x' * 300, lease.job_id))",
         f"if not bank.has_paid(lease):\n    {KEYED}",
         f"while not bank.has_paid(lease):\n    {KEYED}",
@@ -70,6 +73,11 @@ def test_any_queue_that_has_passed_task_3_will_do(queue):
     ("body", "said"),
     [
         ("bank.pay(lease)", "J1 is paid twice. B called bank.pay, and then A did."),
+        ("SEEN.add(lease.job_id)\nbank.pay(lease)", "J1 is paid twice. B called bank.pay, and then A did."),
+        (
+            "bank.pay(lease, key='x' * 50 + lease.token)",
+            f"J1 is paid twice. B sent the key '{'x' * 38}…, and A another one.",
+        ),
         ("bank.pay(lease)\nbank.pay(lease)", "J1 is paid twice. Your pay called bank.pay twice"),
         ("if not bank.has_paid(lease):\n    bank.pay(lease)", "J1 is paid twice. The bank told A “not paid”."),
         (
@@ -121,6 +129,44 @@ def test_a_handler_that_only_happens_to_pass_is_not_praised(body, said):
     ending = ending_of(frames_of(with_pay(body)))
     assert ending.startswith("dead: That worked only by luck.")
     assert said in ending
+
+
+@pytest.mark.parametrize(
+    "clock",
+    [
+        "datetime.datetime.now().date()",
+        "f'{datetime.datetime.now():%H:%M}'",
+        "datetime.datetime.utcnow().year",
+        "time.strftime('%H')",
+        "time.gmtime().tm_mon",
+        "time.localtime().tm_mday",
+        "time.time_ns() // 10**13",
+    ],
+)
+def test_a_key_from_the_clock_never_wins(clock):
+    assert ending_of(frames_of(with_pay(f"bank.pay(lease, key=(lease.job_id, {clock}))"))).startswith("dead: ")
+
+
+def test_the_bank_counts_the_calls_of_a_pay_that_is_stopped():
+    (frame,) = frames_of(
+        with_pay(f"while True:\n    try:\n        return {KEYED}\n    except OSError:\n        pass")
+    )
+    assert frame.bank.missed_calls == 12
+
+
+def test_the_ledger_never_shows_an_ignored_payment_in_place_of_the_real_one():
+    frames = frames_of(with_pay(f"if not bank.has_paid(lease):\n    {KEYED}"))
+    ledger = [(paid.lease.job_id, paid.verdict) for paid in picture_of(frames, -1)["ledger"]]
+    assert ledger == [("J4", "paid"), ("J3", "paid"), ("J2", "paid"), ("J1", "paid")]
+
+
+def test_a_pay_inside_the_class_is_pointed_out(tmp_path):
+    tab = Tab(tmp_path, "/build?task=pay")
+    tab.save(after_task(3))
+    tab.wait_for("Add it to my file")
+    assert "outside your class" not in tab.html
+    tab.save(after_task(3).replace("    def view(", "    def pay(self, bank, lease): ...\n    def view("))
+    tab.wait_for("outside your class")
 
 
 def test_the_lines_after_a_crash_or_an_outage_do_not_run():

@@ -178,6 +178,10 @@ class AnswerCalls:
         fields = [lease.job_id, token, lease.type, lease.payload, lease.attempt, lease.lease_until]
         return self._call("pay", process, fields, fate, *known, handle="payers")
 
+    def last_calls_to_the_bank(self) -> Any:
+        """Return the calls of a `pay` that has ended with an error; none if it had to be stopped."""
+        return self._call("last_calls", handle="payers") if self.is_running else []
+
     def keys_sent(self, attempts: Sequence[object]) -> Any:
         """Run the learner's `pay` apart from the queue; see `Payers.keys_sent`."""
         return self._call("keys_sent", attempts, handle="payers")

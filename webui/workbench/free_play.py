@@ -255,7 +255,8 @@ class Minute:
         """Return the news about an invoice that the bank has got twice, or that is lost."""
         bank = self.world.bank
         if harm := self.world.harm(job_id):
-            return harm
+            has_no_key = any(entry.key is None for entry in bank.entries_of(job_id, "again"))
+            return harm._replace(headline=f"{job_id} is paid twice, with no key.") if has_no_key else harm
         ignored = bank.entries_of(job_id, "ignored")
         if not ignored or job_id not in bank.payments:
             return None
@@ -277,7 +278,7 @@ class Minute:
         ]
         troubles = _listed([plural(*count) for count in counts if count[0]])
         tally = f"{bank.paid_twice} paid twice, {len(bank.unpaid)} unpaid."
-        met = f"This run met {troubles}." if troubles else "No job met any trouble in this run."
+        met = f"This run met {troubles}." if troubles else ""
 
         unfinished = [job for job in world.views.values() if job.status is not JobStatus.SUCCEEDED]
         # For a broken job, the dead letters are the right end.
@@ -287,13 +288,19 @@ class Minute:
         if statuses:
             left = _listed([f"{statuses.count(status)} {status}" for status in dict.fromkeys(statuses)])
             met += f" At its end, your view had {left}."
+        elif not troubles:
+            met = "No job met any trouble in this run."
+        frozen = [worker for worker in world.workers.values() if worker.state == "frozen" and worker.lease]
+        if frozen:  # such a worker can still pay
+            met += f" {_listed([worker.name for worker in frozen])} never woke up to finish."
         if believed := self._believed():
             met += f" Your queue accepted {plural(len(believed), 'late report')}."
 
+        met = met.strip()
         if bank.paid_twice or bank.lost or believed:
             return Caption(f"The minute is over: {tally}", met, "dead")
-        if statuses or not troubles:
-            return Caption(f"The minute is over: {tally}", met, "run" if statuses else "")
+        if statuses or frozen or not troubles:
+            return Caption(f"The minute is over: {tally}", met, "run" if statuses or frozen else "")
         paid = plural(len(bank.payments), "invoice")
         return Caption(f"This run survived {troubles}.", f"The bank paid {paid}: {tally}", "ok")
 

@@ -10,7 +10,7 @@ from exercises.playback.payers import Fate
 from jobqueue import JobStatus
 from webui.front.workers import PAYS_AFTER, TICK, WORK
 from webui.workbench.answer_calls import CallError
-from webui.workbench.paying import AMOUNT, PayingWorld, key_words
+from webui.workbench.paying import AMOUNT, PayingWorld, key_words, other_key_words
 from webui.workbench.scenes import NEVER, STUCK_AFTER, give_a_an_invoice, unfinished, wait_for_rival
 from webui.workbench.world import Caption
 
@@ -33,7 +33,7 @@ CURES = {
     "Paid twice": "an idempotency key",
 }
 """What the last screen lists."""
-_A_DAY = 86_400_000
+_MUCH_LATER = 400 * 86_400_000 + 3_661_000  # every part of a date and of a time differs then
 
 
 def line_of_pay(source: str) -> int:
@@ -194,7 +194,7 @@ def _luck(world: PayingWorld) -> str:
 
     attempts = []
     for index, (job_id, number, fate) in enumerate(_FURTHER_ATTEMPTS, start=1):
-        lease = [job_id, f"{job_id}:{number}", "invoice", AMOUNT, number, index * _A_DAY]
+        lease = [job_id, f"{job_id}:{number}", "invoice", AMOUNT, number, index * _MUCH_LATER]
         attempts.append(["crashing" if fate is Fate.CRASH_BEFORE else "ABC"[index % 3], lease, fate])
     for attempt, keys in zip(_FURTHER_ATTEMPTS, world.queue.keys_sent(attempts), strict=True):
         if not keys and attempt.fate is Fate.ANSWER:
@@ -215,7 +215,8 @@ def _fault_in(sent: list[tuple[str, str | None]]) -> str:
         if key is None:
             return f"{job_id} was sent with no key. A worker that freezes at another line can pay it twice."
         if keys.setdefault(job_id, key) != key:
-            return f"{job_id} was sent with {key_words(keys[job_id])}, and later with {key_words(key)}."
+            first = keys[job_id]
+            return f"{job_id} was sent with {key_words(first)}, and later with {other_key_words(key, first)}."
         if owners.setdefault(key, job_id) != job_id:
             return f"{owners[key]} and {job_id} were both sent with {key_words(key)}."
     return ""

@@ -5,14 +5,14 @@
 
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import Literal, NamedTuple, cast
+from typing import Any, Literal, NamedTuple, cast
 
 from exercises.playback.payers import Fate
 from jobqueue import JobStatus, Lease, ManualClock
 from jobqueue.display.markup import excerpt
 from webui.front.bank import Bank, BankDownError, Payment
 from webui.front.workers import FAILS_AFTER, PAYS_AFTER, Worker
-from webui.workbench.answer_calls import AnswerCalls
+from webui.workbench.answer_calls import AnswerCalls, CallError
 from webui.workbench.world import Caption, World
 
 AMOUNT = "$40"  # of every invoice
@@ -32,6 +32,11 @@ class Entry(NamedTuple):
 def key_words(key: str | None) -> str:
     """Return a key as a caption names it."""
     return "no key" if key is None else f"the key {excerpt(key, LONGEST_KEY)}"
+
+
+def other_key_words(key: str | None, first_key: str | None) -> str:
+    """Return a key that differs from the first, even if only in the part that a caption cuts off."""
+    return "another one" if key_words(key) == key_words(first_key) else key_words(key)
 
 
 class KeyedBank(Bank):
@@ -84,7 +89,7 @@ class PayingWorker(Worker):
     begun: _Begun | None = None  # while it's inside `pay`
     crashes: int = 0
     crashes_after_paying: bool = False
-    memory: str = ""  # the name of a collection that its `pay` uses
+    memory: str = ""  # the name of a collection in which its `pay` looks something up
 
     def handle(self, lease: Lease) -> None:
         """Do the job itself."""
@@ -118,9 +123,18 @@ class PayingWorker(Worker):
             return
         known = (begun.was_paid, lease.job_id in self.bank.payments, list(self.bank.keys))
         process = f"{self.name} {self.crashes}"
-        calls, has_failed, self.memory = cast("AnswerCalls", self.queue).pay(process, lease, fate, *known)
+        queue = cast("AnswerCalls", self.queue)
+        try:
+            calls, has_failed, self.memory = queue.pay(process, lease, fate, *known)
+        except CallError:
+            self._take_to_the_bank(queue.last_calls_to_the_bank(), lease, fate, begun.at)
+            raise
+        self._take_to_the_bank(calls, lease, fate, begun.at)
+        if has_failed:
+            raise BankDownError("the bank is down")
 
-        at = begun.at
+    def _take_to_the_bank(self, calls: list[Any], lease: Lease, fate: Fate, at: int) -> None:
+        """Record an attempt's calls. Up to its first payment, they were made `at` its beginning."""
         for method, value in calls:
             if method == "has_paid" and value is None:
                 self.bank.miss(lease, method, None, at)
@@ -132,8 +146,6 @@ class PayingWorker(Worker):
             elif fate is not Fate.CRASH_BEFORE:
                 at = self.clock.now()
                 self.bank.receive(lease, value, at)
-        if has_failed:
-            raise BankDownError("the bank is down")
 
 
 class PayingWorld(World):
@@ -179,7 +191,9 @@ class PayingWorld(World):
         if first.lease == second.lease:
             return "Your pay called bank.pay twice in one attempt."
         if first.key is not None or second.key is not None:
-            sent = f"{earlier} sent {key_words(first.key)}, and {later} {key_words(second.key)}."
+            sent = (
+                f"{earlier} sent {key_words(first.key)}, and {later} {other_key_words(second.key, first.key)}."
+            )
             return f"{sent} To the bank, those are two payments."
         if any(entry.lease == second.lease and entry.result == "not paid" for entry in self.bank.entries):
             return f"The bank told {later} “not paid”. That was out of date when {later}'s payment arrived."

@@ -24,11 +24,13 @@ from webui.workbench.free_play import PRESSES, Minute
 from webui.workbench.paying import PayingWorld
 from webui.workbench.revisions import UNREADABLE_FRAME, Revision
 from webui.workbench.scenes import CANNOT_RUN, POLICY, REPLAY_SPEED, end_with, why_it_cannot_run
-from webui.workbench.world import STARTING_FRAME, Frame
+from webui.workbench.world import STARTING_FRAME, Caption, Frame
 
-MOST_PLAYS = 3  # each can have a process
+MOST_PLAYS = 3  # that run at once: each has a process
+MOST_KEPT = 50  # with their presses and their last frames
 MOST_PRESSES = 60  # in one minute
 SHOWN_CHARACTERS = 2000  # of the latest prints
+_GAVE_WAY = Caption("This run has been stopped.", f"Only {MOST_PLAYS} tabs can play at once.")
 _PROCESS_LIMITS = replace(LIMITS, total_seconds=120.0)  # the system ends a process that computes for longer
 
 
@@ -144,9 +146,16 @@ class Play:
             presses = len(self._made) + len(self._to_replay)
             return PlayState(run.frame, True, run.is_over, self._is_paused, is_replaying, presses)  # noqa: FBT003
 
+    @property
+    def is_running(self) -> bool:
+        """Whether it has a process, or will begin one at its next move."""
+        return self._run is None or not self._run.is_over
+
     def close(self) -> None:
-        """End the answer's process."""
+        """End the answer's process. If the tab is still open, it says why, and can replay its presses."""
         with self._lock:
+            if self._run and not self._run.is_over:
+                self._run.frame = replace(self._run.frame, caption=_GAVE_WAY)
             self._close()
 
     def _close(self) -> None:
@@ -195,11 +204,14 @@ class Plays:
         self._lock = Lock()
 
     def named(self, name: str) -> Play:
-        """Return a play, or a new one. If there are too many, end the one that was idle longest."""
+        """Return a play, or a new one. If too many run, end the one that was idle longest."""
         with self._lock:
             play = self._plays.pop(name, None) or Play(self.goals)
             self._plays[name] = play
-            if len(self._plays) > MOST_PLAYS:
-                _name, oldest = self._plays.popitem(last=False)
+            running = [other for other in self._plays.values() if other.is_running]
+            for oldest in running[:-MOST_PLAYS]:
                 oldest.close()
+            if len(self._plays) > MOST_KEPT:
+                _name, forgotten = self._plays.popitem(last=False)
+                forgotten.close()
             return play
