@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from enum import StrEnum, auto
 from hashlib import sha256
 from io import StringIO
-from types import CoroutineType, FrameType, GeneratorType
+from types import CoroutineType, FrameType, GeneratorType, SimpleNamespace
 from typing import Any, NoReturn
 
 from exercises.grader.process.stand_ins import REAL_SETTRACE, Replacement, replaced
@@ -126,10 +126,10 @@ class _ShiftedClocks:
 
     def __init__(self) -> None:
         self.seconds_ahead = 0.0
-        real_time, gmtime, localtime, strftime = time.time, time.gmtime, time.localtime, time.strftime
+        real = SimpleNamespace(**vars(time))
 
         def now() -> float:
-            return real_time() + self.seconds_ahead
+            return float(real.time()) + self.seconds_ahead
 
         def sleep(seconds: float) -> None:
             self.seconds_ahead += seconds
@@ -144,14 +144,17 @@ class _ShiftedClocks:
                 return cls.now(datetime.UTC).replace(tzinfo=None)
 
         Datetime.__name__ = "datetime"  # for a key's repr
-        functions = {
-            "time": now,
-            "time_ns": lambda: int(now() * 10**9),
+        functions: dict[str, object] = {
             "sleep": sleep,
-            "gmtime": lambda at=None: gmtime(now() if at is None else at),
-            "localtime": lambda at=None: localtime(now() if at is None else at),
-            "strftime": lambda form, at=None: strftime(form, at or localtime(now())),
+            "gmtime": lambda at=None: real.gmtime(now() if at is None else at),
+            "localtime": lambda at=None: real.localtime(now() if at is None else at),
+            "ctime": lambda at=None: real.ctime(now() if at is None else at),
+            "asctime": lambda at=None: real.asctime(at or real.localtime(now())),
+            "strftime": lambda form, at=None: real.strftime(form, at or real.localtime(now())),
         }
+        for name in "time", "monotonic", "perf_counter":
+            functions[name] = now
+            functions[f"{name}_ns"] = lambda: int(now() * 10**9)
         self.replacements: list[Replacement] = [(vars(datetime), "datetime", Datetime)]
         self.replacements += [(vars(time), name, function) for name, function in functions.items()]
 

@@ -109,6 +109,7 @@ def test_a_backlog_is_more_than_a_seconds_arrivals(jobs, word):
 
 BANK = "the bank can do at most {} a second, however many workers call it"
 TIMEOUTS = "some calls take longer than the timeout"
+OUT_OF_EITHER = "jobs run out of attempts or of time"
 OVERLOAD = "so many calls at once make the bank too slow to answer"
 
 
@@ -134,7 +135,8 @@ OVERLOAD = "so many calls at once make the bank too slow to answer"
         # Here the budget or the deadline is on, but isn't what helps.
         ("outage", {"budget": True}, "spare capacity"),
         ("burst", {"budget": True, "workers": 30}, "spare capacity"),
-        ("outage", {"deadline": True, "attempts": 1, "outage_millis": 8000}, "jobs run out of attempts"),
+        ("outage", {"deadline": True, "attempts": 1, "outage_millis": 8000}, OUT_OF_EITHER),
+        ("outage", {"deadline": True, "attempts": 1, "outage_millis": 30_000}, OUT_OF_EITHER),
         # The outage makes bo wait, and not the neighbour.
         ("noisy", {"outage_millis": 30_000, "burst": 10}, "jobs run out of attempts"),
         ("noisy", {"outage_millis": 30_000, "turns": True}, "spare capacity"),
@@ -152,6 +154,18 @@ def test_a_backlog_that_has_died_is_no_recovery(turns):
     verdict = verdict_of(run_of("noisy", workers=200, turns=turns))
     assert verdict.word == "Stuck"
     assert verdict.reason == "so many calls at once make the bank too slow, and jobs run out of attempts"
+
+
+@pytest.mark.slow
+def test_a_deadline_that_drops_the_neighbours_burst_is_no_stuck_queue():
+    verdict = verdict_of(run_of("noisy", deadline=True, turns=True))
+    assert str(verdict).startswith("Recovers. bo waits up to 0.2 s")
+
+
+@pytest.mark.slow
+def test_a_queue_that_is_stuck_without_a_backlog_says_that_jobs_die():
+    verdict = verdict_of(run_of("steady", work_millis=850, arrivals=10, attempts=2, workers=40))
+    assert verdict.claim == "Jobs keep dying in the last 20 s, and 26 have died"
 
 
 @pytest.mark.slow

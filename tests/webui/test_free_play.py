@@ -92,12 +92,23 @@ def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survive
         ),
         (with_pay("bank.pay(lease, key=1)"), (), "dead: The minute is over: 0 paid twice, 32 unpaid."),
         (with_pay(KEYED), ("tick", "freeze A", 2, "play", "tick", "wake A"), "ok: This run survived 1 zombie."),
-        (with_pay("bank.pay(lease)"), (1, "freeze A"), "run: .* met 1 zombie. A never woke up to finish."),
+        (with_pay("bank.pay(lease)"), (1, "freeze A"), "run: .* met 1 zombie. A still had a job at the end."),
+        (with_pay("bank.pay(lease)"), (1, "freeze A", 58, "wake A"), "run: .* A still had a job at the end."),
         (with_pay(KEYED), ("crash A", "crash B", "crash C"), "run: .* unpaid. At its end, your view had"),
         (after_task(1), (1, "crash A"), "run: .* 1 unpaid. This run met 1 crash. .* your view had 1 RUNNING."),
         (with_pay(KEYED, after_task(2)), ZOMBIE, "dead: .* 0 paid twice, 0 unpaid. .* accepted 1 late report."),
     ],
-    ids=["no press", "no bank", "one key", "just too late", "frozen", "no worker", "no expiry", "no tokens"],
+    ids=[
+        "no press",
+        "no bank",
+        "one key",
+        "just too late",
+        "frozen",
+        "just woken",
+        "no worker",
+        "no expiry",
+        "no tokens",
+    ],
 )
 def test_only_a_run_that_met_trouble_and_came_through_is_praised(player, source, moves, ending):
     player.save(source)
@@ -165,7 +176,7 @@ def test_a_replay_slows_down_for_a_result(player):
 
 def test_different_keys_do_not_count_as_a_removed_key(player):
     player.save(with_pay("bank.pay(lease, key=lease.token)"))
-    assert player.do(*ZOMBIE).startswith("dead: J1 is paid twice, with no key.")
+    assert player.do(*ZOMBIE).startswith("dead: J1 is paid twice.")
     assert player.plays.goals == {"zombie"}
 
 

@@ -42,6 +42,10 @@ def frames_of(source):
     [
         KEYED,
         f"time.sleep(0.5)\n{KEYED}",
+        (
+            f"end = time.monotonic() + 2\nwhile time.monotonic() < end:\n    try: return {KEYED}\n"
+            "    except OSError: time.sleep(0.5)\nraise RuntimeError"
+        ),
         f"started = datetime.datetime.now()\nassert time.gmtime(0).tm_year == 1970\n{KEYED}",
         "bank.pay(lease, (lease.type, 'x' * 300, lease.job_id))",
         f"if not bank.has_paid(lease):\n    {KEYED}",
@@ -141,6 +145,10 @@ def test_a_handler_that_only_happens_to_pass_is_not_praised(body, said):
         "time.gmtime().tm_mon",
         "time.localtime().tm_mday",
         "time.time_ns() // 10**13",
+        "time.ctime()[:10]",
+        "time.asctime()[:10]",
+        "time.monotonic() // 1000",
+        "time.perf_counter() // 1000",
     ],
 )
 def test_a_key_from_the_clock_never_wins(clock):

@@ -290,17 +290,17 @@ class Minute:
             met += f" At its end, your view had {left}."
         elif not troubles:
             met = "No job met any trouble in this run."
-        frozen = [worker for worker in world.workers.values() if worker.state == "frozen" and worker.lease]
-        if frozen:  # such a worker can still pay
-            met += f" {_listed([worker.name for worker in frozen])} never woke up to finish."
+        holding = [worker.name for worker in world.workers.values() if worker.lease]
+        if holding:  # such a worker can still pay
+            met += f" {_listed(holding)} still had a job at the end."
         if believed := self._believed():
             met += f" Your queue accepted {plural(len(believed), 'late report')}."
 
         met = met.strip()
         if bank.paid_twice or bank.lost or believed:
             return Caption(f"The minute is over: {tally}", met, "dead")
-        if statuses or frozen or not troubles:
-            return Caption(f"The minute is over: {tally}", met, "run" if statuses or frozen else "")
+        if statuses or holding or not troubles:
+            return Caption(f"The minute is over: {tally}", met, "run" if statuses or holding else "")
         paid = plural(len(bank.payments), "invoice")
         return Caption(f"This run survived {troubles}.", f"The bank paid {paid}: {tally}", "ok")
 

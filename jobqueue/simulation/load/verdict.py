@@ -44,7 +44,8 @@ def verdict_of(run: LoadRun) -> Verdict:
     if _is_stuck(run):
         return _stuck(run)
     last = run.samples[-1]
-    if last.dead > last.done:  # if the backlog is gone, that's because it has died
+    # If the backlog is gone, that's because it has died. A deadline is meant to do that.
+    if last.dead > last.done and not _deadline_kills_most(run):
         return Verdict(STUCK, f"{last.dead:,} jobs die, and only {last.done:,} get through", _why_jobs_die(run))
     return _not_stuck(run)
 
@@ -140,15 +141,20 @@ def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
     return reason
 
 
+def _deadline_kills_most(run: LoadRun) -> bool:
+    """Return whether failed attempts can explain fewer than half of the deaths."""
+    last = run.samples[-1]
+    return last.dead > 2 * (last.wasted // run.settings.attempts)
+
+
 def _why_jobs_die(run: LoadRun) -> str:
     settings = run.settings
-    last = run.samples[-1]
-    # Failed attempts can explain only so many deaths. The others are the deadline's.
-    if last.dead > last.wasted // settings.attempts:
+    if _deadline_kills_most(run):
         return "the deadline drops the jobs that are too late"
+    out_of = "jobs run out of attempts or of time" if settings.deadline else "jobs run out of attempts"
     if not settings.outage and max(sample.running for sample in run.samples) > BANK_CAPACITY:
-        return "so many calls at once make the bank too slow, and jobs run out of attempts"
-    return "jobs run out of attempts"
+        return f"so many calls at once make the bank too slow, and {out_of}"
+    return out_of
 
 
 def _budget_holds_retries_back(run: LoadRun) -> bool:
@@ -173,8 +179,12 @@ def _stuck(run: LoadRun) -> Verdict:
     useful = run.rate("done", SECONDS, _LAST_SECONDS)
     if round(useful) < settings.arrivals:
         claim = f"Of {settings.arrivals} new jobs a second, the workers finish {useful:.0f}"
-    else:
+    elif last.backlog > settings.arrivals:
         claim = f"The backlog is still {last.backlog:,} at {SECONDS} s"
+    elif run.rate("dead", SECONDS, _LAST_SECONDS):
+        claim = f"Jobs keep dying in the last {_LAST_SECONDS} s"
+    else:
+        claim = f"The backlog isn't gone at {SECONDS} s"
     if last.dead > 1:
         claim += f", and {last.dead:,} have died"
     return Verdict(STUCK, claim, reason)
