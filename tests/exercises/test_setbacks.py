@@ -151,7 +151,7 @@ def test_a_view_that_never_returns_is_left_out():
 
 
 def test_a_method_that_has_gone_missing_is_a_setback_and_no_task_to_begin():
-    report = check(after_task(3), changed(after_task(3), ("def complete(", "def compleet(")))
+    report = check(after_task(3), changed(after_task(3), ("def complete(", "def finish(")))
     assert "Task 1 has passed before" in report
     assert "There is no JobQueue.complete" in report
     assert "-  def complete(" in report
