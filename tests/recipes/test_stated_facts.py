@@ -22,7 +22,7 @@ def test_each_fact_that_is_marked_as_run_names_a_story_or_a_test():
     sources = "".join(path.read_text(encoding="utf-8") for path in Path(__file__).parent.glob("test_*.py"))
     tests = " ".join(re.findall(r"^def (test_\w+)", sources, re.MULTILINE))
     marks = [one.strip() for mark in re.findall(r"\brun: ([^|)]+)", PAGE) for one in mark.split(",")]
-    assert {one for one in marks if not one.startswith("`")} == {*STORIES, "lesson 08c"}
+    assert {one for one in marks if not one.startswith("`")} == {*STORIES, "lesson 08c", "lesson 12"}
     assert [one for one in marks if one.startswith("`") and one.strip("`") not in tests] == []
 
 
