@@ -67,8 +67,9 @@ def with_stub(text: str) -> str:
     """Return an answer's text with the stub of `pay` at its end, unless it has a `pay`."""
     if line_of_pay(text):
         return text
-    newlines = len(text) - len(text.rstrip("\n"))
-    return text + "\n" * (3 - newlines) + STUB
+    while not text.endswith("\n\n\n"):  # two blank lines stand before a function
+        text += "\n"
+    return text + STUB
 
 
 def _zombie(world: PayingWorld) -> str:

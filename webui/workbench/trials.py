@@ -55,7 +55,7 @@ def run_main(exercise: Exercise, answer: Answer) -> Output:
         if isinstance(node, ast.If) and ast.unparse(node.test) in _MAIN_TESTS:
             block = lines[node.lineno - 1 : node.end_lineno]
             # Blank lines stand for the code above it, so an error has the line's number in the file.
-            blank_lines = [""] * (node.lineno - 1)
+            blank_lines = ["" for _line_above in lines[: node.lineno - 1]]
             source = "\n".join([*blank_lines, *block])
             statements.append(_Statement(source, str(answer.path)))
     if not statements:

@@ -19,7 +19,8 @@ document.addEventListener("htmx:after:swap", () => {
   if (isNewVerdict) {
     judgedRevision = revision;
     byId("checks")?.scrollTo(0, 0);
-    if (document.activeElement !== byId("run-example")) bringIntoView(byId(byId("run-example") ? "checks" : "frame")); // after the tasks, the picture is the verdict
+    const verdict = byId("run-example") ? byId("checks") : byId("frame"); // after the tasks, the picture is the verdict
+    if (document.activeElement !== byId("run-example")) bringIntoView(verdict);
   }
   if (output?.dataset.revision && output.dataset.revision !== exampleRun) {
     exampleRun = output.dataset.revision;
