@@ -20,7 +20,7 @@ from typing import Any, NoReturn
 
 from exercises.grader.process.stand_ins import REAL_SETTRACE, Replacement, replaced
 
-MOST_CALLS = 12  # to the bank, in one attempt
+MOST_CALLS = 200  # to the bank, in one attempt; enough for a retry loop that gives up after a while
 LONGEST_KEY = 200  # characters; a longer one ends in its digest
 _LET_IT_FAIL = "If the bank is down, let the error through: your queue retries the job."
 _SLIPS = (AttributeError, NameError, TypeError)  # nobody raises these to have an attempt retried
@@ -152,9 +152,9 @@ class _ShiftedClocks:
             "asctime": lambda at=None: real.asctime(at or real.localtime(now())),
             "strftime": lambda form, at=None: real.strftime(form, at or real.localtime(now())),
         }
-        for name in "time", "monotonic", "perf_counter":
-            functions[name] = now
-            functions[f"{name}_ns"] = lambda: int(now() * 10**9)
+        for name in "time", "monotonic", "perf_counter", "process_time", "thread_time", "clock_gettime":
+            functions[name] = lambda *_clock_id: now()
+            functions[f"{name}_ns"] = lambda *_clock_id: int(now() * 10**9)
         self.replacements: list[Replacement] = [(vars(datetime), "datetime", Datetime)]
         self.replacements += [(vars(time), name, function) for name, function in functions.items()]
 

@@ -43,7 +43,7 @@ def frames_of(source):
         KEYED,
         f"time.sleep(0.5)\n{KEYED}",
         (
-            f"end = time.monotonic() + 2\nwhile time.monotonic() < end:\n    try: return {KEYED}\n"
+            f"end = time.monotonic() + 60\nwhile time.monotonic() < end:\n    try: return {KEYED}\n"
             "    except OSError: time.sleep(0.5)\nraise RuntimeError"
         ),
         f"started = datetime.datetime.now()\nassert time.gmtime(0).tm_year == 1970\n{KEYED}",
@@ -148,6 +148,8 @@ def test_a_handler_that_only_happens_to_pass_is_not_praised(body, said):
         "time.ctime()[:10]",
         "time.asctime()[:10]",
         "time.monotonic() // 1000",
+        "time.process_time() // 1000",
+        "time.clock_gettime(0) // 1000",
         "time.perf_counter() // 1000",
     ],
 )
@@ -159,7 +161,7 @@ def test_the_bank_counts_the_calls_of_a_pay_that_is_stopped():
     (frame,) = frames_of(
         with_pay(f"while True:\n    try:\n        return {KEYED}\n    except OSError:\n        pass")
     )
-    assert frame.bank.missed_calls == 12
+    assert frame.bank.missed_calls == 200
 
 
 def test_the_ledger_never_shows_an_ignored_payment_in_place_of_the_real_one():
@@ -194,7 +196,7 @@ def test_the_lines_after_a_crash_or_an_outage_do_not_run():
         (
             f"while True:\n    try:\n        return {KEYED}\n    except:\n        pass",
             "Your pay was stopped.",
-            "12",
+            "more than 200 times",
         ),
         ("while True: pass", "Your pay didn't return.", "was stopped"),
     ],

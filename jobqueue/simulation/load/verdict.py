@@ -46,7 +46,8 @@ def verdict_of(run: LoadRun) -> Verdict:
     last = run.samples[-1]
     # If the backlog is gone, that's because it has died. A deadline is meant to do that.
     if last.dead > last.done and not _deadline_kills_most(run):
-        return Verdict(STUCK, f"{last.dead:,} jobs die, and only {last.done:,} get through", _why_jobs_die(run))
+        claim = f"The backlog dies out, with {last.dead:,} dead jobs and only {last.done:,} done"
+        return Verdict(STUCK, claim, _why_jobs_die(run))
     return _not_stuck(run)
 
 
