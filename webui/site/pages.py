@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 from flask import Blueprint, Flask, render_template, request, url_for
 
-from exercises.course import IDEAS, PATHS, CoursePath, Idea
-from exercises.grader.judging.catalogue import Exercise
+from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, CoursePath, Idea
+from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
@@ -81,6 +81,11 @@ class Site:
     has_lite: bool = False
     is_running: bool = False
     publishes_checks: bool = False
+
+    @property
+    def can_build(self) -> bool:
+        """Whether the site has the page "Build your own queue". A teacher's ex18 takes the kit's place."""
+        return self.has_lite and EXERCISES / OWN_QUEUE_ID in folders()
 
     def waits_for_python(self) -> bool:
         """Return whether the page being written needs Python in the browser before it can react to a click."""

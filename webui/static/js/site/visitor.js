@@ -17,7 +17,7 @@ function stored() {
   }
 }
 
-function read() {
+export function read() {
   const none = { version: VERSION, path: "", begun: false, done: [], world: "", cards: "" },
     kept = stored();
   return kept?.version === VERSION && Array.isArray(kept.done) ? { ...none, ...kept } : none;
@@ -36,9 +36,8 @@ function change(how) {
 const finish = () => change(({ done }) => ({ done: [...new Set([...done, here])] }));
 const isDone = (address, task) => read().done.includes(nameOf(address) + (task ? `#task-${task}` : ""));
 
-/** Add what a notebook's kernel reports; see lesson/browser.py. */
-function noteNotebook({ data }) {
-  const news = JSON.parse(data);
+/** Add what a Python reports: a notebook's kernel (lesson/browser.py), or the one that checks the visitor's own queue. */
+export function note(news) {
   change(({ done, path }) => ({ done: [...new Set([...done, ...news.done])], path: news.path || path, begun: true }));
   show();
 }
@@ -127,6 +126,6 @@ if (find("#moves")) {
   const noteWin = () => find("#moves[data-won]") && finish();
   new MutationObserver(noteWin).observe(find("#moves"), { attributeFilter: ["data-won"] });
 }
-new BroadcastChannel(`progress ${TOP}`).onmessage = noteNotebook;
+new BroadcastChannel(`progress ${TOP}`).onmessage = ({ data }) => note(JSON.parse(data));
 show();
 addEventListener("pageshow", ({ persisted }) => persisted && show());
