@@ -21,8 +21,9 @@ from exercises.grader.judging.records import How, SourceLine, Verdict
 from exercises.grader.judging.replies import Reply, problem_of, source_line
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.answer_process import NoAnswer, Serve, Starved, Stopped
-from exercises.grader.process.browser_answer import CALL_SLOWDOWN, start_answer
+from exercises.grader.process.browser_answer import CALL_SLOWDOWN, PAGE, start_answer
 from exercises.grader.process.stopwatch import NET
+from exercises.grader.process.watchdog import awake_seconds
 from exercises.grader.process.workspace import Host
 
 # Further process starts count against the answer's time. An answer that leaves threads behind needs many.
@@ -72,7 +73,7 @@ class AnswerSession:
 
         self.used_seconds = 0.0
         net = NET * CALL_SLOWDOWN if IN_BROWSER else NET  # the checks themselves are slower there, too
-        self._wall_deadline = time.monotonic() + exercise.limits.total_seconds * net
+        self._wall_deadline = _now() + exercise.limits.total_seconds * net
 
         # Each load gets another seed, made of these two: a reload must not draw the same random values again.
         self._check_name = ""
@@ -103,7 +104,9 @@ class AnswerSession:
             OutOfTime: The time for all checks has run out.
             Undecided: The command needs threads, and this is a browser.
         """
-        if IN_BROWSER and command["do"] in {"meet", "crash_test"}:
+        if command["do"] == "meet" and not can_race():
+            raise Undecided(PAGE.no_races)
+        if command["do"] == "crash_test" and IN_BROWSER:
             raise Undecided(needs_the_kit("This check", "threads"))
         reply = self._ask_in_time(command, serve)
         if reply["threads"] > 1:  # the one is the grader's own listener
@@ -113,7 +116,7 @@ class AnswerSession:
     def seconds_left(self) -> float:
         """Return the seconds left for all checks; at most 0 once the wall-clock limit has passed."""
         left = self.exercise.limits.total_seconds - self.used_seconds
-        return left if time.monotonic() < self._wall_deadline else min(left, 0.0)
+        return left if _now() < self._wall_deadline else min(left, 0.0)
 
     def begin_output(self) -> None:
         """Make `printed` return only what the answer prints from now on."""
@@ -161,7 +164,7 @@ class AnswerSession:
 
     def _start_process(self) -> None:
         self.end_process()
-        before = time.monotonic()
+        before = _now()
         try:
             self._host.process = start_answer(self.exercise.folder, self.exercise.limits, self._host.folder)
         except Stopped as stopped:
@@ -169,7 +172,7 @@ class AnswerSession:
             raise Unloadable(Verdict.GRADER_FAULT, reason) from None
         self._process_starts += 1
         if self._process_starts > FREE_STARTS:
-            self.used_seconds += time.monotonic() - before
+            self.used_seconds += _now() - before
 
     def _ask_in_time(self, command: dict[str, Any], serve: Serve | None = None) -> Reply:
         """Send a command with the time limits that apply now, and count the time that it takes."""
@@ -183,7 +186,7 @@ class AnswerSession:
 
         used_before = process.used_seconds
         try:
-            return process.ask(command, limit, serve, net_seconds=self._wall_deadline - time.monotonic())
+            return process.ask(command, limit, serve, net_seconds=self._wall_deadline - _now())
         except NoAnswer:
             if total_left < call_limit:  # the call didn't get its full time, so it isn't to blame
                 raise OutOfTime from None
@@ -192,6 +195,15 @@ class AnswerSession:
             raise OutOfTime from None
         finally:
             self.used_seconds += process.used_seconds - used_before
+
+
+def can_race() -> bool:
+    """Return whether the race finder can run here."""
+    return PAGE.can_race or not IN_BROWSER
+
+
+def _now() -> float:
+    return awake_seconds() if IN_BROWSER else time.monotonic()
 
 
 def how_stopped(stop: Stop | Stopped) -> str:

@@ -3,6 +3,9 @@
 The answer runs in the grader's own Python. It gets the same commands and gives the same replies, so the checks,
 the diagnosis and the report don't differ. It has time limits (`watchdog.py`), but no memory limit and none of
 the guards of `child.py`: a result from here is for the learner, and a teacher grades the file again.
+
+An answer needs changes to this Python, such as patched locks and seeded random values. Several can be loaded at
+once, so only one is *in charge* and has its changes in place. The next command to another one swaps them.
 """
 
 import builtins
@@ -12,10 +15,12 @@ import json
 import os
 import sys
 import time
-from contextlib import ExitStack, redirect_stderr, redirect_stdout
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdout
+from dataclasses import dataclass
+from importlib import import_module
 from pathlib import Path
-from time import monotonic
-from typing import Any, NoReturn
+from typing import Any, ClassVar, NoReturn
 
 from exercises.grader import IN_BROWSER
 from exercises.grader.process.answer_process import (
@@ -30,13 +35,37 @@ from exercises.grader.process.answer_process import (
 from exercises.grader.process.loaded_answer import LoadedAnswer
 from exercises.grader.process.output_reader import SHOWN_BYTES
 from exercises.grader.process.remote_proxies import RemoteProxies
-from exercises.grader.process.seeding import seeded
-from exercises.grader.process.stand_ins import Replacement, replaced, stand_ins
-from exercises.grader.process.watchdog import Watchdog, watchdog
+from exercises.grader.process.seeding import bookmark, seeded
+from exercises.grader.process.stand_ins import Replacement, replaced, restore, stand_ins
+from exercises.grader.process.watchdog import Watchdog, awake_seconds, watchdog
 
 # How many seconds count as one. Python is slower in a browser, and only wall time can be measured there.
 CALL_SLOWDOWN = 4  # for one call's limit, which a learner with an endless loop has to wait for
 TOTAL_SLOWDOWN = 8  # for the sum of the calls that return, which must leave room for a slow phone
+
+
+@dataclass(slots=True)
+class Page:
+    """What the page around this Python offers. The defaults are a notebook's.
+
+    Attributes:
+        can_race: Whether the race finder can run here; see races/stacks.py.
+        no_races: What a check says if it can't.
+        between_commands: Lets the page go on during a check. It can use other answers meanwhile.
+        on_answer_runs: Called several times a second while an answer is in charge, unless that hangs in C.
+        on_answer_leaves: Called when no answer is in charge any longer.
+    """
+
+    can_race: bool = False
+    no_races: str = (
+        "This check needs threads, which Python in a browser doesn't have. To run it, install the kit."
+    )
+    between_commands: Callable[[], None] = lambda: None
+    on_answer_runs: Callable[[], None] = lambda: None
+    on_answer_leaves: Callable[[], None] = lambda: None
+
+
+PAGE = Page()
 
 
 def start_answer(closed_folder: Path, limits: Limits, working_folder: Path) -> "AnswerProcess | BrowserAnswer":
@@ -49,6 +78,8 @@ def start_answer(closed_folder: Path, limits: Limits, working_folder: Path) -> "
 class BrowserAnswer:
     """An answer in this Python, with the interface of `AnswerProcess`. Its first command must be a load."""
 
+    _in_charge: ClassVar["BrowserAnswer | None"] = None
+
     def __init__(self, working_folder: Path) -> None:
         self.used_seconds = 0.0
         self.ended = False
@@ -57,11 +88,17 @@ class BrowserAnswer:
         self._serve: Serve | None = None
         self._passed_breakpoint = False
         self._watchdog = Watchdog(())
-        self._undo = ExitStack()  # what the last load has changed in this Python
-        self._former_folder = Path.cwd()
-        os.chdir(working_folder)
+        self._load: dict[str, Any] | None = None  # the last such command
+        self._undo = ExitStack()  # what that has changed in this Python
+        self._restore = ExitStack()  # what the answer had changed itself when it stepped aside
+        self._take_charge()
         self._answer = LoadedAnswer(RemoteProxies(self._ask_back))
-        gc.freeze()  # each load collects garbage, and would go through all of the notebook's objects
+
+    @classmethod
+    def step_aside(cls) -> None:
+        """Leave this Python as it was without an answer. The one in charge stays loaded."""
+        if cls._in_charge is not None:
+            cls._in_charge._leave()  # noqa: SLF001  of this class
 
     def ask(
         self,
@@ -71,11 +108,14 @@ class BrowserAnswer:
         net_seconds: float | None = None,  # noqa: ARG002  `seconds` is wall time already
     ) -> dict[str, Any]:
         """Carry out one command, and return its reply; see `AnswerProcess.ask`."""
+        PAGE.between_commands()
+        if BrowserAnswer._in_charge is not self:
+            self._take_charge()
         if command["do"] == "load":
             self._prepare(command)
         self._serve = serve
         self._passed_breakpoint = False
-        started_at = monotonic()
+        started_at = awake_seconds()
         with (
             redirect_stdout(self._output),
             redirect_stderr(self._output),
@@ -87,7 +127,7 @@ class BrowserAnswer:
             self.used_seconds += seconds
             self.close()
             raise NoAnswer.within(seconds, self._watchdog.frames)
-        self.used_seconds += (monotonic() - started_at) / TOTAL_SLOWDOWN
+        self.used_seconds += (awake_seconds() - started_at) / TOTAL_SLOWDOWN
         if reply["kind"] == "too large":
             self.close()
             raise Stopped(TOO_LARGE)
@@ -105,32 +145,53 @@ class BrowserAnswer:
     def close(self) -> None:
         """Leave this Python as it was."""
         self.ended = True
+        if BrowserAnswer._in_charge is self:
+            self._leave()
+
+    def _take_charge(self) -> None:
+        BrowserAnswer.step_aside()
+        BrowserAnswer._in_charge = self
+        self._former_folder = Path.cwd()
+        os.chdir(self._folder)
+        gc.freeze()  # each load collects garbage, and would go through all of the notebook's objects
+        if self._load is not None:
+            self._prepare(self._load)
+            self._restore.close()
+
+    def _leave(self) -> None:
+        self._restore.callback(bookmark())  # else its random tokens would begin again, and repeat
+        self._restore.callback(sys.setrecursionlimit, sys.getrecursionlimit())
+        self._restore.callback(restore, sys.modules, "answer", sys.modules.get("answer"))
         self._undo.close()
         os.chdir(self._former_folder)
         gc.unfreeze()
+        BrowserAnswer._in_charge = None
+        PAGE.on_answer_leaves()
 
     def _prepare(self, load: dict[str, Any]) -> None:
-        """Make this Python look like an answer's own process, until the next load or `close`."""
+        """Make this Python look like an answer's own process, until the next load or until it leaves."""
+        self._load = load
         self._undo.close()
         self._undo.callback(sys.setrecursionlimit, sys.getrecursionlimit())
         self._undo.enter_context(seeded(load.get("seed", "")))
         if load.get("helpers"):
             self._undo.callback(self._forget_helpers)
         if load["threads"]:
-            from exercises.grader.races.patched_primitives import patched  # noqa: PLC0415  few exercises need it
-
-            self._undo.enter_context(patched())  # a lock that is taken twice then raises
+            self._undo.enter_context(_with_threads())
+        else:
+            self._undo.enter_context(replaced([(vars(time), "sleep", _busy_sleep)]))
 
         source = "\n".join([load["source"], *load.get("helpers", {}).values()])
         replacements: list[Replacement] = [
             *stand_ins(source, self._pass_over_breakpoint),
             (vars(builtins), "display", print),  # the notebook's own would add an output for each call
             (vars(builtins), "input", _no_input),
-            (vars(time), "sleep", _busy_sleep),
             (vars(sys), "path", list(sys.path)),
         ]
         self._undo.enter_context(replaced(replacements))
-        self._watchdog = self._undo.enter_context(watchdog(load["path"], str(self._folder)))
+        dog = watchdog(load["path"], str(self._folder), at_each_tick=PAGE.on_answer_runs)
+        self._watchdog = self._undo.enter_context(dog)
+        PAGE.on_answer_runs()
 
     def _forget_helpers(self) -> None:
         for name, module in list(sys.modules.items()):
@@ -164,8 +225,24 @@ def _no_input(_prompt: object = "") -> NoReturn:
     raise EOFError("EOF when reading a line")
 
 
+@contextmanager
+def _with_threads() -> Iterator[None]:
+    """Put the race finder's locks and clocks in place. Even without a race, a lock taken twice then raises."""
+    from exercises.grader.races import patched_locks, patched_primitives  # noqa: PLC0415  few exercises need it
+
+    def sleep(seconds: float) -> None:
+        if patched_locks.CONTROL.current_thread() is None:
+            _busy_sleep(seconds)
+        else:
+            patched_primitives.sleep(seconds)
+
+    for_stacks = import_module("exercises.grader.races.stacks").STAND_INS if PAGE.can_race else []
+    with patched_primitives.patched(), replaced([(vars(time), "sleep", sleep), *for_stacks]):
+        yield
+
+
 def _busy_sleep(seconds: float) -> None:
     """Sleep in a way that the watchdog can interrupt."""
-    deadline = monotonic() + seconds
-    while monotonic() < deadline:
+    deadline = awake_seconds() + seconds
+    while awake_seconds() < deadline:
         pass

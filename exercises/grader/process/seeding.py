@@ -2,7 +2,7 @@
 
 import os
 import random
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from typing import Any
 
@@ -32,6 +32,18 @@ def seeded(seed: str) -> Iterator[None]:
         undo.callback(random.setstate, random.getstate())
         seed_randomness(seed)
         yield
+
+
+def bookmark() -> Callable[[], None]:
+    """Return a function that makes the seeded values go on from where they are now."""
+    of_the_system = _SOURCE.getstate()
+    of_the_module = random.getstate()
+
+    def go_on() -> None:
+        _SOURCE.setstate(of_the_system)
+        random.setstate(of_the_module)
+
+    return go_on
 
 
 def _seed(self: random.Random, a: Any = None, version: int = 2) -> None:

@@ -3,6 +3,7 @@
 It uses a signal. A trace function would see only lines, and so miss one endless step, such as `2 ** 10**18`.
 """
 
+import math
 import signal
 import sys
 from collections.abc import Callable, Iterator
@@ -29,6 +30,29 @@ _INTERRUPT_BUFFER = """(signal) => {
 _TOOL_IDS = range(6)  # all that `sys.monitoring` has
 
 
+class AwakeClock:
+    """A clock in seconds that can leave out the time in which a browser has frozen the tab, or the machine slept.
+
+    The watchdog reads it at each tick, so that time shows as a gap between two readings. But so does a slow
+    call of C. Only a page that can end this Python should set `longest_gap`, the most that one gap counts for.
+    """
+
+    def __init__(self) -> None:
+        self.longest_gap = math.inf
+        self._read_at = monotonic()
+        self._seconds = 0.0
+
+    def __call__(self) -> float:
+        """Return the time."""
+        now = monotonic()
+        self._seconds += min(now - self._read_at, self.longest_gap)
+        self._read_at = now
+        return self._seconds
+
+
+awake_seconds = AwakeClock()
+
+
 class TooSlow(BaseException):
     """Raised in an answer whose time is over."""
 
@@ -40,8 +64,9 @@ class Watchdog:
         frames: Where the answer was interrupted during the last `limit`, innermost first; else empty.
     """
 
-    def __init__(self, paths: tuple[str, ...]) -> None:
+    def __init__(self, paths: tuple[str, ...], at_each_tick: Callable[[], None] = lambda: None) -> None:
         self._paths = paths
+        self._at_each_tick = at_each_tick
         self._deadline: float | None = None
         self._undo = ExitStack()
         self.frames: list[Frame] = []
@@ -50,7 +75,7 @@ class Watchdog:
     def limit(self, seconds: float) -> Iterator[None]:
         """Raise `TooSlow` in the answer's code once the `with` block has taken this long."""
         self.frames = []
-        self._deadline = monotonic() + seconds
+        self._deadline = awake_seconds() + seconds
         try:
             yield
         finally:
@@ -59,7 +84,9 @@ class Watchdog:
 
     def on_tick(self, _signal: int, frame: FrameType | None) -> None:
         """Interrupt the answer if it's running, and its time is over."""
-        if self._deadline is None or monotonic() < self._deadline:
+        self._at_each_tick()
+        now = awake_seconds()
+        if self._deadline is None or now < self._deadline:
             return
         frames = []
         while frame is not None:
@@ -94,9 +121,9 @@ class Watchdog:
 
 
 @contextmanager
-def watchdog(*paths: str) -> Iterator[Watchdog]:
+def watchdog(*paths: str, at_each_tick: Callable[[], None] = lambda: None) -> Iterator[Watchdog]:
     """Yield a `Watchdog` for these files and folders, which works during the `with` block."""
-    dog = Watchdog(paths)
+    dog = Watchdog(paths, at_each_tick)
     with _ticks(dog.on_tick):
         yield dog
 

@@ -9,6 +9,7 @@ schedules.py           what a schedule is; schedule_ids.py names one for a repla
 play.py                runs one race test under one schedule
 scheduled_run.py       counts each thread's steps, and switches at the planned ones
 scheduler.py           lets exactly one thread run
+threads.py             its threads: real ones, or in a browser those of stacks.py
 points.py              the instructions before which a thread switch can change the outcome; uses bytecode.py
 tracer.py              reports which instruction each thread is about to run
 patched_primitives.py  replaces Python's sleep and clocks, and its locks with those of patched_locks.py

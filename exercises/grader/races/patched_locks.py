@@ -12,10 +12,12 @@ import sys
 import threading
 import weakref
 from _thread import _count as running_threads
-from _thread import allocate_lock, get_ident
+from _thread import allocate_lock
 from dataclasses import dataclass, field
 from types import FrameType
 from typing import NoReturn, Protocol
+
+from exercises.grader.races.threads import get_ident
 
 NO_LIMIT = -1.0  # `threading`'s timeout for waiting forever
 # The modules that take locks on behalf of their caller. A report names the caller's line.

@@ -18,13 +18,13 @@ A *switch point* is an instruction of the answer that touches shared data, and r
 `Condition.wait` sleeps on a lock of its own, which has `is_condition_waiter` set.
 """
 
-from _thread import allocate_lock, get_ident, start_new_thread
 from collections.abc import Callable, Container, Mapping
 from sys import _getframe  # bound now: an answer may patch modules
 
 from exercises.grader.races.events import Event, EventKind, Wait
 from exercises.grader.races.patched_locks import CONTROL, NO_LIMIT, Lock
 from exercises.grader.races.schedules import NO_SECTION
+from exercises.grader.races.threads import allocate_lock, get_ident, start_new_thread
 
 OWN_THREADS = "your code starts threads of its own, which the checker does not steer"
 
