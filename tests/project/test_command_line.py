@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+import click
 import pytest
 from click.testing import CliRunner
 
@@ -50,12 +51,27 @@ def test_every_command_has_help(command) -> None:
     assert (by_word.exit_code, by_word.output) == (0, result.output)
 
 
-def test_the_help_has_each_command_once_and_the_learners_first() -> None:
-    groups = dict(re.findall(r"^(\w.*):\n((?:  [a-z].*\n)+)", _call("--help").output, re.MULTILINE))
-    names = {title: [line.split()[0] for line in lines.splitlines()] for title, lines in groups.items()}
-    assert list(names) == ["Learn", "Teach", "Run a queue", "Other commands"]
-    assert names["Learn"][0] == "lab"
-    assert sorted(name for group in names.values() for name in group) == COMMANDS
+def test_the_help_fits_a_terminal_of_24_lines(monkeypatch) -> None:
+    """Click's test runner would set a width of its own, two columns more than in such a terminal."""
+    monkeypatch.setenv("COLUMNS", "80")
+    lines = main.get_help(click.Context(main, info_name="jobkit", **main.context_settings)).splitlines()
+    assert len(lines) <= 24
+    assert max(map(len, lines)) <= 80
+
+
+def test_the_help_explains_the_newcomers_commands_and_names_each_other_one_once() -> None:
+    first, more = _call("--help").output.partition("Commands:\n")[2].split("\n\n")
+    explained = dict(line.split(maxsplit=1) for line in first.splitlines())
+    assert list(explained)[:2] == ["lab", "build"]
+
+    _heading, *rows = more.splitlines()
+    named = [name for row in rows for name in row.rpartition("  ")[2].replace(",", "").split()]
+    assert sorted([*explained, *named]) == COMMANDS
+
+
+def test_the_help_names_a_command_that_a_program_has_added(monkeypatch) -> None:
+    monkeypatch.setitem(main.commands, "deploy", click.Command("deploy"))
+    assert _call("--help").output.endswith("compare, bench, deploy\n")
 
 
 def test_a_command_that_a_message_prints_has_its_flags():

@@ -49,7 +49,7 @@ def test_a_target_that_takes_long_begins_with_how_long(target: str) -> None:
     assert re.match(r"echo .*about (\d+ (seconds|minutes)|an hour) on two processors", known.stdout)
 
 
-@pytest.mark.parametrize("command", _named(r"jobkit ([a-z-]+)"))
+@pytest.mark.parametrize("command", _named(r"jobkit ([a-z][a-z-]*)"))
 def test_each_command_exists(command) -> None:
     """A command that the README names is one of jobkit's."""
     assert command in {*main.commands, "help"}

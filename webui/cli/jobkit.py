@@ -14,55 +14,65 @@ from webui.cli.terminal import PlainGroup, say_lines
 
 
 class Subcommand(NamedTuple):
-    """Where a subcommand is defined, in `webui.cli`, and its line in `jobkit --help`."""
+    """Where a subcommand is defined, in `webui.cli`."""
 
     module: str
     function: str
-    summary: str
 
 
-# The sections of `jobkit --help`. To add a command, add its row here and run `make docs`.
+# All commands, grouped as in `jobkit --help`. To add a command, add its row here and run `make docs`.
 GROUPS = {
     "Learn": {
-        "lab": Subcommand("serve", "lab", "Serve the board and the notebooks."),
-        "build": Subcommand("play", "build", "Build your own queue, and break it in the picture."),
-        "list": Subcommand("exercises", "list_", "List all exercises."),
-        "start": Subcommand("exercises", "start", "Start an exercise: write answers/NAME.py."),
-        "open": Subcommand("editor", "open_", "Open the task and your answer in your editor."),
-        "check": Subcommand("check", "check", "Check your answer."),
-        "hint": Subcommand("exercises", "hint", "Show one more hint for what the last check found."),
-        "watch": Subcommand("watch", "watch", "Check again on each save."),
-        "solution": Subcommand("solution", "solution", "Show the kit's own answer, once yours has passed."),
-        "play": Subcommand("play", "play", "Watch your own queue on the board."),
-        "reset": Subcommand("exercises", "reset", "Start an exercise again."),
-        "copy": Subcommand("copy", "copy", "Copy an exercise and your answer to a folder."),
-        "progress": Subcommand("course", "progress", "Show how far you are, and where to go on."),
-        "review": Subcommand("review", "review", "Try your missed guesses again."),
-        "mission": Subcommand("mission", "mission", "Break a flawed queue in as few moves as possible."),
-        "scenarios": Subcommand("stories", "scenarios", "List the stories, each with its question."),
-        "trace": Subcommand("stories", "trace", "Print a story as text."),
+        "lab": Subcommand("serve", "lab"),
+        "build": Subcommand("play", "build"),
+        "list": Subcommand("exercises", "list_"),
+        "start": Subcommand("exercises", "start"),
+        "open": Subcommand("editor", "open_"),
+        "check": Subcommand("check", "check"),
+        "hint": Subcommand("exercises", "hint"),
+        "watch": Subcommand("watch", "watch"),
+        "solution": Subcommand("solution", "solution"),
+        "play": Subcommand("play", "play"),
+        "reset": Subcommand("exercises", "reset"),
+        "copy": Subcommand("copy", "copy"),
+        "progress": Subcommand("course", "progress"),
+        "review": Subcommand("review", "review"),
+        "mission": Subcommand("mission", "mission"),
+        "scenarios": Subcommand("stories", "scenarios"),
+        "trace": Subcommand("stories", "trace"),
     },
     "Teach": {
-        "grade": Subcommand("classroom", "grade", "Grade a folder of submissions, or a zip file of them."),
-        "autograder": Subcommand("handouts", "autograder", "Write an autograder for Gradescope."),
-        "notebook": Subcommand("handouts", "notebook", "Write an exercise as a notebook for nbgrader."),
-        "new-exercise": Subcommand("new_exercise", "new_exercise_", "Start an exercise of your own."),
-        "verify": Subcommand("verify", "verify_", "Check the exercises and the missions themselves."),
-        "site": Subcommand("site", "site", "Write the course as plain files for any static host."),
-        "lite": Subcommand("lite", "lite", "Serve the lessons as a site that needs no Python."),
+        "grade": Subcommand("classroom", "grade"),
+        "autograder": Subcommand("handouts", "autograder"),
+        "notebook": Subcommand("handouts", "notebook"),
+        "new-exercise": Subcommand("new_exercise", "new_exercise_"),
+        "verify": Subcommand("verify", "verify_"),
+        "site": Subcommand("site", "site"),
+        "lite": Subcommand("lite", "lite"),
     },
     "Run a queue": {
-        "worker": Subcommand("worker", "worker", "Work on a live queue."),
-        "board": Subcommand("serve", "board", "Serve the board, and a live queue with its API."),
-        "status": Subcommand("status", "status", "Show a queue's jobs, and change nothing."),
-        "token": Subcommand("tokens", "token", "Make a token for the API."),
-        "demo-load": Subcommand("demo_load", "demo_load", "Submit a mixture of jobs for workers to do."),
-        "postgres": Subcommand("postgres", "postgres", "Run a PostgreSQL server, and print its URL."),
+        "worker": Subcommand("worker", "worker"),
+        "board": Subcommand("serve", "board"),
+        "status": Subcommand("status", "status"),
+        "token": Subcommand("tokens", "token"),
+        "demo-load": Subcommand("demo_load", "demo_load"),
+        "postgres": Subcommand("postgres", "postgres"),
     },
-    "Other commands": {
-        "compare": Subcommand("compare", "compare", "Crash a job on Celery, RQ, Dramatiq, huey or SQS."),
-        "bench": Subcommand("bench", "bench", "Compare jobkit's speed with other queues."),
+    "Other": {
+        "compare": Subcommand("compare", "compare"),
+        "bench": Subcommand("bench", "bench"),
     },
+}
+
+# The commands that `jobkit --help` explains. It lists the others by name, to fit a terminal of 24 lines.
+_FOR_NEWCOMERS = {
+    "lab": "Begin here: open the board and the notebooks in your browser.",
+    "build": "Build your own queue, and break it in the picture.",
+    "list": "List all exercises.",
+    "start": "Start an exercise: write answers/NAME.py.",
+    "check": "Check your answer.",
+    "hint": "Show one more hint for what the last check found.",
+    "worker": "Run your own jobs from a live queue.",
 }
 
 # Commands that people try, and what to do instead. Click would suggest by spelling: `reset` for `test`.
@@ -151,29 +161,22 @@ class _Jobkit(PlainGroup):
         return self.resolve_command(ctx, [rest[0], "--help"])
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the subcommands by group, without importing them."""
-        sections = {}
+        """Explain a newcomer's commands, and name the others by group, without importing any."""
+        with formatter.section("Commands"):
+            formatter.write_dl(list(_FOR_NEWCOMERS.items()))
+
+        names = {}
         unlisted = set(self.list_commands(ctx))  # what remains was added with `main.add_command`
         for title, group in GROUPS.items():
-            sections[title] = {name: command.summary for name, command in group.items()}
+            names[title] = [name for name in group if name not in _FOR_NEWCOMERS]
             unlisted -= group.keys()
-        for name in sorted(unlisted):
-            sections["Other commands"][name] = self.commands[name].get_short_help_str()
-
-        width = max(map(len, self.commands))  # one column for all sections
-        for title, summaries in sections.items():
-            with formatter.section(title):
-                formatter.write_dl([(name.ljust(width), summary) for name, summary in summaries.items()])
+        names["Other"] += sorted(unlisted)
+        with formatter.section("More commands, each with its own --help"):
+            formatter.write_dl([(title, ", ".join(group)) for title, group in names.items()])
 
 
 @click.group(cls=_Jobkit, commands=_Subcommands(), context_settings={"help_option_names": ["-h", "--help"]})
 @click.version_option(package_name="jobkit", prog_name="jobkit")
 @own_exercises
 def main() -> None:
-    """Learn how job queues really work: watch, break and build one.
-
-    \b
-    Begin with:
-      jobkit lab            the board and the notebooks, in your browser
-      jobkit trace zombie   one story as text
-    """
+    """Learn how job queues really work: watch, break and build one."""
