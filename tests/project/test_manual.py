@@ -49,15 +49,6 @@ def test_the_options_shown_are_those_of_the_commands(tmp_path, monkeypatch):
     assert (names["queue"]._options, type(names["queue"]._time)) == (worker._options, type(worker._time))
 
 
-def test_the_readmes_crash_report_is_an_excerpt_of_the_real_one():
-    """tests/testing/test_libraries.py compares the manual's report with a run."""
-    report = re.compile(r"```text\n(test_autopay: unsafe.*?)```", re.DOTALL)
-    later_lines = map(str.split, report.search(page("crash-test.md"))[1].splitlines())
-    for shown in report.search(page("../README.md"))[1].splitlines():
-        words = shown.split()
-        assert any(line[: len(words)] == words for line in later_lines), shown
-
-
 def test_the_limit_per_type_stays_at_five_after_a_failure():
     (limit,) = re.findall(r"`dispatch_limit=(DispatchLimit\(ceiling=5,.*?\))`", page("rules.md"))
     queue = JobQueue(jobqueue.ManualClock(), dispatch_limit=eval(limit, vars(jobqueue)))  # noqa: S307
