@@ -12,8 +12,10 @@ right answers. To see what a test costs, run `pytest --durations=50` on its file
 SLOW = {
     "browser/": ("test_front_page.py::test_a_newcomer_does_what_the_page_says",),
     "exercises/": (
+        "test_advice.py",
         "test_commands.py",
         "test_grading_pass.py",
+        "test_in_browser.py::test_a_site_publishes_",
         "test_setbacks.py::test_a_slip_that_breaks",
         "test_tasks.py::test_a_learner_goes_through",
         "test_pytest.py::test_a_right_answer_passes_each_check",
@@ -27,12 +29,16 @@ SLOW = {
     "simulation/": ("test_golden_traces.py", "test_scenario_claims.py"),
     "testing/": ("test_jobs.py", "test_silent_passes.py"),
     "webui/": (
+        "test_course.py::test_a_shared_boards_cookies_",
+        "test_course.py::test_the_next_story_",
         "test_editor.py",
         "test_front_page.py",
         "test_front_tour.py::test_a_",
         "test_own_board.py",
         "test_security.py",
+        "test_workbench.py::test_a_pause_ends_",
         "test_workbench.py::test_a_scene_breaks",
+        "test_workbench.py::test_saving_an_imported_",
     ),
 }
 """Each slow place under tests/, and how the ids of the tests that stay in `make test` go on from there."""

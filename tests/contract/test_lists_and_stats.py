@@ -106,6 +106,13 @@ def test_a_search_reads_only_the_first_1000_characters_of_an_error(one_try: JobQ
     assert ids(one_try.list_jobs(q="needle")) == ["J1"]
 
 
+def test_a_search_ignores_the_case_of_each_field(one_try: JobQueue) -> None:
+    one_try.submit_once("Order-7", "Fax", tenant="Acme")
+    one_try.fail("J1", polled(one_try).token, "Busy")
+    for text in ("order", "fax", "acme", "busy"):
+        assert ids(one_try.list_jobs(q=text)) == ["J1"], text
+
+
 def test_a_search_ignores_case_only_for_ascii(one_try: JobQueue) -> None:
     """That way every store gives the same result, whatever its locale."""
     for name in ("\xc4pfel", "\xe4pfel"):

@@ -176,6 +176,17 @@ def test_why_not_says_that_a_job_is_next_or_how_many_are_ahead(queue: JobQueue) 
     assert "1 job" in queue.why_not("J2")
 
 
+def test_why_not_does_not_count_a_redriven_job_at_its_old_place(queue: JobQueue, clock: ManualClock) -> None:
+    queue.submit("mail")
+    queue.submit("mail", deadline_millis=1000)
+    queue.submit("mail")
+    assert "2 jobs" in queue.why_not("J3")
+
+    clock.advance_to(1000)
+    queue.redrive("J2", actor="ann", note="", deadline_millis=9000)
+    assert "1 job" in queue.why_not("J3")
+
+
 def test_why_not_gives_the_time_until_a_delayed_job_is_due(queue: JobQueue, clock: ManualClock) -> None:
     queue.submit("mail", run_at_millis=5000)
     clock.advance_to(2000)

@@ -126,6 +126,17 @@ def test_a_release_at_or_after_the_deadline_makes_a_dead_letter(
     assert (queue.view("J1").attempts, queue.history("J1")[0].outcome) == (0, "released")
 
 
+def test_a_release_at_the_deadline_emits_dead_lettered_in_the_same_call(
+    queue: JobQueue, clock: ManualClock, log: EventLog
+) -> None:
+    """No `view` here: it would bury an overdue job itself."""
+    queue.submit("mail", deadline_millis=4000)
+    token = polled(queue, lease_millis=9000).token
+    clock.advance_to(4000)
+    queue.release("J1", token)
+    assert [event.kind for event in log.events[-2:]] == ["released", "dead_lettered"]
+
+
 def test_a_redrive_keeps_a_deadline_that_is_still_ahead(one_try: JobQueue, clock: ManualClock) -> None:
     one_try.submit("mail", deadline_millis=4000)
     one_try.fail("J1", polled(one_try).token)

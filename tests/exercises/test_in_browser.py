@@ -16,7 +16,7 @@ from click.testing import CliRunner
 from exercises import OWN_EXERCISES
 from exercises.grader.judging import answer_session, runner
 from exercises.grader.judging.catalogue import catalogue, find, load, patient
-from exercises.grader.judging.in_browser import missing_feature
+from exercises.grader.judging.in_browser import missing_feature, without_solution
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process import browser_answer, watchdog
 from webui.cli import main
@@ -105,6 +105,17 @@ def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
         assert (f"This exercise needs {feature}" if feature else f"%%exercise {exercise.short}") in text
         assert "jobkit build" not in text
     assert "takes the oldest" in (tmp_path / "ex18_your_own_queue.ipynb").read_text()
+
+
+def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
+    exercise = find("ex03")
+    quoted = "generation: int = 0"  # in an equivalent change
+    assert quoted in exercise.text("solution.py")
+    assert quoted in exercise.text("mutants.toml")
+
+    published = without_solution(exercise)
+    assert quoted not in published["mutants.toml"]
+    assert "self." not in published["mutants.toml"] + published["solution.py"]
 
 
 def test_a_teachers_exercise_is_published_with_its_hints_and_without_its_solution(tmp_path, monkeypatch):

@@ -117,6 +117,17 @@ def test_a_report_always_fits(api: Api) -> None:
     assert "cut: 65536 characters in total" in api.store.view("J1").last_error
 
 
+def test_a_traceback_that_is_cut_to_fit_keeps_its_end(api: Api) -> None:
+    api.submit()
+    worker = api.client_of("worker")
+    lease = worker.poll("w", 1000)
+    traceback = "  in retry\n" * 5000 + "KeyError: 'address'"
+    worker.fail(lease.job_id, lease.token, "\x01" * 35_000, traceback=traceback)  # the error leaves little room
+    kept = api.store.traceback("J1")
+    assert len(kept) < len(traceback)
+    assert kept.endswith("KeyError: 'address'")
+
+
 @pytest.mark.parametrize(("token", "verb"), [("nobody", "poll"), ("producer:a", "poll")])
 def test_a_token_that_may_not_is_a_permission_error(api: Api, token, verb) -> None:
     """Trying again would not help, so it is none of the queue's own errors."""

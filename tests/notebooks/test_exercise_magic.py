@@ -100,6 +100,15 @@ def test_on_a_full_disk_the_old_answer_stays_and_the_cell_says_so(lessons, monke
     assert file.read_text(encoding="utf-8") == "# from an editor"
 
 
+def test_a_warning_of_the_check_is_shown_with_its_report(lessons, monkeypatch) -> None:
+    magic = importlib.import_module("lesson.magic")
+    monkeypatch.setattr(magic, "folder", lambda: lessons.parents[1])
+    (lessons.parent / "progress.json").mkdir()
+    report = magic.exercise("ex03", "def (").text
+    assert "Python cannot read the file" in report
+    assert "Your progress was not saved" in report
+
+
 def test_an_empty_cell_is_filled_and_an_unknown_name_is_answered_in_one_line(lessons) -> None:
     """The cell gets the starter, and no file is written for that; a wrong name gets a suggestion."""
     _, filled, said = shown(

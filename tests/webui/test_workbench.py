@@ -295,6 +295,24 @@ def test_a_save_takes_the_old_verdict_away_before_the_new_one_is_there(tmp_path,
     tab.wait_for("Your file can't be checked")
 
 
+def test_saving_an_imported_module_checks_the_answer_again(tmp_path):
+    tab = Tab(tmp_path)
+    tab.save("import rules")
+    for version in "first version", "second version":
+        tab.file.with_name("rules.py").write_text(f"raise ValueError({version!r})")
+        tab.wait_for(f"ValueError: {version}")
+    assert "first version" not in tab.html
+
+
+def test_a_pause_ends_with_the_scenes_button_a_restart_or_play(tmp_path):
+    tab = Tab(tmp_path)
+    tab.save(after_task(1))
+    tab.wait_for("Start workers")
+    for move in re.search(r"press \d+", tab.html)[0], "again", "play":
+        assert 'name="paused"' in tab.post("pause")
+        assert 'name="paused"' not in tab.post(move)
+
+
 @pytest.mark.parametrize(("address", "number"), [("/build?task=1", 1), ("/build?task=1&bare=1", 2)])
 def test_an_error_stays_text_and_has_the_line_number_of_the_file_or_the_cell(tmp_path, address, number):
     tab = Tab(tmp_path, address)

@@ -99,6 +99,22 @@ def test_a_handler_is_told_to_stop_before_its_lease_may_be_over(
     assert (queue.view("J1").status, queue.view("J1").attempts) == ("RUNNING", 1)
 
 
+def test_a_handler_is_told_to_stop_before_max_run_millis_although_renewals_succeed(make_worker, clock):
+    queue = JobQueue(clock, max_run_millis=4000)
+    queue.submit("mail")
+    seen = {}
+
+    def handler(context):
+        for instant in (1000, 2000, 3000, 3699, 3700):
+            clock.advance_to(instant)
+            worker.beat()
+            seen[instant] = context.cancelled
+
+    worker = make_worker(handler, queue, margin_millis=300)
+    worker.run_once()
+    assert seen == {1000: False, 2000: False, 3000: False, 3699: False, 3700: True}
+
+
 def test_a_renewal_that_hangs_hides_nothing_from_the_handler(
     queue: JobQueue, make_worker, clock: ManualClock
 ) -> None:
