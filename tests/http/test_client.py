@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import socket
 import threading
 from contextlib import closing, contextmanager, suppress
@@ -261,6 +262,66 @@ def test_an_answer_of_somebody_else_is_a_store_error(answer: str) -> None:
     for call in calls:
         with pytest.raises(StoreError, match="is it from a board"):
             call()
+
+
+@pytest.mark.parametrize(
+    ("status", "error", "words"),
+    [
+        (413, ValueError, "a proxy refuses the body as too large"),
+        (502, StoreError, "answered 502, but not with"),
+    ],
+)
+def test_a_proxys_error_page_is_a_store_error_unless_retrying_cannot_help(status, error, words):
+    client = QueueClient("http://test/", "t", transport=lambda *_: (status, b"<html>Sorry</html>"))
+    with pytest.raises(error, match=words):
+        client.submit("mail")
+
+
+@pytest.mark.parametrize(
+    ("changes", "words"),
+    [({"status": "PARKED"}, "an unknown JobStatus"), ({"attempts": "1"}, "a str where int is expected")],
+)
+def test_a_job_with_a_value_that_the_client_cannot_use_is_a_store_error(api, changes, words):
+    api.submit()
+    answer = api.client.get("/api/v1/jobs/J1", headers={"Authorization": "Bearer operator"}).json
+    answer["job"] |= changes
+    client = QueueClient("http://test/", "t", transport=lambda *_: (200, json.dumps(answer).encode()))
+    with pytest.raises(StoreError, match=words):
+        client.view("J1")
+
+
+def test_a_store_error_in_a_row_of_a_batch_is_raised_and_not_returned():
+    answer = {"rows": [{"problem": {"status": 503, "detail": "the store is down"}}]}
+    client = QueueClient("http://test/", "t", transport=lambda *_: (200, json.dumps(answer).encode()))
+    with pytest.raises(StoreError, match="the store is down"):
+        client.submit_many(["mail"])
+
+
+def test_an_answer_that_is_too_large_is_a_store_error(api, monkeypatch):
+    monkeypatch.setattr("jobqueue.client.transport.LARGEST_ANSWER", 10)
+    with closing(listen("127.0.0.1", 0)) as sock, serving(api.app, sock):
+        client = QueueClient(f"http://127.0.0.1:{sock.getsockname()[1]}", "operator")
+        with pytest.raises(StoreError, match="larger than 10 bytes"):
+            client.stats()
+
+
+@pytest.mark.parametrize(
+    ("url", "token", "words"),
+    [("http://test/", "secret\n", "token: it contains a line break"), ("http://ann:secret/", "t", "url: ")],
+)
+def test_a_malformed_token_or_address_is_refused_without_quoting_it(url, token, words):
+    with pytest.raises(ValueError, match=words) as refusal:
+        QueueClient(url, token)
+    assert "secret" not in str(refusal.value)
+
+
+def test_a_submit_cannot_join_the_callers_transaction(api):
+    producer = api.client_of("producer:default")
+    with pytest.raises(ValueError, match="can't join your transaction"):
+        producer.submit("mail", connection=object())
+    with pytest.raises(ValueError, match="can't join your transaction"):
+        producer.submit_once("key", "mail", connection=object())
+    assert api.store.list_jobs() == []
 
 
 def test_a_call_to_loopback_goes_past_a_proxy(api, monkeypatch):

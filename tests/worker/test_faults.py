@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
+from unittest import mock
 
 import pytest
 
+from jobqueue import StoreError
 from jobqueue.handlers import PermanentError
+from jobqueue.worker.heartbeat import Heartbeat
 from tests.worker.test_working import Silent
 
 if TYPE_CHECKING:
@@ -169,3 +172,88 @@ def test_a_board_that_goes_on_denying_stops_the_worker_when_the_lease_is_over(
     assert reported.count_of("unanswered") == 27  # each takes 100 ms, and 300 ms before the end it is lost
     assert reported[-1] == ("abandoned", "J1")
     assert clock.now() == 2700
+
+
+@pytest.fixture
+def spy(queue):
+    """Return the queue with two jobs, wrapped so that a test can make a method fail."""
+    queue.submit_many(["mail"] * 2)
+    return mock.Mock(wraps=queue, spec=queue, max_attempts=queue.max_attempts)
+
+
+def statuses(queue):
+    return [queue.view(job_id).status for job_id in ("J1", "J2")]
+
+
+@pytest.mark.parametrize("error", [RuntimeError("a bug"), TypeError("a bug")], ids=repr)
+def test_a_bug_in_the_queues_complete_abandons_only_that_job(queue, spy, make_worker, reported, error):
+    spy.complete.side_effect = [error, mock.DEFAULT]
+    make_worker(lambda _context: None, spy, batch=2).run_once()
+    assert reported[-2:] == [("abandoned", "J1"), ("done", "J2")]
+    assert statuses(queue) == ["RUNNING", "SUCCEEDED"]
+
+
+def test_a_queue_that_takes_no_traceback_still_gets_the_failure(queue, spy, make_worker):
+    spy.fail = lambda job_id, token, error, permanent: queue.fail(job_id, token, error, permanent=permanent)
+    make_worker(lambda _context: 1 // 0, spy).run_once()
+    assert queue.view("J1").last_error.startswith("ZeroDivisionError")
+
+
+def test_a_worker_says_once_that_the_store_answers_again(queue, spy, make_worker, reported):
+    spy.poll_many.side_effect = [StoreError("down"), mock.DEFAULT, mock.DEFAULT]
+
+    def handler(context):
+        if context.lease.job_id == "J2":
+            worker.stop()
+
+    worker = make_worker(handler, spy)
+    worker.run()
+    assert reported[:2] == [("unanswered", None), ("answered", None)]
+    assert reported.count_of("answered") == 1
+    assert statuses(queue) == ["SUCCEEDED", "SUCCEEDED"]
+
+
+def test_a_denied_poll_ends_the_worker_with_the_boards_words(spy, make_worker):
+    spy.poll_many.side_effect = PermissionError("send a good token")
+    with pytest.raises(PermissionError, match="send a good token"):
+        make_worker(lambda _context: None, spy).run()
+    assert spy.poll_many.call_count == 1
+
+
+def test_jobs_run_although_their_history_cannot_be_read(queue, spy, make_worker):
+    spy.history.side_effect = StoreError("down")
+    make_worker(lambda _context: None, spy, batch=2).run_once()
+    assert statuses(queue) == ["SUCCEEDED", "SUCCEEDED"]
+
+
+def test_a_stop_ends_the_worker_although_a_release_fails(queue, spy, make_worker, reported):
+    spy.release.side_effect = StoreError("down")
+    worker = make_worker(lambda _context: worker.stop(), spy, batch=2)
+    worker.run()
+    assert ("refused", "J2") in reported
+    assert statuses(queue) == ["SUCCEEDED", "RUNNING"]
+
+
+def test_leases_survive_one_unanswered_renewal_of_their_batch(queue, spy, clock, reported):
+    spy.renew_many.side_effect = [StoreError("down"), mock.DEFAULT]
+    heart = Heartbeat(spy, 3000, 300, clock, reported)
+    held = [heart.add(lease, 0) for lease in queue.poll_many("w", 3000, 2)]
+    clock.advance(1000)
+    assert heart.beat() == 333  # the next try comes sooner than a usual renewal
+    clock.advance(333)
+    heart.beat()
+
+    clock.advance_to(4000)
+    assert [word for word, _ in reported] == ["unanswered", "unanswered", "renewed", "renewed"]
+    assert not any(map(heart.is_lost, held))
+    assert statuses(queue) == ["RUNNING", "RUNNING"]
+
+
+def test_the_heartbeat_goes_on_after_a_bug_in_a_renewal(queue, spy, clock, reported, caplog):
+    spy.renew.side_effect = [RuntimeError("a bug"), mock.DEFAULT]
+    heart = Heartbeat(spy, 3000, 300, clock, reported)
+    heart.add(queue.poll("w", 3000), 0)
+    clock.advance(1000)
+    heart.run(is_over=lambda: spy.renew.call_count == 2)
+    assert reported == [("renewed", "J1")]
+    assert "RuntimeError: a bug" in caplog.text

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import sys
 import threading
 from itertools import pairwise
+from unittest import mock
 
 import pytest
 
+import jobqueue
 from jobqueue import JobQueue, JobQueueError, ManualClock, StaleTokenError, StoreError
+from jobqueue.worker import Worker
 
 
 def test_a_job_is_done_and_its_result_kept(queue, make_worker, reported) -> None:
@@ -20,6 +24,32 @@ def test_a_job_is_done_and_its_result_kept(queue, make_worker, reported) -> None
     assert seen == ["to bo"]
     assert (queue.view("J1").status, queue.view("J1").result) == ("SUCCEEDED", "sent")
     assert reported == [("leased", "J1"), ("done", "J1")]
+
+
+def test_a_worker_takes_a_list_of_marked_handlers_and_refuses_an_unmarked_one(queue):
+    @jobqueue.handler("fax")
+    @jobqueue.handler("mail")
+    def send(context):
+        return f"{context.lease.type} sent"
+
+    def unmarked(_context):
+        pass
+
+    queue.submit_many(["mail", "fax"])
+    Worker(queue, [send], worker_id="w", lease_millis=60_000, batch=2, time=ManualClock()).run_once()
+    assert [view.result for view in queue.list_jobs()] == ["fax sent", "mail sent"]
+    with pytest.raises(TypeError, match=r"unmarked.* has no type; mark it with @handler"):
+        Worker(queue, [send, unmarked], worker_id="w", lease_millis=60_000)
+
+
+def test_djangos_old_connections_are_closed_before_and_after_a_job(queue, make_worker, monkeypatch):
+    steps = []
+    monkeypatch.setitem(
+        sys.modules, "django.db", mock.Mock(close_old_connections=lambda: steps.append("close"))
+    )
+    queue.submit("mail")
+    make_worker(lambda _context: steps.append("job")).run_once()
+    assert steps == ["close", "job", "close"]
 
 
 def test_a_worker_can_be_renamed(queue, make_worker):
