@@ -1,6 +1,7 @@
 """What a notebook does differently in JupyterLite: it runs `jobkit` in its kernel, and talks to the site.
 
 `jobkit site --lite` puts JupyterLite into a folder of the course's site. After `jobkit lite`, it stands alone.
+The site has the page "Build your own queue" unless a teacher has replaced ex18. That page has its own answer.
 """
 
 import io
@@ -20,6 +21,7 @@ from exercises import grader
 from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.process.browser_answer import PAGE
 from exercises.grader.process.watchdog import TooSlow, watchdog
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.simulation.drawing.svg import tag
@@ -30,6 +32,12 @@ _COMMANDS = ("check", "hint", "solution", "trace", "scenarios")
 """The commands of `jobkit` that work in a browser."""
 _DEMO_SECONDS = 10
 _STANDS_ALONE = "JOBKIT_STANDS_ALONE" in os.environ
+_NO_RACES = "This check needs threads, which this notebook lacks. It runs on the page “Build your own queue”."
+
+
+def has_build_page() -> bool:
+    """Return whether this notebook is in a site that has the page "Build your own queue"."""
+    return "JOBKIT_BUILD_PAGE" in os.environ
 
 
 def add_commands(shell: Any) -> None:
@@ -74,6 +82,8 @@ def jobkit(arguments: Sequence[str]) -> tuple[str, int]:
 def _run(arguments: Sequence[str]) -> int:
     from webui.cli import main  # noqa: PLC0415 - slow to load, and only exercises need it
 
+    if has_build_page():
+        PAGE.no_races = _NO_RACES
     try:
         main.main(arguments, prog_name="jobkit")
     except SystemExit as end:
@@ -99,15 +109,36 @@ def below_report(exercise: Exercise, answer: Path) -> Shown:
     words = f"Download {answer.name} to hand in"
     content = f"data:text/x-python;base64,{b64encode(answer.read_bytes()).decode()}"
     links = [tag("a", words, href=content, download=answer.name), site_link("course", "Course map")]
+    is_own_queue = exercise.id == OWN_QUEUE_ID
+    if is_own_queue and has_build_page():
+        links.append(site_link("build", "Build your own queue"))
     html = tag("p", raw=" · ".join(filter(None, links)))
 
     last_task = exercise.tasks[-1].number
-    if exercise.id == OWN_QUEUE_ID and Progress.read(folder()).current_task(exercise) == last_task:
+    is_at_last_task = is_own_queue and Progress.read(folder()).current_task(exercise) == last_task
+    if is_at_last_task and has_build_page():
+        html = _move_to_the_page(last_task) + html
+    elif is_at_last_task:
         note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file into its folder `answers`."
         html = card([rich(note), " ", site_link("get", "Get the kit")]) + html
         lesson = tag("a", "lesson 08b", href=f"{IDEAS['08b'].lesson}.ipynb")
         html += tag("p", raw=f"A zombie's invoice is still paid twice. For the cure, go on to {lesson}.")
     return Shown(html, words)
+
+
+def _move_to_the_page(task: int) -> str:
+    """Return a card that says where this task and the last step run, and how to take the answer there."""
+    page = site_link("build", "Build your own queue")
+    where = (
+        f"Task {task} runs on the page {page}. So does the last step: a zombie's invoice is still paid twice."
+    )
+    how = "The page keeps a separate answer. Press <b>Download</b> below, then <b>Load a file…</b> on the page."
+    return card([tag("div", raw=where), tag("div", raw=how)])
+
+
+def task_address(task: int) -> str:
+    """Return the URL of a task on the site's page "Build your own queue"."""
+    return f"{_site_address()}build.html?task={task}"
 
 
 def site_link(page: str, words: str) -> str:

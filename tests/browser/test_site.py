@@ -49,6 +49,28 @@ def publish(host):
         server.shutdown()
 
 
+@pytest.fixture(scope="module")
+def lite_top(publish, host):
+    """The address of a `--lite` site with a few of its pages, and without its Python."""
+    site = Site(has_lite=True)
+    app = static_board(site, {idea.lesson: {} for idea in IDEAS.values()})
+    writer = Writer(app, site, host / "a" / "b" / "c")
+    writer.write_static()
+    for address in ("/", "/course", "/paths/safe", "/lessons/03_zombies_and_fencing"):
+        writer.write(address)
+    return f"{publish()}/c"
+
+
+def store_progress(page, top, lessons=(), tasks=(), path=""):
+    """Store a visitor's progress as a release did, and open the map."""
+    done = [f"lessons/{IDEAS[number].lesson}" for number in lessons]
+    done += [f"exercises/ex18#task-{task}" for task in tasks]
+    page.goto(f"{top}/index.html")
+    store = "progress => localStorage.setItem('progress /a/b/c/', JSON.stringify(progress))"
+    page.evaluate(store, {"version": 1, "done": done, "path": path})
+    page.goto(f"{top}/course.html")
+
+
 @pytest.mark.pages("site/front.html", "site/get.html", "manual.html")
 def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
     lesson = ("/lessons/01b_your_first_real_job",)
@@ -183,6 +205,74 @@ def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
     expect(page.locator(".continue")).to_contain_text(PATHS["first"].can_now[0])
     page.get_by_role("link", name="Next path: Make my jobs safe").click()
     page.wait_for_url("**/paths/safe.html")
+
+
+FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
+
+
+@pytest.mark.parametrize(
+    ("lessons", "tasks", "title", "target", "skip"),
+    [
+        (["00"], [], "The life of a job", "lessons/01_life_of_a_job.html", []),
+        (["01"], [], "Task 1: a queue that runs", "build.html?task=1", ["Skip to lesson 00"]),
+        (["00", "01"], [1], "Leases and expiry", "lessons/02_leases_and_expiry.html", []),
+        (FIRST_PATH[:-1], range(1, 6), "Task 6", "build.html?task=6", ["Skip to lesson 06"]),
+        (FIRST_PATH, range(1, 8), "Task 8", "build.html?task=8", ["Skip to the last step"]),
+        (FIRST_PATH, [*range(1, 8), "pay"], "Task 8", "build.html?task=8", []),
+        (FIRST_PATH, range(1, 9), "Last step: pay once", "build.html?task=pay", []),
+    ],
+)
+def test_continue_leads_to_the_task_that_is_due(new_context, lite_top, *, lessons, tasks, title, target, skip):
+    page = new_context().new_page()
+    store_progress(page, lite_top, lessons, tasks)
+    expect(page.locator(".continue b")).to_contain_text(title)
+    expect(page.locator(".continue .primary")).to_have_js_property("href", f"{lite_top}/{target}")
+    expect(page.locator(".continue footer a:visible")).to_have_text(skip)
+    expect(page.locator(".idea.next a:has(+ .pill.now)")).to_contain_text(title)
+    expect(page.locator("a.item.done[data-task]")).to_have_count(len(tasks))
+    page.goto(f"{lite_top}/index.html")
+    expect(page.locator(".onward")).to_have_js_property("href", f"{lite_top}/{target}")
+
+
+def test_paying_once_ends_the_path(new_context, lite_top):
+    page = new_context().new_page()
+    store_progress(page, lite_top, FIRST_PATH, range(1, 9))
+    check_access(page)
+    note = "async () => (await import('./static/js/site/visitor.js')).note({done: ['exercises/ex18#task-pay']})"
+    page.evaluate(note)
+    expect(page.locator(".continue b")).to_have_text("✓ “Build a queue” is done.")
+    expect(page.locator("a.item.done[data-task=pay]")).to_be_visible()
+
+
+@pytest.mark.parametrize(
+    ("path", "tasks", "words", "target"),
+    [
+        ("", [1, 2], "Finish lesson and open task 3 →", "build.html?task=3"),
+        ("first", [1], "Finish lesson and open task 2 →", "build.html?task=2"),
+        ("first", [1, 2, 3], "Finish lesson", "course.html"),
+        ("safe", [], "Finish lesson", "paths/safe.html"),
+    ],
+)
+def test_a_lessons_end_opens_the_first_open_task(new_context, lite_top, *, path, tasks, words, target):
+    page = new_context().new_page()
+    store_progress(page, lite_top, tasks=tasks, path=path)
+    page.goto(f"{lite_top}/lessons/03_zombies_and_fencing.html")
+    page.get_by_role("link", name=words, exact=True).click()
+    page.wait_for_url(f"{lite_top}/{target}")
+    page.goto(f"{lite_top}/course.html")
+    expect(page.locator(".cell.learn a.done").first).to_contain_text(IDEAS["03"].title)
+
+
+def test_only_the_front_pages_form_is_kept(new_context, lite_top):
+    page = new_context().new_page()
+    html = '<form id="world"></form><script type="module" src="static/js/site/visitor.js"></script>'
+    page.route("**/form.html", lambda route: route.fulfill(body=html, content_type="text/html"))
+    page.goto(f"{lite_top}/form.html")
+    assert page.evaluate("async () => (await import('./static/js/site/visitor.js')).read().version") == 1
+
+    page.goto(f"{lite_top}/index.html")
+    page.evaluate("document.querySelector('#world').elements.cards.value = 'zombie'")
+    assert "zombie" in page.evaluate("localStorage.getItem('progress /a/b/c/')")
 
 
 def test_the_sites_map_shows_what_was_done_beyond_the_path(page, publish):

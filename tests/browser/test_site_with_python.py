@@ -201,10 +201,10 @@ class WaitingRoom:
 STUBBORN_LOOP = "while True:\n    try:\n        print(2 ** 10**18)\n    except:\n        pass\n"
 
 
-def open_notebook(page):
-    """Follow the button on an exercise's page, and return the notebook's tab."""
+def open_notebook(page, link="Solve it in your browser"):
+    """Follow a link on an exercise's page, and return the notebook's tab."""
     with page.expect_popup() as opened:
-        page.get_by_role("link", name="Solve it in your browser").first.click()
+        page.get_by_role("link", name=link).first.click()
     lab = opened.value
     lab.set_viewport_size(page.viewport_size)
     expect(lab.locator("#jp-main-statusbar")).to_contain_text("Idle", **STARTED)
@@ -255,8 +255,11 @@ def test_a_student_with_only_the_link_passes_ex01(visitor, top, width, height):
 
     page = opened.value
     page.goto(f"{top}/exercises/ex18.html")
-    tabs = open_notebook(page).locator("#jp-main-dock-panel .lm-TabBar-tabLabel")
-    expect(tabs).to_have_text(["ex18_your_own_queue.ipynb"])
+    lab = open_notebook(page, "a notebook")
+    expect(lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")).to_have_text(["ex18_your_own_queue.ipynb"])
+    with lab.expect_popup() as opened:
+        lab.get_by_role("link", name="Build your own queue", exact=True).click()
+    opened.value.wait_for_url(f"{top}/build.html*")
 
 
 def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(visitor, top):
@@ -270,15 +273,19 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
         if feature := missing_feature(exercise):
             expected = f"{exercise.short} needs {feature}"
         elif exercise.short == "ex18":
-            expected = "Task 8 needs threads"
+            expected = "Task 8 runs on the page"
         else:
             expected = re.compile(rf"{exercise.short} .* {exercise.points} of {exercise.points} points")
         run_cell(lab, as_own_work(exercise), expected)
     expect(page.locator("a.item.done[data-task]")).to_have_count(7)
 
+    output = run_cell(lab, "!jobkit check ex18", "It runs on the page")
+    assert "install" not in output.inner_text()
     run_cell(lab, "!jobkit solution ex01", "class WaitingRoom")
     run_cell(lab, "jobkit check ex01", "27 of 27 points")
     run_cell(lab, f"%%exercise ex01\n{WAITING_ROOM}while __name__ == '__main__': pass", "was stopped")
     output = run_cell(lab, "import lesson\nlesson.finish('03')\nlesson.mission('zombie')", "Play the mission")
     expect(output.get_by_role("link")).to_have_attribute("href", f"{top}/missions/zombie.html")
     expect(page.locator("a.item.done[href*='03_zombies']")).to_have_count(1)
+    output = run_cell(lab, "lesson.finish('06')", "Open task 8")
+    expect(output.get_by_role("link", name="Open task 8")).to_have_attribute("href", f"{top}/build.html?task=8")

@@ -1,6 +1,8 @@
 """Checking an answer without a process. Pyodide itself runs in tests/browser/test_site_with_python.py."""
 
 import builtins
+import json
+import shutil
 import signal
 import sys
 import threading
@@ -14,8 +16,9 @@ import pytest
 from click.testing import CliRunner
 
 from exercises import OWN_EXERCISES
+from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging import answer_session, runner
-from exercises.grader.judging.catalogue import catalogue, find, load, patient
+from exercises.grader.judging.catalogue import EXERCISES, catalogue, find, load, patient
 from exercises.grader.judging.in_browser import missing_feature, without_solution
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process import browser_answer, watchdog
@@ -116,6 +119,35 @@ def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
     published = without_solution(exercise)
     assert quoted not in published["mutants.toml"]
     assert "self." not in published["mutants.toml"] + published["solution.py"]
+
+
+@pytest.mark.parametrize(
+    ("stands_alone", "has_own_ex18", "has_page"),
+    [(False, False, True), (True, False, False), (False, True, False)],
+)
+def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
+    tmp_path, monkeypatch, stands_alone, has_own_ex18, has_page
+):
+    if has_own_ex18:
+        shutil.copytree(EXERCISES / OWN_QUEUE_ID, tmp_path / "own" / OWN_QUEUE_ID)
+        monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
+
+    def keep_the_source(_command, source):
+        shutil.copytree(source, tmp_path / "source")
+        raise lite.LiteFailedError("The rest needs downloads.")
+
+    monkeypatch.setattr(lite.shutil, "which", lambda name: name)
+    for step in ("_install_build_tools", "_download_pyodide", "write_python"):
+        monkeypatch.setattr(lite, step, lambda *_: "")
+    monkeypatch.setattr(lite, "run_tool", keep_the_source)
+    with pytest.raises(lite.LiteFailedError):
+        lite.build(tmp_path / "site", stands_alone=stands_alone, publishes_checks=True)
+
+    notebook = json.loads((tmp_path / "source" / "files" / f"{OWN_QUEUE_ID}.ipynb").read_text())
+    opening = notebook["cells"][0]["source"]
+    assert ("(#build-page)" in opening) is has_page
+    assert ("needs the kit" in opening) is not has_page
+    assert ("JOBKIT_BUILD_PAGE" in (tmp_path / "source" / "jupyter-lite.json").read_text()) is has_page
 
 
 def test_a_teachers_exercise_is_published_with_its_hints_and_without_its_solution(tmp_path, monkeypatch):

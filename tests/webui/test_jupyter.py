@@ -17,6 +17,10 @@ from typing import Any
 
 import pytest
 
+from exercises.course import OWN_QUEUE_ID
+from exercises.grader.judging.catalogue import find
+from exercises.grader.process.browser_answer import PAGE
+from exercises.grader.progress.progress_file import Progress
 from tests.notebooks.conftest import Session
 from webui.cli.lite import site_app
 from webui.jupyter import copies, lite, lite_python
@@ -226,6 +230,58 @@ def test_a_module_of_the_learners_own_is_never_overwritten(tmp_path: Path) -> No
 
 
 RUNNER = Path(__file__).with_name("run_lite.mjs")
+BUILD_PAGE = "https://example.org/queues/build.html"
+
+
+@pytest.fixture
+def in_a_site(tmp_path, monkeypatch):
+    """The package `lesson`, as in the JupyterLite of a site that has the page "Build your own queue"."""
+    lesson = import_module("lesson")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
+    monkeypatch.setattr("lesson.browser._site_address", lambda: "https://example.org/queues/")
+    monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
+    monkeypatch.setattr("lesson.progress.IN_BROWSER", True)
+    monkeypatch.setattr(PAGE, "no_races", PAGE.no_races)  # restored after the test
+    return lesson
+
+
+def reach_task(number):
+    progress = Progress.read(Path())
+    progress.of(OWN_QUEUE_ID).open_task = number
+    progress.write()
+
+
+def test_in_a_site_a_lesson_leads_to_its_own_task_on_the_build_page(in_a_site):
+    assert f'href="{BUILD_PAGE}"' in in_a_site.build().html
+    ending = in_a_site.finish("05").html
+    assert f'href="{BUILD_PAGE}?task=5"' in ending
+    assert "separate answer" not in ending
+
+    reach_task(6)
+    ending = in_a_site.finish("05").html
+    assert f'href="{BUILD_PAGE}?task=6"' in ending
+    assert "separate answer" in ending
+
+    in_a_site.course("safe")
+    assert BUILD_PAGE not in in_a_site.finish("05").html
+
+
+@pytest.mark.parametrize("has_page", [True, False])
+def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_site, monkeypatch, has_page):
+    if not has_page:
+        monkeypatch.delenv("JOBKIT_BUILD_PAGE")
+    answer = Path("answer.py")
+    answer.touch()
+    assert (BUILD_PAGE in in_a_site.browser.below_report(find("ex18"), answer).html) is has_page
+    assert BUILD_PAGE not in in_a_site.browser.below_report(find("ex01"), answer).html
+
+    reach_task(8)
+    note = in_a_site.browser.below_report(find("ex18"), answer).html
+    in_a_site.browser.jobkit(["scenarios"])
+    assert ("Load a file…" in note) is has_page
+    assert ("install the kit" in note) is not has_page
+    assert ("install the kit" in PAGE.no_races) is not has_page
 
 
 def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import sys
 import tempfile
 from html.parser import HTMLParser
@@ -11,8 +12,9 @@ from urllib.parse import unquote, urljoin, urlsplit
 import pytest
 from click.testing import CliRunner
 
-from exercises.course import IDEAS, PATHS
-from exercises.grader.judging.catalogue import catalogue
+from exercises import OWN_EXERCISES
+from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS
+from exercises.grader.judging.catalogue import EXERCISES, catalogue
 from jobqueue.simulation import SCENARIOS
 from webui.cli import main
 from webui.jupyter.proxy import LESSONS_VARIABLE
@@ -150,6 +152,44 @@ def test_the_site_links_to_the_playground_which_needs_the_kit(tmp_path, monkeypa
     assert "/lessons/playground" in writer.write("/lessons")
     assert "/get" in writer.write("/lessons/playground")
     assert "8888" not in (tmp_path / "lessons/playground.html").read_text(encoding="utf-8")
+
+
+LEAD_TO_THE_BUILD_PAGE = {
+    "/course": ["?task=1", "?task=8", "?task=pay"],
+    "/lessons/05_dead_letters": ["?task=5"],
+    "/lessons/playground": [""],
+    "/scenarios/zombie": ["?task=3"],
+    "/exercises/ex18": [""],
+    "/get": [""],
+}
+
+
+def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
+    client = static_board(Site(has_lite=True), NO_OUTPUTS).test_client()
+    for address, queries in LEAD_TO_THE_BUILD_PAGE.items():
+        page = client.get(address).text
+        assert [query for query in queries if f'href="{ROOT}/build{query}"' not in page] == [], address
+
+    page = client.get("/exercises/ex18").text
+    assert f"index.html?path={OWN_QUEUE_ID}.ipynb" in page
+    assert re.findall("jobkit build|install|get the kit|needs threads", page) == []
+    assert "you need Python" not in client.get("/course").text
+    assert "Open ex03" in client.get("/lessons/03_zombies_and_fencing").text
+
+
+@pytest.mark.parametrize(
+    ("site", "has_own_ex18"),
+    [(Site(), False), (Site(has_lite=True), True), (Site(has_lite=True, publishes_checks=True), True)],
+)
+def test_no_page_leads_to_a_build_page_that_the_site_lacks(tmp_path, monkeypatch, site, has_own_ex18):
+    if has_own_ex18:
+        shutil.copytree(EXERCISES / OWN_QUEUE_ID, tmp_path / OWN_QUEUE_ID)
+        monkeypatch.setenv(OWN_EXERCISES, str(tmp_path))
+    client = static_board(site, NO_OUTPUTS).test_client()
+    for address in ("/", *LEAD_TO_THE_BUILD_PAGE):
+        response = client.get(address)
+        assert (response.status_code, f"{ROOT}/build" in response.text) == (200, False), address
+    assert "in lesson 08b" in client.get("/course").text
 
 
 def test_a_recorded_lesson_names_no_folder_of_this_machine(tmp_path, monkeypatch):

@@ -25,6 +25,15 @@ _OWN_QUEUE_IN_BROWSER = """\
 
 You write one queue, a few lines at a time. Tasks 1 to 7 run here. Task 8 needs threads, so it needs the kit on
 your own computer. So does the picture in which you break your queue."""
+# static/js/site/notebook.js gives the link its address.
+_OWN_QUEUE_IN_SITE = """\
+# ex18: build your own queue
+
+You write one queue, a few lines at a time. The page [Build your own queue](#build-page) has all eight tasks,
+the picture in which you break your queue, and the last step, “Pay once”. Tasks 1 to 7 also run here.
+
+The notebook and the page keep separate answers. To move yours to the page, press **Download** below its report,
+then **Load a file…** on the page."""
 _HOW_TO_BUILD = """\
 # ex18: build your own queue
 
@@ -63,8 +72,11 @@ def _write_if_missing(folder: Path, lessons: Path) -> None:
         write_new(file, json.dumps(exercise_notebook(folder), indent=1))
 
 
-def exercise_notebook(folder: Path, *, has_board: bool = True) -> dict[str, Any]:
-    """Return the notebook for an exercise's folder, in Jupyter's file format. A browser's has no board."""
+def exercise_notebook(folder: Path, *, has_board: bool = True, has_build_page: bool = False) -> dict[str, Any]:
+    """Return the notebook for an exercise's folder, in Jupyter's file format.
+
+    A browser's has no board, but it can be in a site that has the page "Build your own queue".
+    """
     task = (folder / "task.md").read_text(encoding="utf-8").rstrip()
     starter = (folder / "starter.py").read_text(encoding="utf-8").rstrip()
     short = folder.name.partition("_")[0]
@@ -72,7 +84,7 @@ def exercise_notebook(folder: Path, *, has_board: bool = True) -> dict[str, Any]
     example_name = "the worked example"
     with suppress(BadExerciseError):  # a teacher's draft gets its whole text, and the check says what's wrong
         if (exercise := load(folder)).task_by_task:
-            task = _first_task(exercise)
+            task = _first_task(exercise, has_build_page=has_build_page)
             example = tasks.example(exercise, 1)
             example_name = "the example of task 1"
     if folder.name == OWN_QUEUE_ID and has_board:
@@ -96,11 +108,11 @@ def exercise_notebook(folder: Path, *, has_board: bool = True) -> dict[str, Any]
     return {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
 
 
-def _first_task(exercise: Exercise) -> str:
+def _first_task(exercise: Exercise, *, has_build_page: bool) -> str:
     """Return the Markdown of an exercise's title, an overview of its tasks, and the first of them."""
     opening = exercise.text("task.md").partition("\n## ")[0].strip()
     if exercise.id == OWN_QUEUE_ID:  # with a board, its tasks are on the pinned page
-        opening = _OWN_QUEUE_IN_BROWSER
+        opening = _OWN_QUEUE_IN_SITE if has_build_page else _OWN_QUEUE_IN_BROWSER
     overview = "\n".join(f"{task.number}. {task.title}" for task in exercise.tasks)
     return "\n\n".join([opening, overview, _LATER_TASKS, tasks.as_markdown(exercise, 1)])
 

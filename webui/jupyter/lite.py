@@ -14,8 +14,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
+from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging.answer_session import needs_the_kit
-from exercises.grader.judging.catalogue import Exercise, catalogue
+from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, folders
 from exercises.grader.judging.in_browser import missing_feature
 from webui.jupyter.copies import NOTEBOOKS, originals
 from webui.jupyter.exercise_notebooks import exercise_notebook
@@ -66,15 +67,16 @@ def build(site: Path, *, stands_alone: bool = True, publishes_checks: bool = Fal
     if npm is None:
         raise LiteFailedError("Python for browsers comes from npm, which is not installed. It is needed once.")
     exercises = [exercise for exercise in catalogue() if publishes_checks or not exercise.is_own]
+    has_build_page = not stands_alone and EXERCISES / OWN_QUEUE_ID in folders()  # as `Site.can_build`
     with tempfile.TemporaryDirectory(prefix="jobkit-lite-") as scratch:
         source = Path(scratch, "source")
         built = Path(scratch, "site")
         _write_lessons(source / "files")
-        _write_exercises(source / "files", exercises)
+        _write_exercises(source / "files", exercises, has_build_page=has_build_page)
         python = _install_build_tools(Path(scratch, "tools"), source)
         pyodide = Path(scratch, "pyodide")
         packages = write_python(pyodide, _download_pyodide(npm, python, Path(scratch)), exercises)
-        settings = _settings(packages, stands_alone=stands_alone)
+        settings = _settings(packages, stands_alone=stands_alone, has_build_page=has_build_page)
         (source / "jupyter-lite.json").write_text(json.dumps(settings), encoding="utf-8")
 
         options = ["--lite-dir", str(source), "--output-dir", str(built), "--apps", "lab", "--no-sourcemaps"]
@@ -105,11 +107,13 @@ def _download_pyodide(npm: str, python: str, folder: Path) -> Path:
     return next(folder.glob("pyodide-*.tgz"))
 
 
-def _settings(packages: str, *, stands_alone: bool) -> dict[str, Any]:
+def _settings(packages: str, *, stands_alone: bool, has_build_page: bool) -> dict[str, Any]:
     """Return the content of jupyter-lite.json, which makes the kernel load everything from the site itself."""
     environment = {"PYTHONSTARTUP": f"{packages}/lesson/startup.py"}
     if stands_alone:
         environment["JOBKIT_STANDS_ALONE"] = "1"  # for lesson/browser.py
+    if has_build_page:
+        environment["JOBKIT_BUILD_PAGE"] = "1"  # likewise
     python = {
         "pyodideUrl": "./static/pyodide/pyodide.mjs",
         "loadPyodideOptions": {"packages": ["jobkit"], "env": environment},
@@ -142,10 +146,10 @@ def _write_lessons(folder: Path) -> None:
         (folder / path.name).write_text(json.dumps(lesson), encoding="utf-8")
 
 
-def _write_exercises(folder: Path, exercises: Sequence[Exercise]) -> None:
+def _write_exercises(folder: Path, exercises: Sequence[Exercise], *, has_build_page: bool = False) -> None:
     """Write each exercise's notebook. One that a browser can't check has only its text, and says why."""
     for exercise in exercises:
-        notebook = exercise_notebook(exercise.folder, has_board=False)
+        notebook = exercise_notebook(exercise.folder, has_board=False, has_build_page=has_build_page)
         task = notebook["cells"][0]
         if feature := missing_feature(exercise):
             note = needs_the_kit("This exercise", feature)

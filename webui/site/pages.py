@@ -93,10 +93,12 @@ class Site:
         return is_interactive and not self.is_running
 
     def paths(self) -> dict[str, object]:
-        """Return each learning path's lessons as JSON values, from which the browser picks the next lesson."""
+        """Return each learning path as JSON values, from which the browser picks the next lesson or task."""
         lessons = {
             idea.number: {
                 "href": url_for("texts.lesson", name=idea.lesson),
+                "number": idea.number,
+                "tasks": idea.tasks,
                 "about": f"Next · lesson {idea.number} · {idea.minutes} min",
                 "title": idea.title,
                 "teaser": idea.teaser,
@@ -107,6 +109,7 @@ class Site:
             name: {
                 "href": url_for("site.path", name=name),
                 "lessons": [lessons[idea.number] for idea in path.ideas],
+                "build": url_for("workbench.page") if path.builds_queue and self.can_build else "",
             }
             for name, path in PATHS.items()
         }

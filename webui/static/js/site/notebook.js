@@ -1,5 +1,6 @@
 // Runs in the site's JupyterLite: keeps the progress that a kernel reports, and gives a phone's whole width to the notebook.
 
+import { TOP } from "./played.js";
 import "./visitor.js";
 
 const NARROW = matchMedia("(max-width: 760px)");
@@ -11,6 +12,13 @@ if (linked && !address.searchParams.has("workspace")) {
   address.searchParams.set("workspace", linked.replace(/\W/g, "_"));
   history.replaceState(null, "", address);
 }
+
+// JupyterLab takes a relative link for one of the learner's files, so ex18's text has a placeholder (exercise_notebooks.py).
+function linkToBuildPage({ target }) {
+  const link = target.closest?.('a[href="#build-page"]');
+  if (link) Object.assign(link, { href: `${TOP}build.html`, target: "_blank", rel: "noopener" });
+}
+for (const type of ["pointerover", "focusin", "click"]) document.addEventListener(type, linkToBuildPage, true);
 
 function fitSides(shell) {
   for (const side of ["left", "right"]) {
