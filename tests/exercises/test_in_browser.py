@@ -2,13 +2,15 @@
 
 import builtins
 import json
+import math
+import os
 import shutil
 import signal
 import sys
 import threading
 import time
 import zipfile
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -22,6 +24,7 @@ from exercises.grader.judging.catalogue import EXERCISES, catalogue, find, load,
 from exercises.grader.judging.in_browser import missing_feature, without_solution
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process import browser_answer, watchdog
+from exercises.grader.process.workspace import host
 from webui.cli import main
 from webui.jupyter import lite, lite_python
 from webui.site.pages import Site
@@ -188,3 +191,40 @@ def test_a_teachers_checks_are_published_only_on_request(tmp_path, monkeypatch, 
         assert any("ex51" in name for name in wheel.namelist()) is is_published
     site = Site(has_lite=True, publishes_checks=is_published)
     assert bool(site.notebook_address(find("ex51"))) is is_published
+
+
+def test_two_answers_take_turns_and_each_draws_the_values_that_it_draws_alone(monkeypatch):
+    monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
+    monkeypatch.setattr(watchdog, "_ticks", timer_ticks)
+    exercise = find("ex18")
+    source = "import os, random, sys\nNAME = {!r}\n"
+    draw = "print(sys.modules['answer'].NAME, random.random(), os.urandom(8).hex(), os.getcwd() == HERE)"
+
+    def printed(order):
+        with host() as first, host() as second:
+            sessions = {}
+            for name, at in zip("ab", (first, second), strict=True):
+                answer = answer_session.Answer(source.format(name) + "HERE = os.getcwd()", Path("answer.py"))
+                sessions[name] = answer_session.AnswerSession(exercise, answer, at, seed=ord(name))
+                sessions[name].begin_check("draws")
+            for name in order:
+                sessions[name].ask({"do": "run", "source": draw, "path": "<example>"})
+            return [sessions[name].printed() for name in "ab"]
+
+    before = Path.cwd(), os.urandom, threading.Lock
+    in_turn = printed("abab")
+    assert in_turn == printed("aabb")
+    assert [line[0] + line[-4:] for line in "".join(in_turn).splitlines()] == ["aTrue"] * 2 + ["bTrue"] * 2
+    assert (Path.cwd(), os.urandom, threading.Lock) == before
+
+
+@pytest.mark.parametrize(("longest_gap", "is_stopped"), [(1.0, False), (math.inf, True)])
+def test_a_frozen_tab_uses_up_a_calls_time_only_in_a_notebook(monkeypatch, longest_gap, is_stopped):
+    monkeypatch.setattr(watchdog, "monotonic", iter([0, 0, 600]).__next__)
+    monkeypatch.setattr(watchdog, "awake_seconds", watchdog.AwakeClock())
+    watchdog.awake_seconds.longest_gap = longest_gap
+    dog = watchdog.Watchdog(("answer.py",))
+    in_the_answer = {"__file__": "answer.py", "tick": dog.on_tick, "sys": sys}
+    with suppress(watchdog.TooSlow), dog.limit(4):
+        exec("tick(0, sys._getframe())", in_the_answer)  # noqa: S102
+    assert bool(dog.frames) is is_stopped

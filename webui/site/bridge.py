@@ -17,7 +17,8 @@ from webui.site.pages import Site, static_board
 
 
 @cache
-def _application() -> Flask:
+def application() -> Flask:
+    """Return the one application of this Python."""
     app = static_board(Site(has_lite=True, is_running=True), outputs={})
     # The site can be on any host, and an error should become an error page.
     app.config.update(ALLOWED_HOSTS=None, PROPAGATE_EXCEPTIONS=False)
@@ -34,7 +35,7 @@ def answer(
     request = EnvironBuilder(
         address, f"{site.scheme}://{site.netloc}", method=method, headers=headers.items(), data=body
     )
-    response = Response.from_app(_application(), request.get_environ())
+    response = Response.from_app(application(), request.get_environ())
 
     def on_the_site(text: str) -> str:
         return relocated(text, lambda file: site.path + file)

@@ -77,7 +77,7 @@ def _write_python_for_browsers(folder: Path, site: Site, report: Callable[[str],
     except LiteFailedError as error:
         raise SiteError(str(error)) from error
     report("Packing the pages that run in the browser ...")
-    write_bundle(folder)
+    write_bundle(folder, can_build=site.can_build)
 
 
 def _lesson_outputs(report: Callable[[str], None]) -> dict[str, Outputs]:

@@ -1,7 +1,8 @@
-"""Packs the kit and the libraries that its pages need into one zip file, for Python in a browser (Pyodide).
+"""Packs the kit and the libraries that its pages need into zip files, for Python in a browser (Pyodide).
 
-`build.py` calls `write_bundle` for `--lite`. `compile.mjs` then compiles the zip file's modules under Pyodide.
-The service worker `python.js` loads them, and passes each request to `bridge.py`.
+`build.py` calls `write_bundle` for `--lite`. `compile.mjs` then compiles the zip files' modules under Pyodide.
+The service worker `python.js` loads the first, and passes each request to `bridge.py`. The worker
+`own_queue.js` loads both, and passes the requests of its page to `own_queue.py`.
 """
 
 import json
@@ -12,13 +13,17 @@ from collections.abc import Iterator
 from importlib.util import find_spec
 from pathlib import Path
 
+from exercises.course import OWN_QUEUE_ID
+from exercises.grader.judging.catalogue import EXERCISES
 from webui.jupyter.lite_python import KIT
 from webui.site.files import SiteError
 from webui.site.pages import LITE_FOLDER
 
 _PYODIDE = f"{LITE_FOLDER}/static/pyodide"
 _BUNDLE = "python.zip"
-_DOWNLOADS = (f"{_PYODIDE}/pyodide.asm.wasm", f"{_PYODIDE}/python_stdlib.zip", _BUNDLE)
+_OWN_QUEUE_BUNDLE = "own_queue.zip"
+_OWN_QUEUE_EXERCISES = ("ex07", "ex17", "ex18")  # each takes checks or hints from the one before
+_RUNTIME = (f"{_PYODIDE}/pyodide.asm.wasm", f"{_PYODIDE}/python_stdlib.zip")
 _LIBRARIES = (
     "flask werkzeug jinja2 markupsafe itsdangerous click blinker markdown_it mdurl pygments prometheus_client"
 )
@@ -28,34 +33,47 @@ _LEXERS = {"__init__.py", "_mapping.py", "python.py"}  # the others are a third 
 _WORKER = """\
 import {{ loadPyodide }} from "./{pyodide}/pyodide.mjs";
 import createPyodideModule from "./{pyodide}/pyodide.asm.mjs";
-import {{ serve }} from "./static/js/site/worker.js";
+import {{ serve }} from "./static/js/site/{script}";
 
 const indexURL = new URL("{pyodide}/", location).href;
-serve(() => loadPyodide({{ createPyodideModule, indexURL }}), {bundle}, {size});
+const loadPython = () => loadPyodide({{ createPyodideModule, indexURL }});
+serve({{ loadPython, bundles: {bundles}, size: {size} }});
 """
 
 
-def write_bundle(site: Path) -> None:
-    """Add the application and its service worker to a site that has Pyodide already.
+def write_bundle(site: Path, *, can_build: bool = False) -> None:
+    """Add the application and its workers to a site that has Pyodide already. `Site` explains `can_build`.
 
     Raises:
         SiteError: the application doesn't run under Pyodide.
     """
-    with zipfile.ZipFile(site / _BUNDLE, "w", zipfile.ZIP_DEFLATED) as bundle:
-        for path, name in sorted(_files()):
-            bundle.write(path, name)
-    _compile(site)
+    contents = {_BUNDLE: dict(_files())}
+    if can_build:
+        contents[_OWN_QUEUE_BUNDLE] = dict(_own_queues_files())
+    else:  # by this folder, the Python in the browser would take the page to be there
+        del contents[_BUNDLE][EXERCISES / OWN_QUEUE_ID / "task.md"]
+    for bundle_name, files in contents.items():
+        with zipfile.ZipFile(site / bundle_name, "w", zipfile.ZIP_DEFLATED) as bundle:
+            for path, name in sorted(files.items()):
+                bundle.write(path, name)
+    _compile(site, list(contents))
 
-    size = sum((site / name).stat().st_size for name in _DOWNLOADS)
-    worker = _WORKER.format(pyodide=_PYODIDE, bundle=json.dumps(_BUNDLE), size=size)
-    (site / "python.js").write_text(worker, encoding="utf-8")
+    _write_worker(site / "python.js", "worker.js", [_BUNDLE])
+    if can_build:
+        _write_worker(site / "own_queue.js", "own_queue_worker.js", list(contents))
 
 
-def _compile(site: Path) -> None:
+def _write_worker(file: Path, script: str, bundles: list[str]) -> None:
+    size = sum((file.parent / name).stat().st_size for name in (*_RUNTIME, *bundles))
+    worker = _WORKER.format(pyodide=_PYODIDE, script=script, bundles=json.dumps(bundles), size=size)
+    file.write_text(worker, encoding="utf-8")
+
+
+def _compile(site: Path, bundles: list[str]) -> None:
     node = shutil.which("node") or "node"
     script = Path(__file__).with_name("compile.mjs")
     done = subprocess.run(  # noqa: S603 - our own script
-        [node, script, site / _PYODIDE, site / _BUNDLE],
+        [node, script, site / _PYODIDE, *(site / name for name in bundles)],
         capture_output=True,
         text=True,
         errors="replace",
@@ -78,6 +96,14 @@ def _files() -> Iterator[tuple[Path, str]]:
             name = path.relative_to(package.parent)
             if path.is_file() and _is_needed(name):
                 yield path, name.as_posix()
+
+
+def _own_queues_files() -> Iterator[tuple[Path, str]]:
+    """Yield what the checks of ex18 need beside `_files`."""
+    for short in _OWN_QUEUE_EXERCISES:
+        for path in sorted(EXERCISES.glob(f"{short}_*/**/*.*")):
+            if path.suffix in {".py", ".toml"}:
+                yield path, path.relative_to(KIT).as_posix()
 
 
 def _is_needed(name: Path) -> bool:

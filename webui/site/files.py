@@ -20,7 +20,7 @@ from webui.site.pages import LITE_FOLDER, Site
 
 _TITLE = re.compile(r"<title>(.*?)(?: - jobkit)?</title>", re.DOTALL)
 _DESCRIPTION = re.compile(r'<meta name="description"\s+content="([^"]*)"')
-_HAS_NO_FILE = re.compile(r"/(play/moves|missions/[^/]+/.*|free/.*|boards|b/.*)")
+_HAS_NO_FILE = re.compile(r"/(play/moves|build/.*|missions/[^/]+/.*|free/.*|boards|b/.*)")
 """Matches the addresses that only a running Python can answer, such as a mission's moves."""
 _LINK_TO_PYTHON = re.compile(
     rf"""

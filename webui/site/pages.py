@@ -7,12 +7,15 @@ visitor's browser, so the interactive pages keep their own views.
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 from flask import Blueprint, Flask, render_template, request, url_for
 
-from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, CoursePath, Idea
+from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, PAY_ONCE, CoursePath, Idea
+from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.progress.progress_file import Progress
@@ -28,6 +31,8 @@ from webui.course.pages import render_map
 from webui.jupyter.lite import NEEDS
 from webui.reading.outputs import Outputs
 from webui.site.addresses import ROOT
+from webui.workbench import routes as workbench
+from webui.workbench.editing import version_of
 
 LITE_FOLDER = "lite"
 
@@ -157,6 +162,8 @@ def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
         app.view_functions["missions.mission"] = _mission
         app.view_functions |= dict.fromkeys(("front.page", "front.bare_page"), _front_page)
         app.view_functions |= dict.fromkeys(_NEED_PYTHON, _needs_python_page)
+    if site.can_build:
+        app.view_functions["workbench.page"] = partial(_build_page, site)
     app.jinja_env.globals["site"] = site
     app.jinja_env.globals["missing_feature"] = missing_feature
     return app
@@ -188,6 +195,26 @@ def _front_page() -> str:
     return render_template(
         "site/front.html", standing=Standing(), is_bare=request.endpoint == "front.bare_page"
     )
+
+
+def _build_page(site: Site) -> str:
+    """Render "Build your own queue" with every step's first picture, which needs no Python in the browser."""
+    board = static_board(site, outputs={})
+    exercise = workbench.own_queue()
+    steps = [*(str(task.number) for task in exercise.tasks), PAY_ONCE, workbench.FREE_PLAY]
+    starter = exercise.text("starter.py")
+
+    def rendered(template: str, step: str) -> str:
+        with board.test_request_context(f"/build?task={step}", base_url=request.root_url):
+            return workbench.render(template, None)
+
+    with TemporaryDirectory() as folder:
+        board.config["WORK_FOLDER"] = folder
+        AnswerFile.of(exercise, Path(folder)).start(exercise)
+        pictures = {step: rendered("workbench/world.html", step) for step in steps}
+        file = {"text": starter, "version": version_of(starter.encode()), "earlier": []}
+        board.context_processor(lambda: {"beginning": {"pictures": pictures, "file": file}})
+        return rendered("site/build.html", steps[0])
 
 
 def _needs_python_page() -> str:

@@ -131,13 +131,21 @@ class OpenAnswer:
     def go_back(self, name: str, draft: str | None) -> None:
         """Put an earlier text into the file. Back up the file, and the editor's unsaved text if it has one."""
         earlier = None if name == SAVED else self._earlier_text(name)
-        if draft is not None:
-            try:
-                self._back_up(self._format.encode(draft))
-            except ExerciseError:
-                self._back_up(draft.encode("utf-8", "replace"))
+        self._back_up_draft(draft)
         if earlier is not None:
             self.replace(earlier)
+
+    def load(self, content: bytes, draft: str | None) -> None:
+        """Put another file's content into the file, in its own encoding. Back up as `go_back` does."""
+        if len(content) > LARGEST_ANSWER_BYTES:
+            raise TooLargeError
+        loaded_format = TextFormat.of(content)
+        text = loaded_format.decode(content)
+        if "\0" in text or not text.strip():
+            raise ExerciseError("That file has no Python code. Choose your answer's .py file.")
+        self._back_up_draft(draft)
+        self._format = loaded_format
+        self.replace(text)
 
     def earlier_texts(self) -> Iterator[EarlierText]:
         """Yield the files to go back to: the first passes, and then the backups, each the latest first."""
@@ -185,6 +193,14 @@ class OpenAnswer:
                 target.chmod(mode)
         self._content = content
         self.text = with_newlines(text)
+
+    def _back_up_draft(self, draft: str | None) -> None:
+        if draft is None:
+            return
+        try:
+            self._back_up(self._format.encode(draft))
+        except ExerciseError:
+            self._back_up(draft.encode("utf-8", "replace"))
 
     def _back_up(self, content: bytes) -> None:
         """Write a backup, unless one has this content already."""

@@ -1,4 +1,4 @@
-"""The editor's routes: open, save, add `pay` and go back. Each takes JSON, and returns the file afterwards.
+"""The editor's routes: open, save, add `pay`, go back and load. Each takes JSON, and returns the file.
 
 Saving code is running it, and every user of this machine can reach a loopback port. So each request needs the
 board's key, which only the learner's own link has; see `running_boards.py`. The key travels in a header,
@@ -86,6 +86,15 @@ def go_back() -> Reply:
     with _one_at_a_time:
         answer = _answer()
         answer.go_back(_field("name") or "", _field("draft"))
+        return _reply(answer)
+
+
+@editor.post("/load")
+def load() -> Reply:
+    """Replace the file with `content`, which has a character for each byte, and back up the unsaved `draft`."""
+    with _one_at_a_time:
+        answer = _answer()
+        answer.load((_field("content") or "").encode("latin-1", "replace"), _field("draft"))
         return _reply(answer)
 
 

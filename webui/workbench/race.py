@@ -73,6 +73,8 @@ def _without_a_race(check: CheckResult | None) -> Caption:
             "dead",
             check.line,
         )
+    if check and check.verdict is Verdict.INCONCLUSIVE:
+        return Caption("There's no race to show.", "The check below says why.")
     return Caption("There's no race to show yet.", "The check has found something else first.")
 
 

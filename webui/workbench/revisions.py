@@ -5,10 +5,9 @@ import threading
 from collections.abc import Callable
 from concurrent.futures import CancelledError, Future
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any, Protocol, TypeVar
 
 from exercises.grader.checking import Checked, check_answer, code_of
-from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Verdict
@@ -27,10 +26,24 @@ _NO_TEXT = "Python can't read the file as text."
 UNREADABLE_FRAME = Frame(Caption("Your queue can't start.", _NO_TEXT, "dead"))
 
 
+class Starter(Protocol):
+    """Begins some work, and returns without waiting for it. `is_check` tells the checks from shorter work."""
+
+    def __call__(self, work: Callable[[], None], *, is_check: bool) -> None: ...  # noqa: D102
+
+
+def in_a_thread(work: Callable[[], None], *, is_check: bool) -> None:  # noqa: ARG001  a `Starter`
+    """Begin some work in a new thread."""
+    # No daemon, so that a board that stops leaves no process or folder of the answer behind.
+    threading.Thread(target=work, daemon=False).start()
+
+
 class Revision:
     """One version of the answer. With `in_cell`, lines are numbered as in a cell, whose first is the magic."""
 
-    def __init__(self, exercise: Exercise, file: AnswerFile, text: bytes, *, in_cell: bool) -> None:
+    def __init__(
+        self, exercise: Exercise, file: AnswerFile, text: bytes, *, in_cell: bool, start: Starter = in_a_thread
+    ) -> None:
         self.id = secrets.token_hex(8)
         self.content = (text, file.helpers(text))
         self.version = version_of(text)
@@ -42,9 +55,11 @@ class Revision:
         self.pay_line = line_of_pay(self.answer.source) if self.answer else 0
         self._runs: dict[str, Future[Any]] = {}  # of scenes and trials, each begun when a page first asks
         self._lock = threading.Lock()  # two tabs can ask for one scene
-        self._check = _in_background(
-            lambda: check_answer(exercise, file, text, shows_task=True, in_cell=in_cell, on_result=self._note)
+        self._start = start
+        check = partial(
+            check_answer, exercise, file, text, shows_task=True, in_cell=in_cell, on_result=self._note
         )
+        self._check = self._in_background(check, is_check=True)
 
     def checked(self) -> Checked | None:
         """Return the result of all checks; None while they run."""
@@ -54,7 +69,11 @@ class Revision:
         """Return the frames of a task's scene; None while they're being recorded."""
         if self.answer is None:
             return [UNREADABLE_FRAME]
-        return self._once(f"scene {task}", partial(self._record, self.answer, task))
+        if task in SCENES:
+            return self._once(f"scene {task}", partial(record, self._exercise, self.answer, task))
+        if checked := self.checked():  # it has found the race to show
+            return self._once("race", partial(record_race, self._exercise, self.answer, checked.result))
+        return None
 
     def pay_frames(self) -> list[Frame] | None:
         """Return the frames of "Pay once"; None while they're being recorded."""
@@ -79,7 +98,7 @@ class Revision:
         """Begin to compute something unless that has begun, and return its result if it's there."""
         with self._lock:
             if name not in self._runs:
-                self._runs[name] = _in_background(compute)
+                self._runs[name] = self._in_background(compute)
         future: Future[T] = self._runs[name]
         return _if_ready(future)
 
@@ -88,16 +107,27 @@ class Revision:
             raise CancelledError  # the check ends its process, and saves no progress
         self.verdicts[result.name] = result.verdict
 
-    def _record(self, answer: Answer, task: int) -> list[Frame]:
-        if task in SCENES:
-            return record(self._exercise, answer, task)
-        return record_race(self._exercise, answer, self._check.result().result)
+    def _in_background(self, compute: Callable[[], T], *, is_check: bool = False) -> Future[T]:
+        future: Future[T] = Future()
+
+        def run() -> None:
+            if self.is_outdated:  # work that had to wait for its turn
+                future.set_exception(CancelledError())
+                return
+            try:
+                future.set_result(compute())
+            except Exception as error:  # `_if_ready` raises it in a request's thread
+                future.set_exception(error)
+
+        self._start(run, is_check=is_check)
+        return future
 
 
 class Revisions:
     """A board's latest `Revision`, for each way to number the lines."""
 
-    def __init__(self) -> None:
+    def __init__(self, start: Starter = in_a_thread) -> None:
+        self._start = start
         self._latest: dict[bool, Revision] = {}
         self._lock = threading.Lock()
 
@@ -110,22 +140,8 @@ class Revisions:
                 if again or revision.content != content:
                     revision.is_outdated = True
             if in_cell not in self._latest or self._latest[in_cell].is_outdated:
-                self._latest[in_cell] = Revision(exercise, file, text, in_cell=in_cell)
+                self._latest[in_cell] = Revision(exercise, file, text, in_cell=in_cell, start=self._start)
             return self._latest[in_cell]
-
-
-def _in_background(compute: Callable[[], T]) -> Future[T]:
-    future: Future[T] = Future()
-
-    def run() -> None:
-        try:
-            future.set_result(compute())
-        except Exception as error:  # `_if_ready` raises it in a request's thread
-            future.set_exception(error)
-
-    # No daemon, so that a board that stops leaves no process or folder of the answer behind.
-    threading.Thread(target=run, daemon=False).start()
-    return future
 
 
 def _if_ready(future: Future[T]) -> T | None:

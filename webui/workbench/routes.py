@@ -18,6 +18,7 @@ from markupsafe import Markup, escape
 from exercises.course import OWN_QUEUE_ID, PATHS, PAY_ONCE, CoursePath, idea_for_task
 from exercises.grader import ExerciseError
 from exercises.grader.checking import Checked
+from exercises.grader.judging.answer_session import can_race
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
 from exercises.grader.judging.records import Verdict
@@ -58,6 +59,8 @@ FIRST_METHODS = {
 }
 """The method of `JobQueue` at which the editor opens, for each task."""
 FREE_PLAY = "play"
+PAGE_KINDS = {PAY_ONCE: "workbench last-step", FREE_PLAY: "front-page free-play"}
+"""The classes of the page's body, for the steps that aren't tasks."""
 TOKENS_TASK = 3
 """The last task that "Pay once" needs."""
 _ALL_BUTTONS = 99
@@ -82,7 +85,7 @@ def page() -> str:
         return render_template(
             "workbench/elsewhere.html", exercise=own_queue(), notebook=running_lesson(OWN_QUEUE_ID)
         )
-    return _render("workbench/page.html", None)
+    return render("workbench/page.html", None)
 
 
 @workbench.post("/build/moves")
@@ -95,12 +98,12 @@ def move() -> str:
         if move == "start":
             start_answer()
         if not answer_file().path.exists():
-            return _render("workbench/world.html", None, problem=request.form.get("problem", ""))
+            return render("workbench/world.html", None, problem=request.form.get("problem", ""))
         stub_problem = _add_stub() if move == "add-pay" else request.form.get("stub_problem", "")
         revision = current_revision(again=move in {"start", "check"})
-        return _render("workbench/world.html", revision, stub_problem=stub_problem)
+        return render("workbench/world.html", revision, stub_problem=stub_problem)
     except (ExerciseError, OSError) as problem:
-        return _render("workbench/world.html", None, problem=str(problem))
+        return render("workbench/world.html", None, problem=str(problem))
 
 
 def start_answer() -> None:
@@ -134,9 +137,10 @@ def current_revision(*, again: bool) -> Revision:
     return revisions.current(own_queue(), answer_file(), in_cell="bare" in request.args, again=again)
 
 
-def _render(template: str, revision: Revision | None, problem: str = "", stub_problem: str = "") -> str:
+def render(template: str, revision: Revision | None, problem: str = "", stub_problem: str = "") -> str:
+    """Render the page, or its form's content, for the request's step. Without a revision, nothing has run."""
     exercise = own_queue()
-    step = _step()
+    step = current_step()
     checked = revision.checked() if revision else None  # before the verdicts, which are complete by then
     verdicts = dict(revision.verdicts) if revision else {}
     open_tasks = {check.task for check in exercise.checks if verdicts.get(check.name) is not Verdict.PASS}
@@ -152,6 +156,7 @@ def _render(template: str, revision: Revision | None, problem: str = "", stub_pr
         template,
         exercise=exercise,
         step=step,
+        kind=PAGE_KINDS.get(step, "workbench"),
         main_output=revision.main_output() if revision else None,
         most_bytes=LARGEST_ANSWER_BYTES,
         file=answer_file(),
@@ -164,7 +169,8 @@ def _render(template: str, revision: Revision | None, problem: str = "", stub_pr
         checked=checked,
         verdicts=verdicts,
         open_tasks=open_tasks,
-        earned_tasks=_earned_tasks(progress),
+        is_inconclusive=_lacks_only_races(checked),
+        earned_tasks=earned_tasks(progress),
         has_paid_once=progress.of(exercise.id).has_paid_once,
         path_to_take=_path_to_take(progress),
         tick=TICK,
@@ -295,7 +301,7 @@ def _playback(frames: list[Frame], pressed: int | None) -> Playback:
     )
 
 
-def _step() -> str:
+def current_step() -> str:
     """Return the task's number or the step's name that the address has, or else the furthest one so far."""
     numbers = [str(task.number) for task in own_queue().tasks]
     if "task" not in request.args:
@@ -317,12 +323,20 @@ def _path_to_take(progress: Progress) -> CoursePath | None:
     return PATHS.get(ahead.then)
 
 
-def _earned_tasks(progress: Progress) -> set[int]:
+def earned_tasks(progress: Progress) -> set[int]:
     """Return the tasks that any version has passed since the last reset."""
     state = progress.of(own_queue().id)
     # An answer that an earlier release has checked has no first passes yet.
     in_last_check = {task.number for task in own_queue().tasks if state.passed or task.number < state.open_task}
     return in_last_check | set(answer_file().first_passes())
+
+
+def _lacks_only_races(checked: Checked | None) -> bool:
+    """Return whether this Python can't run races, and the answer has passed all checks that it could take."""
+    if checked is None or can_race() or checked.result.open_task != len(own_queue().tasks):
+        return False
+    undecided = {Verdict.PASS, Verdict.INCONCLUSIVE, Verdict.SKIPPED}
+    return all(check.verdict in undecided for check in checked.result.checks)
 
 
 def _method_to_write(checked: Checked | None) -> str:

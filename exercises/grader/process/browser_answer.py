@@ -51,6 +51,8 @@ class Page:
     Attributes:
         can_race: Whether the race finder can run here; see races/stacks.py.
         no_races: What a check says if it can't.
+        call_slowdown: How many seconds count as one in a call's limit.
+        slowdown_after_a_stop: What that becomes once a call is stopped. One endless loop can stop ten checks.
         between_commands: Lets the page go on during a check. It can use other answers meanwhile.
         on_answer_runs: Called several times a second while an answer is in charge, unless that hangs in C.
         on_answer_leaves: Called when no answer is in charge any longer.
@@ -60,6 +62,8 @@ class Page:
     no_races: str = (
         "This check needs threads, which Python in a browser doesn't have. To run it, install the kit."
     )
+    call_slowdown: float = CALL_SLOWDOWN
+    slowdown_after_a_stop: float = CALL_SLOWDOWN
     between_commands: Callable[[], None] = lambda: None
     on_answer_runs: Callable[[], None] = lambda: None
     on_answer_leaves: Callable[[], None] = lambda: None
@@ -119,11 +123,12 @@ class BrowserAnswer:
         with (
             redirect_stdout(self._output),
             redirect_stderr(self._output),
-            self._watchdog.limit(seconds * CALL_SLOWDOWN),
+            self._watchdog.limit(seconds * PAGE.call_slowdown),
         ):
             reply = self._answer.carry_out(_as_sent(command))
 
         if self._watchdog.frames:
+            PAGE.call_slowdown = PAGE.slowdown_after_a_stop
             self.used_seconds += seconds
             self.close()
             raise NoAnswer.within(seconds, self._watchdog.frames)

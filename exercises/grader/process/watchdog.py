@@ -31,7 +31,7 @@ _TOOL_IDS = range(6)  # all that `sys.monitoring` has
 
 
 class AwakeClock:
-    """A clock in seconds that can leave out the time in which a browser has frozen the tab, or the machine slept.
+    """A clock in seconds that can leave out the time in which the tab was frozen, or the machine slept.
 
     The watchdog reads it at each tick, so that time shows as a gap between two readings. But so does a slow
     call of C. Only a page that can end this Python should set `longest_gap`, the most that one gap counts for.

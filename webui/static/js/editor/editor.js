@@ -2,16 +2,14 @@
 //
 // It shows the draft if there is one, and else the file. Only the learner's own edits and presses change either.
 
-import { editorKeys } from "../key.js";
-import { request } from "../request.js";
 import { draftOf, isStored, keepDraft, keepSnapshot, settleDraft, snapshotOf } from "./drafts.js";
 
-const [FORBIDDEN, CONFLICT] = [403, 409];
+const [OK, FORBIDDEN, CONFLICT] = [200, 403, 409];
 const SAVED = "saved"; // the file's own name among the texts to go back to
-const KEPT = "Your text is kept in this browser.";
 const byId = (id) => document.getElementById(id);
 const [pane, world] = [byId("code"), byId("world")];
-const { path } = pane.dataset;
+const board = await import(new URL(pane.dataset.board, location)); // board.js, or a site's
+const path = board.scope + pane.dataset.path;
 const MOST_LENGTH = Number(pane.dataset.mostBytes);
 const TOO_LONG = `That wasn't inserted: an answer can't be larger than ${MOST_LENGTH / 1000} KB.`;
 
@@ -20,7 +18,7 @@ let view = null;
 let problem = ""; // why the latest request has failed
 let saves = 0; // that wait, or are on their way
 
-const hasKey = () => editorKeys().length > 0;
+const method = () => byId("playback").dataset.method; // at which this step's work begins
 
 class Refusal extends Error {
   constructor(message, status) {
@@ -31,22 +29,9 @@ class Refusal extends Error {
 
 /** Send a request to the board, and keep the file that it returns. */
 async function ask(action, fields = {}) {
-  const body = JSON.stringify({ path, ...fields });
-  for (const key of editorKeys()) {
-    const headers = { "Editor-Key": key, "Content-Type": "application/json" };
-    let response, reply;
-    try {
-      response = await request(pane.dataset[action], null, { method: "POST", headers, body });
-      reply = await response.json();
-    } catch {
-      throw new Refusal(`The board doesn't respond. ${KEPT} Start the board again, and open its new link.`);
-    }
-    if (response.status === FORBIDDEN) continue;
-    if (!response.ok) throw new Refusal(reply.problem, response.status);
-    file = reply;
-    return;
-  }
-  throw new Refusal(`The board was restarted. ${KEPT} To save it, open the new link from the board's terminal.`, FORBIDDEN);
+  const { status, reply } = await board.send(pane.dataset[action], { path, ...fields });
+  if (status !== OK) throw new Refusal(reply.problem, status);
+  file = reply;
 }
 
 /** Do one step at a time, so that each builds on the last one's version. */
@@ -112,17 +97,42 @@ function save({ replaces = false } = {}) {
   });
 }
 
+/** Put another text into the file and the editor. The board backs up the file and the draft. */
+async function replaceText(action, fields) {
+  const draft = draftOf(path);
+  const shown = draft?.base ?? shownVersion;
+  await ask(action, { ...fields, draft: draft?.text });
+  if (draftOf(path)?.text !== draft?.text) return; // the learner has typed meanwhile
+  keepDraft(path, null);
+  const isFromElsewhere = fields.name === SAVED && file.version !== shown;
+  view.show(file.text, { canUndo: !isFromElsewhere });
+}
+
 function goBack(name) {
   byId("versions").hidePopover();
+  inTurn(() => replaceText("goBack", { name }));
+}
+
+function load(chosen) {
+  saves += 1;
+  render();
   inTurn(async () => {
-    const draft = draftOf(path);
-    const shown = draft?.base ?? shownVersion;
-    await ask("goBack", { name, draft: draft?.text });
-    if (draftOf(path)?.text !== draft?.text) return; // the learner has typed meanwhile
-    keepDraft(path, null);
-    const isFromElsewhere = name === SAVED && file.version !== shown;
-    view.show(file.text, { canUndo: !isFromElsewhere });
+    try {
+      if (!/\.(py|txt)$/i.test(chosen.name)) throw new Error("Choose a .py file. A notebook offers one below its report.");
+      const bytes = new Uint8Array(await chosen.slice(0, MOST_LENGTH + 1).arrayBuffer());
+      await replaceText("load", { content: Array.from(bytes, (byte) => String.fromCharCode(byte)).join("") });
+      view.openAt(method());
+    } catch (error) {
+      throw new Error(`${chosen.name} wasn't loaded. ${error.message}`);
+    } finally {
+      saves -= 1;
+    }
   });
+}
+
+function download() {
+  const href = URL.createObjectURL(new Blob([view.text], { type: "text/x-python" }));
+  Object.assign(document.createElement("a"), { href, download: pane.dataset.path }).click();
 }
 
 /** Add the stub of `pay`, after saving the draft. If that can't be saved, the file stays as it is. */
@@ -159,7 +169,7 @@ async function render() {
   if (view && (draft || file)) view.show((draft ?? file).text);
   if (!draft && file) shownVersion = file.version;
 
-  const warning = isStored(path) ? "" : "This browser can't keep unsaved text. Press Run before you leave.";
+  const warning = board.warning() || (isStored(path) ? "" : board.UNSTORED_DRAFT);
   document.body.classList.toggle("editing", Boolean(view));
   document.body.classList.toggle("has-draft", Boolean(draft));
   byId("get-editor").hidden = Boolean(view || problem);
@@ -186,7 +196,8 @@ async function createView() {
   const options = { snapshot: snapshotOf(path), mostLength: MOST_LENGTH, onEdit, onTooLong };
   view = new CodeView(byId("editor"), (draftOf(path) ?? file).text, options);
   addEventListener("pagehide", () => keepSnapshot(path, view.snapshot));
-  view.openAt(pane.dataset.method);
+  view.openAt(method());
+  document.addEventListener("jobkit:step", () => view.openAt(method()));
 }
 
 function listVersions() {
@@ -205,7 +216,7 @@ function listVersions() {
 let seenRevision, marked;
 function follow() {
   const { revision, version } = byId("playback").dataset;
-  if (revision !== seenRevision && hasKey()) inTurn(open);
+  if (revision !== seenRevision && board.canEdit()) inTurn(open);
   seenRevision = revision;
   if (!view || draftOf(path) || version !== file?.version) return; // the lines are those of the checked text
 
@@ -240,6 +251,14 @@ function start() {
     save();
   });
   byId("run").onclick = () => save();
+  if (byId("file")) {
+    byId("download").onclick = download;
+    byId("choose-file").onclick = () => byId("file").click();
+    byId("file").onchange = ({ target }) => {
+      if (target.files.length) load(target.files[0]);
+      target.value = ""; // else the same file couldn't be chosen again
+    };
+  }
   byId("keep-mine").onclick = () => save({ replaces: true });
   byId("take-theirs").onclick = () => goBack(SAVED);
   byId("versions").onclick = ({ target }) => target.closest("button[value]") && goBack(target.closest("button").value);
@@ -253,19 +272,18 @@ function start() {
     const draft = draftOf(path);
     const hasOnlyTyped = draft && draft.base === file?.version && !problem;
     if (draft) render();
-    if (!hasOnlyTyped && (hasKey() || draft)) inTurn(open);
+    if (!hasOnlyTyped && (board.canEdit() || draft)) inTurn(open);
   };
   addEventListener("storage", catchUp);
   addEventListener("pageshow", ({ persisted }) => persisted && catchUp());
   document.addEventListener("resume", catchUp);
   addEventListener("beforeunload", (event) => isStored(path) || event.preventDefault());
 
-  if (hasKey() || draftOf(path)) {
+  if (board.canEdit() || draftOf(path)) {
     document.body.classList.add("editing"); // at once, or the layout would jump
     inTurn(open);
   } else render();
 }
 
-// Any page on this machine can frame the board, and could trick the learner into editing and pressing Run.
-if (window === top) start();
+if (window === top || board.canBeFramed) start();
 else byId("own-tab").hidden = false;

@@ -1,34 +1,15 @@
 // The site's service worker: it runs the kit's Flask application under Pyodide, and answers the pages' requests with it.
 // Unlike a page's own worker it outlives a click on a link, so Python starts once for all pages and tabs.
 
+import { loadKit } from "./kit.js";
 import { TOP, isPlayed } from "./played.js";
 
 const listeners = new Set();
 let started = null;
 
-/** Pyodide downloads its files itself, so the bytes are counted in `fetch`. */
-function countDownloads(size) {
-  const plain = fetch;
-  let bytes = 0;
-  self.fetch = async (...asked) => {
-    const answer = await plain(...asked);
-    const count = (chunk, stream) => {
-      bytes += chunk.length;
-      for (const port of listeners) port.postMessage({ share: Math.min(1, bytes / size) });
-      stream.enqueue(chunk);
-    };
-    if (!answer.ok) throw new Error(`${answer.url} answers ${answer.status}`);
-    return new Response(answer.body.pipeThrough(new TransformStream({ transform: count })), answer);
-  };
-  return () => (self.fetch = plain);
-}
-
-async function load(loadPython, bundle, size) {
-  const stopCounting = countDownloads(size);
+async function load(kit) {
   try {
-    const zip = fetch(TOP + bundle, { cache: "no-cache" }).then((answer) => answer.arrayBuffer());
-    const [python, files] = await Promise.all([loadPython(), zip]);
-    python.unpackArchive(files, "zip");
+    const python = await loadKit(kit, (share) => listeners.forEach((port) => port.postMessage({ share })));
     return python.runPython(`
 from pyodide.ffi import to_js
 from webui.site.bridge import answer
@@ -36,13 +17,11 @@ lambda top, method, url, headers, body: to_js(answer(top, method, url, dict(head
   } catch (error) {
     started = null; // so the visitor can try again
     throw error;
-  } finally {
-    stopCounting();
   }
 }
 
-export function serve(...parts) {
-  const start = () => (started ??= load(...parts));
+export function serve(kit) {
+  const start = () => (started ??= load(kit));
 
   async function respond(request) {
     if (!started && request.method === "GET" && request.mode === "navigate") {

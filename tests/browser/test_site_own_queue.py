@@ -1,0 +1,374 @@
+"""“Build your own queue” on a site of files, with Python in the browser."""
+
+import hashlib
+import json
+import re
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+from playwright.sync_api import expect
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.misconceptions import edited
+from tests.browser.conftest import ALL_LOOKS, check_access
+from tests.browser.test_site_with_python import STARTED, pytestmark, top, visitor  # noqa: F401
+from tests.exercises.own_queue_stages import SOLUTION, STARTER, after_task, with_a_deque
+from webui.cli import main
+
+FINISHED = after_task(8) + "\nMINE = True\n"
+KEYED_PAY = "\n\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
+EX18 = find("ex18")
+
+
+@pytest.fixture
+def tab(visitor):  # noqa: F811
+    visitor.set_viewport_size({"width": 1366, "height": 768})
+    return visitor
+
+
+@pytest.fixture
+def crashing_tab(new_context):
+    """Like `tab`, but its scripts can throw."""
+    context = new_context(viewport={"width": 1366, "height": 768})
+    context.set_default_timeout(STARTED["timeout"])
+    return context.new_page()
+
+
+@pytest.fixture
+def build(top):  # noqa: F811
+    return f"{top}/build.html"
+
+
+def shows(page, selector, text):
+    expect(page.locator(selector)).to_contain_text(text, **STARTED)
+
+
+def type_in(page, source):
+    page.locator("#editor .cm-content").click()
+    page.keyboard.press("ControlOrMeta+a")
+    page.keyboard.insert_text(source)
+
+
+def is_checked(page, source, encoding="utf-8"):
+    version = hashlib.sha256(source.encode(encoding)).hexdigest()
+    expect(page.locator("#playback")).to_have_attribute("data-version", version, **STARTED)
+
+
+def run(page, source):
+    type_in(page, source)
+    page.click("#run")
+    is_checked(page, source)
+
+
+def downloaded(page):
+    with page.expect_download() as download:
+        page.click("#download")
+    assert download.value.suggested_filename == "ex18_your_own_queue.py"
+    return download.value.path().read_text(encoding="utf-8")
+
+
+def load(page, content, name="mine.py"):
+    with page.expect_file_chooser() as chooser:
+        page.click("#choose-file")
+    chooser.value.set_files({"name": name, "mimeType": "text/plain", "buffer": content})
+
+
+def play_until(page, selector):
+    """Press each button that the picture offers, until something appears."""
+    while True:
+        page.locator(f"#press.nudge, {selector}").first.wait_for()
+        if page.locator(selector).count():
+            return
+        page.evaluate("document.querySelector('#press.nudge')?.click()")
+        page.wait_for_function("!document.querySelector('[aria-busy]')")
+
+
+def before_python(page, script):
+    """Run a script in each worker, before the site's own."""
+
+    def prepend(route):
+        route.fulfill(body=f"{script}\n{route.fetch().text()}", content_type="text/javascript")
+
+    page.context.route("**/js/site/kit.js", prepend)
+
+
+def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_points(tab, top, tmp_path):  # noqa: F811
+    tab.goto(f"{top}/index.html")
+    tab.get_by_role("link", name="Course", exact=True).click()
+    tab.locator("a.item[href*='01_life']").click()
+    tab.get_by_role("link", name="open task 1").click()
+    shows(tab, "#task-title", "Task 1")
+    shows(tab, "#verdict", "0 of 5 checks pass")
+    check_access(tab, ALL_LOOKS)
+    tab.set_viewport_size({"width": 1366, "height": 768})
+
+    run(tab, after_task(1))
+    tab.get_by_role("link", name="Next lesson").click()
+    tab.go_back()
+    shows(tab, "#task-title", "Task 1")
+    tab.go_forward()
+    tab.get_by_role("link", name="open task 2").click()
+    for task in range(2, 9):
+        shows(tab, "#task-title", f"Task {task}")
+        if task == 8:
+            play_until(tab, "#caption.dead")
+            shows(tab, "#race", "is interrupted")
+        run(tab, FINISHED if task == 8 else after_task(task))
+        shows(tab, "#verdict.ok", "✓")
+        tab.click(f"#step-{task + 1}" if task < 8 else "#next-step")
+
+    play_until(tab, "#caption.dead")
+    tab.click("#add-pay")
+    shows(tab, "#editor", "def pay")
+    run(tab, FINISHED + KEYED_PAY)
+    play_until(tab, ".won")
+    shows(tab, ".won", "each invoice is paid once")
+    expect(tab.locator("#still-open")).to_have_count(0)
+    tab.click("#go-on")
+    tab.get_by_role("button", name="Freeze").first.click()
+    expect(tab.get_by_role("button", name="Wake")).to_be_visible()
+
+    handed_in = tmp_path / "class" / "ada" / "ex18_your_own_queue.py"
+    handed_in.parent.mkdir(parents=True)
+    handed_in.write_text(downloaded(tab), encoding="utf-8")
+    graded = CliRunner().invoke(main, ["grade", str(tmp_path / "class"), "--out", str(tmp_path / "out")])
+    assert graded.exit_code == 0, graded.output
+    assert re.search(rf"ada,.*\b{EX18.points}\b", (tmp_path / "out" / "grades.csv").read_text("utf-8-sig"))
+    tab.goto(f"{top}/exercises/ex18.html")
+    shows(tab, "#score", f"{EX18.points} of {EX18.points} points")
+    tab.goto(f"{top}/course.html")
+    expect(tab.locator("a.item.done[href*='build.html']")).to_have_count(9)
+
+
+def test_before_python_has_loaded_the_page_has_the_task_the_text_and_the_ticks(tab, build):
+    tab.goto(build)
+    run(tab, after_task(2))
+    shows(tab, "#step-2", "✓")
+    tab.locator("#next-step").wait_for()
+
+    held = []
+    tab.context.route("**/own_queue.zip", lambda route: held.append(route))  # noqa: PLW0108
+    tab.goto(build)
+    shows(tab, "#task-title", "Task 3")
+    expect(tab.locator("#heading a.earlier")).to_have_count(2)
+    expect(tab.get_by_role("progressbar")).to_be_visible()
+    assert downloaded(tab) == after_task(2)
+    tab.click("#step-4")
+    shows(tab, "#task-title", "Task 4")
+    tab.go_back()
+    shows(tab, "#task-title", "Task 3")
+    type_in(tab, after_task(3))
+    tab.click("#run")
+
+    held.pop().abort()
+    shows(tab, "#loading", "Python didn't start")
+    shows(tab, "#code-problem", "Not saved")
+    tab.context.unroute("**/own_queue.zip")
+    tab.click("#run")
+    shows(tab, "#verdict", "Task 3 passes")
+
+
+def test_the_answer_and_its_versions_survive_a_reload_a_second_tab_and_a_loaded_file(tab, build):
+    tab.goto(build)
+    run(tab, after_task(1))
+    shows(tab, "#verdict", "Task 1 passes")
+    second = tab.context.new_page()
+    second.goto(build)
+    run(second, after_task(2))
+    is_checked(tab, after_task(2))
+    second.close()
+    unsaved = after_task(2) + "# Zoë's idea\n"
+    type_in(tab, unsaved)
+    tab.reload()
+    assert downloaded(tab) == unsaved
+
+    load(tab, b'{"cells": []}', "ex18.ipynb")
+    shows(tab, "#code-problem", "Choose a .py file")
+    load(tab, after_task(3).replace("\n", "\r\n").encode("utf-16"))
+    shows(tab, "#step-3", "✓")
+    assert downloaded(tab) == after_task(3)
+    for version, text in ("Backup 1", unsaved), ("Backup 2", after_task(2)), ("passed task 1", after_task(1)):
+        tab.click("#go-back")
+        tab.get_by_role("button", name=version).click()
+        is_checked(tab, text.replace("\n", "\r\n"), "utf-16")
+        assert downloaded(tab) == text
+
+
+@pytest.mark.parametrize(
+    "storage",
+    [
+        "Storage.prototype.setItem = () => { throw new DOMException('full', 'QuotaExceededError'); }",
+        "Object.defineProperty(window, 'localStorage', { get() { throw new DOMException('no'); } })",
+    ],
+    ids=["full", "forbidden"],
+)
+def test_without_storage_the_page_works_says_so_and_offers_the_download(tab, build, storage):
+    tab.context.add_init_script(storage)
+    tab.goto(build)
+    run(tab, after_task(1))
+    shows(tab, "#verdict", "Task 1 passes")
+    shows(tab, "#code-problem", "can't keep your code")
+    assert downloaded(tab) == after_task(1)
+
+
+def test_an_endless_call_is_stopped_and_the_page_lives_on(tab, build):
+    stub = 'raise NotImplementedError("ex18, task 1: submit")'
+    line = STARTER.partition(stub)[0].count("\n") + 1
+    tab.goto(build)
+    run(tab, edited(STARTER, [(stub, "while True: pass")], "the starter"))
+    shows(tab, "#caption", f"Line {line}")
+    shows(tab, "#checks", f"Line {line}")
+
+    run(tab, edited(STARTER, [(stub, "sum(__import__('itertools').count())")], "the starter"))
+    shows(tab, "#caption", "Your code didn't return, and Python had to start again")
+    run(tab, after_task(1))
+    shows(tab, "#verdict", "Task 1 passes")
+
+
+CRASH = "import pyodide_js; pyodide_js._api.fatal_error(__import__('js').Error.new('a crash'))"
+CRASHES_IN_A_RACE = FINISHED.replace(
+    "if lease_millis <= 0:",
+    f"if threading.current_thread().name != 'MainThread': {CRASH}\n        if lease_millis <= 0:",
+)
+
+
+@pytest.mark.parametrize(
+    ("script", "source", "why"),
+    [
+        ("delete WebAssembly.Suspending; delete WebAssembly.promising;", FINISHED, "lacks JSPI"),
+        ("delete WebAssembly.Suspending; delete WebAssembly.promising;", after_task(7), "lacks JSPI"),
+        ("", CRASHES_IN_A_RACE, "Python crashed"),
+    ],
+    ids=["a right lock without JSPI", "no lock without JSPI", "a crash"],
+)
+def test_without_races_task_8_is_inconclusive_and_the_last_screen_is_reached(
+    crashing_tab, build, script, source, why
+):
+    tab = crashing_tab
+    before_python(tab, script)
+    tab.goto(f"{build}?task=8")
+    run(tab, source + KEYED_PAY)
+    shows(tab, "#verdict", "Task 8 is inconclusive")
+    shows(tab, "#checks", why)
+    tab.click("#go-on")
+    play_until(tab, ".won")
+    shows(tab, "#still-open", "Task 8 is still open")
+    expect(tab.locator("#step-8")).not_to_contain_text("✓")
+
+
+def test_code_that_crashes_python_at_once_is_inconclusive_until_it_is_changed(crashing_tab, build):
+    tab = crashing_tab
+    tab.goto(build)
+    type_in(tab, f"{CRASH}\n{STARTER}")
+    tab.click("#run")
+    shows(tab, "#caption", "the check is inconclusive")
+    run(tab, after_task(1))
+    shows(tab, "#verdict", "Task 1 passes")
+
+
+# -- the browser's verdicts against the native ones ---------------------------------------------------------
+
+OWN_LOCKS = {
+    "Condition": "threading.Condition()",
+    "Semaphore": "Reentrant(threading.get_ident, threading.BoundedSemaphore)",
+    "spins": "Reentrant(threading.get_ident, Spinning)",
+    "by ident": "Reentrant(threading.get_ident)",
+    "by thread": "Reentrant(threading.current_thread)",
+    "by local": "CountsLocally()",
+}
+LOCK_CLASSES = """
+import time
+
+class Spinning:
+    def __init__(self):
+        self.lock = threading.Lock()
+    def acquire(self):
+        while not self.lock.acquire(blocking=False):
+            time.sleep(0.5)
+    def release(self):
+        self.lock.release()
+
+class Reentrant:
+    def __init__(self, who, kind=threading.Lock):
+        self.lock, self.who, self.owner, self.depth = kind(), who, None, 0
+    def __enter__(self):
+        if self.owner != self.who():
+            self.lock.acquire()
+            self.owner = self.who()
+        self.depth += 1
+    def __exit__(self, *_):
+        self.depth -= 1
+        if not self.depth:
+            self.owner = None
+            self.lock.release()
+
+class CountsLocally:
+    def __init__(self):
+        self.lock, self.mine = threading.Lock(), threading.local()
+    def __enter__(self):
+        self.mine.depth = getattr(self.mine, "depth", 0) + 1
+        if self.mine.depth == 1:
+            self.lock.acquire()
+    def __exit__(self, *_):
+        self.mine.depth -= 1
+        if not self.mine.depth:
+            self.lock.release()
+"""
+
+
+def wrong_locks():
+    races = {check.name for check in EX18.checks if check.task == 8}
+    for mistake in EX18.misconceptions:
+        for number, form in enumerate(mistake.forms):
+            if form.killed_by in races or "lock" in mistake.id.split("_"):
+                yield pytest.param(form.applied_to(SOLUTION), False, id=f"{mistake.id}-{number}")
+    source = edited(SOLUTION, [("threading.RLock()", "Reentrant(lambda: 1)")], "the solution") + LOCK_CLASSES
+    yield pytest.param(source, False, id="one owner for all threads")
+
+
+def right_locks():
+    yield pytest.param(SOLUTION, True, id="the solution")
+    yield pytest.param(with_a_deque(8), True, id="with a deque")
+    for path in EX18.alternatives():
+        yield pytest.param(path.read_text(encoding="utf-8"), True, id=path.stem)
+    for name, lock in OWN_LOCKS.items():
+        source = edited(SOLUTION, [("threading.RLock()", lock)], "the solution") + LOCK_CLASSES
+        yield pytest.param(source, True, id=name)
+
+
+START_PYTHON = """async (top) => {
+  const { loadPyodide } = await import(`${top}/lite/static/pyodide/pyodide.mjs`);
+  const { loadKit } = await import(`${top}/static/js/site/kit.js`);
+  const bundles = ["python.zip", "own_queue.zip"];
+  const python = await loadKit({ loadPython: loadPyodide, bundles, size: 1 }, () => {});
+  window.grade = python.runPython(`
+import json, os, sys
+from pathlib import Path
+sys.path.insert(0, os.getcwd())
+from exercises.grader.judging import runner
+from exercises.grader.process.browser_answer import PAGE
+from webui.workbench.routes import own_queue
+PAGE.can_race = True
+def grade(source):
+    result = runner.run(own_queue(), source.encode(), Path("/answer.py"), copies=False, seed=1)
+    return json.dumps({check.name: check.verdict for check in result.checks})
+grade`);
+}"""
+
+
+@pytest.fixture(scope="module")
+def grade_in_browser(browser, top):  # noqa: F811
+    with browser.new_context() as context:
+        page = context.new_page()
+        page.goto(f"{top}/get.html")
+        page.evaluate(START_PYTHON, top)
+        yield lambda source: json.loads(page.evaluate("(source) => grade.callPromising(source)", source))
+
+
+@pytest.mark.parametrize(("source", "is_right"), [*wrong_locks(), *right_locks()])
+def test_each_check_gives_a_lock_the_verdict_that_it_gives_natively(grade_in_browser, source, is_right):
+    native = runner.run(EX18, source.encode(), Path("/answer.py"), copies=False, seed=1)
+    assert native.passed is is_right
+    assert grade_in_browser(source) == {check.name: check.verdict for check in native.checks}

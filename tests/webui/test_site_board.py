@@ -1,0 +1,228 @@
+"""The board of a site, without a browser. tests/browser/test_site_own_queue.py has one."""
+
+import json
+import sys
+from dataclasses import fields
+from itertools import groupby
+from types import SimpleNamespace
+
+import pytest
+
+from exercises.grader.judging import answer_session
+from exercises.grader.process import browser_answer, watchdog
+from exercises.grader.process.browser_answer import PAGE, BrowserAnswer
+from tests.exercises.own_queue_stages import STARTER, after_task
+from tests.exercises.test_in_browser import pytestmark, timer_ticks  # noqa: F401
+from webui.site import bridge
+from webui.site.own_queue import Board
+
+TOP = "http://site.invalid/a/"
+ANSWER = "answers/ex18_your_own_queue.py"
+KEYED_PAY = "\n\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
+
+
+@pytest.fixture(autouse=True)
+def as_in_a_browser(monkeypatch):
+    monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
+    monkeypatch.setattr(answer_session, "IN_BROWSER", True)
+    monkeypatch.setattr(watchdog, "_ticks", timer_ticks)
+    stacks = SimpleNamespace(STAND_INS=[], wait_for=lambda _promise: None)  # real threads take their place
+    monkeypatch.setitem(sys.modules, "exercises.grader.races.stacks", stacks)
+    for field in fields(PAGE):  # a board changes these
+        monkeypatch.setattr(PAGE, field.name, getattr(PAGE, field.name))
+    monkeypatch.setattr(watchdog.awake_seconds, "longest_gap", watchdog.awake_seconds.longest_gap)
+    yield
+    BrowserAnswer.step_aside()
+    bridge.application.cache_clear()
+
+
+class Tab:
+    """Plays the page and its worker. `at_a_pause` can send requests during a check."""
+
+    def __init__(self, folder, source=None, *, has_jspi=False, trouble=""):
+        self.has_jspi = has_jspi
+        self.at_a_pause = lambda: None
+        self.course = {"path": "", "done": []}
+        self.stored = {"files": {ANSWER: {"content": source, "seconds": 1}} if source else {}}
+        self.requests = []
+        self.replies = []
+        self.signs = []
+        self.board = Board(TOP, self, folder, trouble)
+        self.has_news = True
+
+    def next_request(self):
+        if not self.requests:
+            return ""
+        request = self.requests.pop(0) | {"course": self.course}
+        if self.has_news:
+            request["files"] = self.stored["files"]
+        self.has_news = False
+        return json.dumps(request)
+
+    def reply(self, text):
+        reply = json.loads(text)
+        self.stored |= reply.get("changed", {})
+        self.replies.append(reply)
+
+    def pause(self):
+        self.at_a_pause()
+        return bool(self.requests)
+
+    def answer_runs(self):
+        self.signs.append("runs")
+
+    def answer_has_left(self):
+        self.signs.append("left")
+
+    def send_move(self, step, form="move=tick"):
+        url = f"{TOP}build/moves.html?task={step}"
+        self.requests.append({"url": url, "type": "application/x-www-form-urlencoded", "body": form})
+
+    def move(self, step, form="move=tick"):
+        self.send_move(step, form)
+        self.board.work()
+        return self.replies[-1]["body"]
+
+    def settled(self, step):
+        """Return the page once the check and the scene are there."""
+        return [self.move(step) for _ in range(3)][-1]
+
+    def edit(self, action, **fields):
+        url = f"{TOP}build/{action}.html"
+        self.requests.append({"url": url, "type": "application/json", "body": json.dumps(fields)})
+        self.board.work()
+        return self.replies[-1]["status"], json.loads(self.replies[-1]["body"])
+
+
+def test_a_saved_answer_is_checked_and_a_new_python_gets_its_versions_from_the_page(tmp_path):
+    tab = Tab(tmp_path / "first")
+    assert tab.edit("open")[1]["text"] == STARTER
+    tab.edit("save", text=after_task(1) + "# Zoë\n", replace="yes")
+    assert "Checking…" in tab.move(1)
+    assert "Task 1 passes" in tab.move(1)
+    assert (tab.stored["step"], tab.stored["ticks"]) == ("2", ["1"])
+    assert tab.stored["done"] == ["exercises/ex18#task-1"]
+    assert set(tab.stored["files"]) == {
+        ANSWER,
+        "answers/progress.json",
+        "answers/.versions/ex18_your_own_queue/task-1.py",
+    }
+    assert (tab.signs[0], tab.signs[-1]) == ("runs", "left")
+
+    later = Tab(tmp_path / "second")
+    later.stored["files"] = {name: file | {"seconds": 7} for name, file in tab.stored["files"].items()}
+    _, file = later.edit("open")
+    assert file["text"].endswith("# Zoë\n")
+    assert [(earlier["name"], earlier["seconds"]) for earlier in file["earlier"]] == [("task-1", 7)]
+    assert "changed" not in later.replies[-1]
+
+
+def test_a_save_is_refused_after_another_tab_has_saved(tmp_path):
+    tab = Tab(tmp_path, "mine = 1\n")
+    _, file = tab.edit("open")
+    tab.stored["files"] = tab.stored["files"] | {ANSWER: {"content": "theirs = 1\n", "seconds": 2}}
+    tab.has_news = True
+    assert tab.edit("save", text="mine = 2\n", base=file["version"])[0] == 409
+    assert tab.stored["files"][ANSWER]["content"] == "theirs = 1\n"
+
+
+def test_a_visitor_who_reads_the_lessons_is_led_to_the_next_one(tmp_path):
+    tab = Tab(tmp_path, after_task(1))
+    assert "Next task" in tab.settled(1)
+    tab.course["done"].append("lessons/01_life_of_a_job")
+    assert 'href="/a/lessons/0' in tab.move(1).partition('id="next-step"')[2].partition("Next lesson")[0]
+
+
+def test_the_page_shows_a_pass_and_plays_on_while_later_checks_run(tmp_path):
+    tab = Tab(tmp_path, after_task(3), has_jspi=True)
+    pauses = iter(range(10**9))
+
+    def now_and_then():
+        if next(pauses) % 40 == 0:
+            tab.send_move(1)
+            tab.send_move("play", "move=tick&scene=mine")
+
+    tab.at_a_pause = now_and_then
+    tab.move(1)
+    pages = [reply["body"] for reply in tab.replies]
+    assert any("Task 1 passes" in page and "Next task" not in page for page in pages)
+    assert "J1" in pages[-1]
+    assert "Task 3 passes" in tab.move(3)
+
+
+def test_without_jspi_task_8_stays_open_and_the_last_screen_says_so(tmp_path):
+    tab = Tab(tmp_path, after_task(7) + KEYED_PAY)
+    page = tab.settled(8)
+    assert "Task 8 is inconclusive" in page
+    assert "lacks JSPI" in page
+    assert "Last step: pay once</a>" in page
+
+    scene = tab.settled("pay").partition('name="scene" value="')[2].partition('"')[0]
+    page = tab.move("pay", f"scene={scene}&position=99999")
+    assert "each invoice is paid once" in page
+    assert "hasn't tested your lock" in page
+    assert tab.stored["ticks"] == [*"1234567", "pay"]
+    assert "exercises/ex18" not in tab.stored["done"]
+
+
+def test_without_jspi_an_earlier_task_that_is_open_is_not_inconclusive(tmp_path):
+    assert "task 2</a> has to pass" in Tab(tmp_path, after_task(1)).settled(8)
+
+
+def test_after_a_crash_the_races_wait_for_check_again(tmp_path):
+    tab = Tab(tmp_path, after_task(7), has_jspi=True, trouble="crash")
+    assert "Python crashed" in tab.settled(8)
+    tab.move(8, "move=check")
+    assert "exactly one gets it" in tab.move(8)
+
+
+@pytest.mark.parametrize(
+    ("trouble", "words"), [("hang", "didn&#39;t return"), ("crash without races", "inconclusive")]
+)
+@pytest.mark.parametrize("action", ["save", "load"])
+def test_code_that_has_ended_python_runs_again_only_after_run_or_a_change(tmp_path, trouble, words, action):
+    tab = Tab(tmp_path, STARTER, trouble=trouble)
+    assert words in tab.settled(1)
+    assert tab.signs == []
+    tab.edit(action, text=STARTER, replace="yes", content=STARTER + "\n")
+    assert "0 of 5 checks pass" in tab.settled(1)
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
+def test_a_loaded_file_replaces_the_answer_and_both_earlier_texts_are_kept(tmp_path, encoding):
+    tab = Tab(tmp_path, "saved = 1\n")
+    content = "# Zoë\r\nloaded = 1\r\n".encode(encoding).decode("latin-1")
+    _, file = tab.edit("load", content=content, draft="unsaved = 1\n")
+    assert file["text"] == "# Zoë\nloaded = 1\n"
+    contents = {file["content"] for file in tab.stored["files"].values()}
+    assert contents >= {content, "saved = 1\n", "unsaved = 1\n"}
+
+
+@pytest.mark.parametrize(
+    ("content", "status"),
+    [("", 422), (" \n", 422), ("PK\x03\x04\x14\x00\x00", 422), ("#" * 256_001, 413), ("#" * 256_000, 200)],
+    ids=["empty", "blank", "a zip file", "too large", "the largest"],
+)
+def test_a_file_that_is_no_answer_changes_nothing(tmp_path, content, status):
+    tab = Tab(tmp_path, "saved = 1\n")
+    assert tab.edit("load", content=content)[0] == status
+    assert tab.stored["files"][ANSWER]["content"] == (content if status == 200 else "saved = 1\n")
+
+
+def test_only_the_first_endless_call_of_a_check_gets_a_browsers_longer_limit(tmp_path, monkeypatch):
+    limits = []
+    limit = watchdog.Watchdog.limit
+
+    def shortened(dog, seconds):
+        limits.append(seconds)
+        return limit(dog, seconds / 20)
+
+    monkeypatch.setattr(watchdog.Watchdog, "limit", shortened)
+    tab = Tab(
+        tmp_path, STARTER.replace('raise NotImplementedError("ex18, task 1: submit")', "while True: pass")
+    )
+    for _version in range(2):
+        limits.clear()
+        tab.move(8)  # which has no scene
+        assert [seconds for seconds, _ in groupby(limits)] == [4, 1]
+        tab.edit("save", text=tab.stored["files"][ANSWER]["content"], replace="yes")
