@@ -2,7 +2,7 @@
 
 Each changes a syntax tree in place:
 
-    mend_heaps        heappop(self._ready)          ->  heappop(_mended_heap(self._ready))
+    mend_heaps        heappop(self._ready)          ->  heappop(MEND_HEAP(self._ready))
     LoopOverTheFront  if due and due[0] <= now:     ->  while due and due[0] <= now:
     insert_in_order   self._ready.append(job)       ->  insort(self._ready, job)
 
@@ -14,20 +14,19 @@ import ast
 import re
 from collections.abc import Iterator
 
-from exercises.grader.judging.syntax import FUNCTIONS, last_name, parse
+from exercises.grader.judging.syntax import FUNCTIONS, last_name, parse_expression
 
 INSERTING = {"insort", "insort_left", "insort_right", "heappush"}
 HEAP_FUNCTIONS = {"heappush", "heappop", "heapify", "heapreplace", "heappushpop"}
 TAKING = {"heappop", "pop", "popleft"}
 ABOUT_LEASES = re.compile(r"lease|expir", re.IGNORECASE)
-# This is added to the answer. It leaves a sound heap alone:
-# heapify could reorder equal entries, and so hide another mistake.
-MEND_HEAP = """
-def _mended_heap(heap):
-    if isinstance(heap, list) and any(heap[n] < heap[(n - 1) // 2] for n in range(1, len(heap))):
-        __import__("heapq").heapify(heap)
-    return heap
-"""
+# An expression, and no function at the file's end: an example in the answer can use a heap before that.
+# It leaves a sound heap alone: heapify could reorder equal entries, and so hide another mistake.
+MEND_HEAP = """lambda heap: (
+    (__import__("heapq").heapify(heap) or heap)
+    if isinstance(heap, list) and any(heap[n] < heap[(n - 1) // 2] for n in range(1, len(heap)))
+    else heap
+)"""
 
 
 def mend_heaps(tree: ast.Module) -> None:
@@ -50,11 +49,10 @@ def mend_heaps(tree: ast.Module) -> None:
                     method.value = _mended(heap)
             case ast.Subscript(value=heap, slice=ast.Constant(0)) if _without_keys(heap) in heaps:  # heap[0]
                 node.value = _mended(heap)
-    tree.body += parse(MEND_HEAP).body
 
 
 def _mended(heap: ast.expr) -> ast.expr:
-    return ast.Call(func=ast.Name("_mended_heap"), args=[heap], keywords=[])
+    return ast.Call(func=parse_expression(MEND_HEAP), args=[heap], keywords=[])
 
 
 def _without_keys(node: ast.expr) -> str:

@@ -42,8 +42,6 @@ def repaired_lines(source: str, repaired: str, passes: Callable[[str], bool]) ->
     twins = list(zip(statements(tuple(plain)), statements(own_lines), strict=True))
     found: dict[int, RepairedLine] = {}
     for change in changes:
-        if change.start == len(plain):  # a helper that the repair has appended
-            continue
         is_one_line = len(change.new) == change.end - change.start
         number = 1
         for unparsed, own in twins:
