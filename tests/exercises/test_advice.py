@@ -2,12 +2,18 @@
 
 from dataclasses import replace
 from pathlib import Path
+from textwrap import dedent
 
 import pytest
 
 from exercises import grader
 from exercises.grader.judging import runner
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.records import Diagnosis, How, RepairedLine, SourceLine, Verdict
 from exercises.grader.judging.repaired_lines import repaired_lines
+from exercises.grader.judging.repairs import LOCK_REPAIRS, REPAIRS, repaired
+from exercises.grader.reports import interview, report
+from exercises.grader.reports.explanation import way_on
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
 
 
@@ -28,6 +34,181 @@ def test_a_report_in_a_browser_sends_nobody_to_a_terminal(wrong_id, monkeypatch)
     monkeypatch.setattr(grader, "IN_BROWSER", True)
     assert "terminal" not in report_on(wrong_id)
     assert "Follow these calls through your code" in report_on(wrong_id)
+
+
+def with_check(result, **fields):
+    return replace(result, checks=(replace(result.checks[0], **fields),), diagnosis=None)
+
+
+@pytest.mark.parametrize(
+    ("fields", "advice"),
+    [
+        ({"got": "EOFError: EOF when reading a line"}, "Nobody can answer input()"),
+        ({"expected": "job id 'J1'", "got": "job id 'J0'"}, "The ids begin at J1"),
+        ({"got": "OperationalError: the connection is closed"}, "with connection.transaction():"),
+        ({"line": SourceLine(9, "submit", "return ValueError('no')")}, "To refuse a call, write raise."),
+        ({"verdict": Verdict.STOPPED, "how": How.NO_ANSWER}, "Look for a loop that never ends"),
+        ({"verdict": Verdict.STOPPED, "how": How.OUT_OF_MEMORY}, "keeps adding to a list"),
+    ],
+    ids=["input", "J0", "closed connection", "returned error", "endless loop", "memory"],
+)
+def test_a_failure_without_a_diagnosis_gets_advice_for_its_kind(wrong_id, fields, advice):
+    assert advice in report_on(with_check(wrong_id, **fields))
+
+
+@pytest.mark.parametrize(
+    ("fields", "advice"),
+    [
+        ({"schedule": "AB"}, "A debugger can't stop these threads."),
+        ({"hidden": True, "expected": ""}, "Try that rule on an example of your own"),
+        ({"how": How.STUB_LEFT}, "Once that line is gone"),
+    ],
+    ids=["race", "hidden check", "stub"],
+)
+def test_the_last_hint_offers_no_debugger_where_none_can_help(wrong_id, fields, advice):
+    (last_hint,) = way_on(with_check(wrong_id, **fields), EXERCISE)
+    assert last_hint.startswith(advice)
+
+
+def test_an_inconclusive_check_gets_no_advice_on_debugging(wrong_id):
+    assert way_on(with_check(wrong_id, verdict=Verdict.INCONCLUSIVE), EXERCISE) == []
+
+
+def test_a_report_shows_two_repaired_lines_and_the_numbers_of_the_others(wrong_id):
+    lines = [
+        RepairedLine(SourceLine(number, "", f"a{number} is b"), f"a{number} == b") for number in (1, 2, 3, 4)
+    ]
+    diagnosis = Diagnosis(
+        "compared_with_is",
+        "Is",
+        "Use ==.",
+        wrong_id.checks[0].name,
+        ("A hint.",),
+        exact=True,
+        repaired=tuple(lines),
+    )
+    text = report_on(replace(wrong_id, diagnosis=diagnosis))
+    assert "a2 == b" in text
+    assert "a3 is b" not in text
+    assert "Further lines of this kind: 3, 4." in text
+
+
+@pytest.mark.parametrize(
+    ("verdict", "first_line"),
+    [
+        (Verdict.PASS, "In this run the promise is kept."),
+        (Verdict.FAIL, "A job is leased once."),
+        (Verdict.STOPPED, "poll gave no answer."),
+    ],
+)
+def test_a_replay_begins_with_how_its_run_ended(wrong_id, verdict, first_line):
+    result = with_check(
+        wrong_id, verdict=verdict, promise="A job is leased once.", reason="poll gave no answer."
+    )
+    assert report.replayed(result)[0].text == first_line
+
+
+@pytest.mark.parametrize(
+    ("steps", "problem", "said"),
+    [
+        ({100: 50, 1000: 60, 10_000: 70}, "", "1.4 times the steps. It hardly grows"),
+        ({100: 50, 1000: 100, 10_000: 150}, "", "3.0 times the steps. A step is"),
+        ({100: 50, 1000: 300, 10_000: 1000}, "", "20.0 times the steps. It grows with the queue."),
+        ({100: 50}, "Your code raised KeyError", "10,000 jobs waiting not counted Your code raised KeyError"),
+    ],
+    ids=["flat", "between", "growing", "error"],
+)
+def test_the_interviewer_says_how_a_poll_grows_and_waits_before_each_answer(monkeypatch, steps, problem, said):
+    exercise = find("ex17")
+    monkeypatch.setattr(interview, "steps_per_poll", lambda *_: (steps, problem))
+    shown = []
+    for line in interview.lines(exercise, b"", Path("answer.py"), {}, wait=lambda: shown.append("ENTER")):
+        shown.append(line.text)  # noqa: PERF401 - `wait` appends between the lines
+    text = " ".join(" ".join(shown).split())
+    assert said in text
+    for question, model_answer in exercise.interview.follow_ups.items():
+        assert f"{question} ENTER {model_answer}" in text
+
+
+def result_of(code):
+    names = {}
+    exec(code, names)  # noqa: S102 - the test's own text
+    return names["result"]
+
+
+SORTED_LINE = """
+    import bisect
+    class Queue:
+        line = None
+        def submit(self, job):
+            {keeps_order}
+        def retry(self, job):
+            self.line.append(job)
+    queue = Queue()
+    queue.line = []
+    queue.submit(2)
+    queue.retry(1)
+    result = queue.line == [1, 2]
+"""
+BROKEN_HEAP = """
+    import heapq
+    heaps = dict(mail=[])
+    for job in 1, 3, 2:
+        heapq.heappush(heaps["mail"], job)
+    heaps["mail"].remove(1)
+    result = {top} == 2
+"""
+ONE_LOCK = """
+    import threading
+    lock = threading.Lock()
+    def locked(method):
+        def call(self):
+            with lock:
+                return method(self)
+        return call
+    class Queue:
+        {guarded}
+        def poll(self):
+            {poll}
+    result = Queue().poll()
+"""
+WITH_BLOCK = "def submit(self):\n            with lock: pass"
+DECORATED = "@locked\n        def submit(self): pass"
+MISTAKES = [
+    ("compared_and_not_assigned", "result = False\nresult == True"),
+    ("caret_for_a_power", "result = 1000 * 2 ^ 3 == 8000"),
+    ("statement_without_effect", "jobs = [1]\njobs.clear\nresult = not jobs"),
+    ("statement_without_effect", "result = False\ntry: ValueError('late')\nexcept ValueError: result = True"),
+    ("shared_by_the_class", "class Queue:\n    jobs = {}\nresult = Queue().jobs is not Queue().jobs"),
+    ("shared_default", "def add(jobs=[]):\n    jobs.append(1)\n    return jobs\nadd()\nresult = add() == [1]"),
+    (
+        "one_container_repeated",
+        "lines = dict.fromkeys('ab', [])\nlines['a'].append(1)\nresult = not lines['b']",
+    ),
+    ("one_container_repeated", "lines = [[]] * 2\nlines[0].append(1)\nresult = not lines[1]"),
+    ("broken_heap", BROKEN_HEAP.format(top='heapq.heappop(heaps["mail"])')),
+    ("broken_heap", BROKEN_HEAP.format(top='heaps["mail"][0]')),
+    ("broken_heap", BROKEN_HEAP.format(top='heaps["mail"].pop(0)')),
+    ("appended_out_of_order", SORTED_LINE.format(keeps_order="bisect.insort(self.line, job)")),
+    ("appended_out_of_order", SORTED_LINE.format(keeps_order="self.line.append(job); self.line.sort()")),
+    ("appended_out_of_order", SORTED_LINE.format(keeps_order="self.line = sorted([*self.line, job])")),
+    ("one_due_lease", "leases = [1, 2, 9]\nif leases[0] <= 5: leases.pop(0)\nresult = leases == [9]"),
+    ("one_entry_of_the_front", "due = [1, 2, 9]\nif due[0] <= 5: del due[0]\nresult = due == [9]"),
+    ("method_without_lock", ONE_LOCK.format(guarded=WITH_BLOCK, poll="return lock.locked()")),
+    ("method_without_lock", ONE_LOCK.format(guarded=DECORATED, poll="return lock.locked()")),
+    (
+        "new_lock_in_a_with",
+        ONE_LOCK.format(guarded=WITH_BLOCK, poll="with threading.Lock(): return lock.locked()"),
+    ),
+]
+
+
+@pytest.mark.parametrize(("mistake", "source"), MISTAKES, ids=[mistake for mistake, _ in MISTAKES])
+def test_only_the_repair_of_its_own_mistake_makes_a_program_right(mistake, source):
+    source = dedent(source)
+    assert not result_of(source)
+    candidates = repaired(source, [*REPAIRS, *LOCK_REPAIRS])
+    assert [name for name, code in candidates if result_of(code) is True] == [mistake]
 
 
 def test_a_repair_that_adds_lines_blames_only_the_lines_that_matter():

@@ -1,14 +1,17 @@
 """The loop as a learner walks through it, through the commands themselves."""
 
+import errno
 import json
 from functools import cache
 from pathlib import Path, PurePath
+from unittest.mock import Mock
 
 import click
 import pytest
 from click.testing import CliRunner, Result
 
 from exercises.grader.judging import catalogue, runner
+from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import Result as Found
 from exercises.grader.progress.progress_file import ExerciseProgress
@@ -251,6 +254,14 @@ def test_the_list_of_commands_shows_each_summary_in_full(command: click.Command)
     assert len(first) < 60
     assert f" {first}" in jobkit("--help").output
     assert "..." not in jobkit("--help").output.split("Commands:")[1]
+
+
+def test_a_reset_that_cannot_write_the_starter_keeps_the_answer(monkeypatch: pytest.MonkeyPatch) -> None:
+    jobkit("start", "ex03")
+    ANSWER.write_text("mine = 1\n")
+    monkeypatch.setattr(AnswerFile, "start", Mock(side_effect=OSError(errno.ENOSPC, "No space left")))
+    assert "No space left" in jobkit("reset", "ex03").output
+    assert ANSWER.read_text() == "mine = 1\n"
 
 
 def test_progress_of_another_version_keeps_its_scores() -> None:

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.catalogue import BadExerciseError, find, load
 from exercises.grader.judging.check import check
 from exercises.harness.driver import AnswerClass, Driver, Method
 from exercises.harness.scripts import FLOAT, steps_of, take
@@ -48,6 +48,26 @@ def test_a_new_exercise_is_sound_and_a_weakened_one_is_not(own, tmp_path):
     )
     said = jobkit("verify", "ex51", "--exercises", tmp_path / "weak")
     assert (said.exit_code, "counts_too_long survives ends_on_time" in said.output) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "said"),
+    [
+        ('happy_path = "happy_path"', 'happy_path = "sad"', "the happy path 'sad' is no check"),
+        ("prerequisites = []", 'prerequisites = []\nkind = "essay"', "its kind is 'essay'"),
+        ("prerequisites = []", 'prerequisites = []\nindependent = ["x"]', "'x' is listed as independent"),
+        ("prerequisites = []", 'prerequisites = []\nscenarios = {x = "zombie"}', "'x' has a scenario"),
+        ("points = 4", "points = 5", "task 1 promises 5 points, its checks give 4"),
+        ('needs = ["happy_path"]', 'needs = ["ends_on_time"]', "needs ends_on_time, no earlier check"),
+    ],
+    ids=["happy path", "kind", "independent", "scenario", "points", "needs"],
+)
+def test_a_contradiction_in_the_settings_is_named(own, tmp_path, old, new, said):
+    folder = shutil.copytree(own, tmp_path / "changed") / "ex51_rate_limit"
+    settings = folder / "exercise.toml"
+    settings.write_text(settings.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
+    with pytest.raises(BadExerciseError, match=said):
+        load(folder)
 
 
 def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypatch):

@@ -283,6 +283,22 @@ def test_going_back_keeps_the_file_and_the_draft_each_once(editor):
     assert editor.ask("go-back", name="../progress").status_code == 422
 
 
+def test_a_save_without_a_text_leaves_the_file(editor):
+    assert editor.ask("save", base=editor.open(b"mine\n")["version"]).status_code == 400
+    assert editor.file.read_bytes() == b"mine\n"
+
+
+def test_the_stub_of_pay_is_added_once_even_if_the_file_has_a_typo(editor):
+    editor.open(b"mine = (\n")
+    text = editor.ask("add-pay").json["text"]
+    assert text.startswith("mine = (\n\n\ndef pay(")
+    assert editor.ask("add-pay").json["text"] == editor.file.read_text(encoding="utf-8") == text
+
+
+def test_an_unknown_task_is_not_found(editor):
+    assert editor.client.get("/build?task=9").status_code == 404
+
+
 def test_a_deleted_file_can_go_back_to_its_first_pass(editor):
     editor.answer.keep_first_pass(1, b"passed\n")
     editor.ask("open", creates="yes")
