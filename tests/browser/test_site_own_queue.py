@@ -98,6 +98,7 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     tab.goto(f"{top}/index.html")
     tab.get_by_role("link", name="Course", exact=True).click()
     tab.locator("a.item[href*='01_life']").click()
+    tab.check("#whole")
     tab.get_by_role("link", name="open task 1").click()
     shows(tab, "#task-title", "Task 1")
     shows(tab, "#verdict", "0 of 5 checks pass")
@@ -109,6 +110,7 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     tab.go_back()
     shows(tab, "#task-title", "Task 1")
     tab.go_forward()
+    tab.check("#whole")
     tab.get_by_role("link", name="open task 2").click()
     for task in range(2, 9):
         shows(tab, "#task-title", f"Task {task}")
@@ -353,7 +355,8 @@ from webui.workbench.routes import own_queue
 PAGE.can_race = True
 def grade(source):
     result = runner.run(own_queue(), source.encode(), Path("/answer.py"), copies=False, seed=1)
-    return json.dumps({check.name: check.verdict for check in result.checks})
+    verdicts = {check.name: check.verdict for check in result.checks}
+    return json.dumps([verdicts, result.passed, result.diagnosis and result.diagnosis.misconception])
 grade`);
 }"""
 
@@ -370,5 +373,9 @@ def grade_in_browser(browser, top):  # noqa: F811
 @pytest.mark.parametrize(("source", "is_right"), [*wrong_locks(), *right_locks()])
 def test_each_check_gives_a_lock_the_verdict_that_it_gives_natively(grade_in_browser, source, is_right):
     native = runner.run(EX18, source.encode(), Path("/answer.py"), copies=False, seed=1)
-    assert native.passed is is_right
-    assert grade_in_browser(source) == {check.name: check.verdict for check in native.checks}
+    verdicts, has_passed, mistake = grade_in_browser(source)
+    assert has_passed is native.passed is is_right
+    assert mistake == (native.diagnosis and native.diagnosis.misconception)
+    # This gap needs two switches. Such schedules are sampled, and the sample depends on the Python's bytecode.
+    if mistake != "flag_for_a_lock":
+        assert verdicts == {check.name: check.verdict for check in native.checks}

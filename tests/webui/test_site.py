@@ -5,6 +5,7 @@ import re
 import shutil
 import sys
 import tempfile
+import zipfile
 from html.parser import HTMLParser
 from pathlib import Path
 from urllib.parse import unquote, urljoin, urlsplit
@@ -19,7 +20,7 @@ from jobqueue.simulation import SCENARIOS
 from webui.cli import main
 from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.reading.outputs import LessonFailedError, run_lesson
-from webui.site import build
+from webui.site import build, bundle
 from webui.site.addresses import ROOT
 from webui.site.bridge import answer
 from webui.site.files import SiteError, Writer
@@ -270,3 +271,28 @@ def test_the_whole_site_has_no_dead_link_and_nothing_of_this_machine(tmp_path):
     for name in SCENARIOS:
         story = json.loads(re.search(r'id="story">(.*?)</script>', texts[f"scenarios/{name}.html"])[1])
         assert len(story["steps"]) == story["of"], name
+
+
+def test_the_build_page_brings_every_step_and_nothing_of_the_machine_that_wrote_it(monkeypatch, tmp_path):
+    monkeypatch.setenv(LESSONS_VARIABLE, "http://127.0.0.1:1/lab/tree/")
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+    page = static_board(Site(has_lite=True), outputs={}).test_client().get("/build").text
+    beginning = json.loads(re.search(r'id="beginning">(.*?)</script>', page, re.DOTALL)[1])
+    assert list(beginning["pictures"]) == [*"12345678", "pay", "play"]
+    assert "Task 4: backoff" in beginning["pictures"]["4"]
+    assert "class JobQueue" in beginning["file"]["text"]
+    assert "kept only in this browser" in page
+    assert [
+        words for words in ("lab/tree", str(tmp_path), "jobkit build", "jobkit watch") if words in page
+    ] == []
+
+
+@pytest.mark.parametrize("can_build", [True, False])
+def test_only_a_site_with_the_build_page_packs_its_checks(monkeypatch, tmp_path, can_build):
+    monkeypatch.setattr(bundle, "_compile", lambda *_: None)  # needs Pyodide
+    monkeypatch.setattr(bundle, "_RUNTIME", ())
+    bundle.write_bundle(tmp_path, can_build=can_build)
+    names = [name for file in tmp_path.glob("*.zip") for name in zipfile.ZipFile(file).namelist()]
+    assert any("ex18_" in name for name in names) is can_build
+    assert ("exercises/ex18_your_own_queue/checks.py" in names) is can_build
+    assert (tmp_path / "own_queue.js").exists() is can_build
