@@ -9,11 +9,15 @@ import pytest
 from exercises import grader
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.records import Diagnosis, How, RepairedLine, SourceLine, Verdict
+from exercises.grader.judging.causes import cause_of
+from exercises.grader.judging.endings import Broken
+from exercises.grader.judging.race_failures import deadlock_failure
+from exercises.grader.judging.records import Diagnosis, How, RaceRow, RepairedLine, RowKind, SourceLine, Verdict
 from exercises.grader.judging.repaired_lines import repaired_lines
 from exercises.grader.judging.repairs import LOCK_REPAIRS, REPAIRS, repaired
 from exercises.grader.reports import interview, report
 from exercises.grader.reports.explanation import way_on
+from exercises.grader.reports.trace import folded
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
 
 
@@ -186,6 +190,9 @@ MISTAKES = [
         "lines = dict.fromkeys('ab', [])\nlines['a'].append(1)\nresult = not lines['b']",
     ),
     ("one_container_repeated", "lines = [[]] * 2\nlines[0].append(1)\nresult = not lines[1]"),
+    ("cut_to_seconds", "result = 1500 // 1000 * 1000 == 1500"),
+    ("cut_to_seconds", "result = int(1500 / 1000) * 1000 == 1500"),
+    ("trailing_comma", "result = 0,\nresult = result == 0"),
     ("broken_heap", BROKEN_HEAP.format(top='heapq.heappop(heaps["mail"])')),
     ("broken_heap", BROKEN_HEAP.format(top='heaps["mail"][0]')),
     ("broken_heap", BROKEN_HEAP.format(top='heaps["mail"].pop(0)')),
@@ -208,7 +215,70 @@ def test_only_the_repair_of_its_own_mistake_makes_a_program_right(mistake, sourc
     source = dedent(source)
     assert not result_of(source)
     candidates = repaired(source, [*REPAIRS, *LOCK_REPAIRS])
-    assert [name for name, code in candidates if result_of(code) is True] == [mistake]
+    assert {name for name, code in candidates if result_of(code) is True} == {mistake}
+
+
+NO_STATUS = "AttributeError: 'NoneType' object has no attribute 'status'"
+
+
+@pytest.mark.parametrize(
+    ("source", "got", "cause"),
+    [
+        ("def poll():\n  lease = 1", "None", "poll never returns a value, so it returns None."),
+        (
+            "def locked(method):\n  def call(): method()\n  return call\n@locked\ndef poll():\n  return 1",
+            "None",
+            "call, in the decorator of poll, never returns a value.",
+        ),
+        (
+            "def find(): pass\ndef poll():\n  return find().status",
+            NO_STATUS,
+            "find never returns a value, so poll",
+        ),
+        (
+            "def find(): return {}.get(1)\ndef poll():\n  return find().status",
+            NO_STATUS,
+            "poll stops with an error.",
+        ),
+        ("def poll():\n  lease.attempt = 1", "FrozenInstanceError", "poll changes a frozen record."),
+        ("def poll():\n  self.policy.max_attempts -= 1", "FrozenInstanceError", "poll assigns to the policy."),
+    ],
+    ids=["no return", "decorator", "helper", "another None", "frozen record", "policy"],
+)
+def test_an_obvious_cause_names_its_function(source, got, cause):
+    lines = source.splitlines()
+    last_line = SourceLine(len(lines), "poll", lines[-1].strip())
+    gave_none = got == "None"
+    broken = Broken("a lease", got, last_line, How.MISSING if gave_none else How.CRASHED, gave_none=gave_none)
+    assert cause in cause_of(broken, lines, solution=["def poll(): return 1"])
+
+
+def waiting(thread, holder, what="a lock"):
+    return {"thread": thread, "line": 12, "for": what, "holder": holder, "since": 30}
+
+
+@pytest.mark.parametrize(
+    ("waits", "how"),
+    [
+        ([waiting("A", "A")], How.OWN_LOCK),
+        ([waiting("A", "B"), waiting("B", "A")], How.DEADLOCK),
+        ([waiting("A", "B")], How.LEFT_HELD),
+        ([waiting("A", "", "a notify")], How.NEVER_WOKEN),
+    ],
+)
+def test_blocked_threads_are_told_apart_by_who_holds_the_lock(waits, how):
+    failure = deadlock_failure(waits)
+    assert failure.how == how
+    assert failure.got.count("waits in line 12") == len(waits)
+
+
+def test_a_folded_race_keeps_the_lines_beside_a_switch_and_those_before_the_failure(wrong_id):
+    kinds = {"polls": RowKind.CALL, "interrupted": RowKind.SWITCH, "gets J1": RowKind.RESULT}
+    steps = ("polls", "1", "2", "interrupted", "3", "4", "gets J1", "5", "6", "after the failure")
+    rows = tuple(RaceRow(kinds.get(step, RowKind.LINE), step) for step in steps)
+    check = folded(replace(wrong_id.checks[0], trace=steps, rows=rows, here=8))
+    assert check.trace == ("polls", "2", "interrupted", "3", "gets J1", "5", "6")
+    assert check.trace[check.here] == "6"
 
 
 def test_a_repair_that_adds_lines_blames_only_the_lines_that_matter():

@@ -113,6 +113,14 @@ def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
     assert "takes the oldest" in (tmp_path / "ex18_your_own_queue.ipynb").read_text()
 
 
+@pytest.mark.parametrize(
+    ("name", "missing"),
+    [("ex03", ""), ("ex06", "threads"), ("ex11", "a PostgreSQL server"), ("ex14", "threads")],
+)
+def test_a_site_knows_what_an_exercise_needs_that_a_browser_lacks(name, missing):
+    assert missing_feature(find(name)) == missing
+
+
 def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
     exercise = find("ex03")
     quoted = "generation: int = 0"  # in an equivalent change

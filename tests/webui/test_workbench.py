@@ -9,7 +9,7 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.records import Verdict
+from exercises.grader.judging.records import CheckResult, How, RaceRow, Result, RowKind, Verdict
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from tests.exercises.own_queue_stages import after_task, with_a_deque
@@ -135,6 +135,44 @@ def test_a_race_that_ends_in_an_error_is_not_called_a_second_hand_out():
     source = with_a_deque(7)
     frames = record_race(EXERCISE, Answer(source, FILE), runner.run(EXERCISE, source.encode(), FILE))
     assert ending_of(frames).startswith("dead: The race made your code raise an error. A: ValueError")
+
+
+RACE = (
+    RaceRow(RowKind.HEADING),
+    RaceRow(RowKind.CALL, "A polls", "A"),
+    *(RaceRow(RowKind.LINE, f"line {line}", "A", line) for line in (10, 11, 12, 13)),
+    RaceRow(RowKind.SWITCH, "A is interrupted", "A"),
+    RaceRow(RowKind.RESULT, "J1", "B"),
+)
+
+
+def race_frames(**fields):
+    """Return the last task's frames for a result whose only failed check has these fields."""
+    passed = CheckResult("first", 1, 1, "It runs.", Verdict.PASS)
+    failed = CheckResult("race", 8, 1, "One lease.", **{"verdict": Verdict.FAIL, "reason": "Why.", **fields})
+    return record_race(EXERCISE, Answer("", FILE), Result(EXERCISE.id, str(FILE), (passed, failed)))
+
+
+@pytest.mark.parametrize(
+    ("fields", "said"),
+    [
+        ({}, ": There's no race to show yet."),
+        ({"how": How.OWN_LOCK}, "dead: A call hangs, even with one thread."),
+        ({"schedule": "AB", "rows": RACE, "expected": "one lease"}, "dead: This run fails a check: One lease."),
+        ({"schedule": "AB", "rows": RACE, "expected": "no error"}, "dead: The race made your code raise"),
+        ({"schedule": "AB", "rows": RACE[:3], "expected": "no error"}, "dead: Your code raised an error."),
+        ({"schedule": "AB", "verdict": Verdict.INCONCLUSIVE}, "dead: The check couldn't judge this run. Why."),
+    ],
+    ids=["no race", "hang", "race", "error in a race", "error in turn", "inconclusive"],
+)
+def test_the_race_scene_ends_with_what_the_check_found(fields, said):
+    assert ending_of(race_frames(**fields)).startswith(said)
+
+
+def test_the_race_scene_shows_only_the_two_lines_before_a_switch():
+    rows = race_frames(schedule="AB", rows=RACE, expected="one lease")[-1].rows
+    assert [shown.row.words for shown in rows] == ["A polls", "line 12", "line 13", "A is interrupted", "J1"]
+    assert [shown.row.words for shown in rows if shown.is_after_gap] == ["line 12"]
 
 
 def test_a_worker_can_pay_until_the_learner_stops_the_bank():
