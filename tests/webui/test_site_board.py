@@ -2,8 +2,8 @@
 
 import json
 import sys
+from contextlib import contextmanager
 from dataclasses import fields
-from itertools import groupby
 from types import SimpleNamespace
 
 import pytest
@@ -213,9 +213,12 @@ def test_only_the_first_endless_call_of_a_check_gets_a_browsers_longer_limit(tmp
     limits = []
     limit = watchdog.Watchdog.limit
 
+    @contextmanager
     def shortened(dog, seconds):
-        limits.append(seconds)
-        return limit(dog, seconds / 20)
+        with limit(dog, seconds / 20):
+            yield
+        if dog.frames:
+            limits.append(seconds)
 
     monkeypatch.setattr(watchdog.Watchdog, "limit", shortened)
     tab = Tab(
@@ -223,6 +226,6 @@ def test_only_the_first_endless_call_of_a_check_gets_a_browsers_longer_limit(tmp
     )
     for _version in range(2):
         limits.clear()
-        tab.move(8)  # which has no scene
-        assert [seconds for seconds, _ in groupby(limits)] == [4, 1]
+        tab.move(1)
+        assert limits[:4] == [4, 4, 1, 1]  # the first is the scene's
         tab.edit("save", text=tab.stored["files"][ANSWER]["content"], replace="yes")

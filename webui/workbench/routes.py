@@ -332,11 +332,8 @@ def earned_tasks(progress: Progress) -> set[int]:
 
 
 def _lacks_only_races(checked: Checked | None) -> bool:
-    """Return whether this Python can't run races, and the answer has passed all checks that it could take."""
-    if checked is None or can_race() or checked.result.open_task != len(own_queue().tasks):
-        return False
-    undecided = {Verdict.PASS, Verdict.INCONCLUSIVE, Verdict.SKIPPED}
-    return all(check.verdict in undecided for check in checked.result.checks)
+    """Return whether this Python can't run races, and only the last task is open. All its checks are races."""
+    return checked is not None and not can_race() and checked.result.open_task == len(own_queue().tasks)
 
 
 def _method_to_write(checked: Checked | None) -> str:
