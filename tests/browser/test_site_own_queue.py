@@ -62,9 +62,9 @@ def run(page, source):
     is_checked(page, source)
 
 
-def downloaded(page):
+def downloaded(page, button="#download"):
     with page.expect_download() as download:
-        page.click("#download")
+        page.click(button)
     assert download.value.suggested_filename == "ex18_your_own_queue.py"
     return download.value.path().read_text(encoding="utf-8")
 
@@ -128,13 +128,14 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     play_until(tab, ".won")
     shows(tab, ".won", "each invoice is paid once")
     expect(tab.locator("#still-open")).to_have_count(0)
+    file = downloaded(tab, "#hand-in")
     tab.click("#go-on")
     tab.get_by_role("button", name="Freeze").first.click()
     expect(tab.get_by_role("button", name="Wake")).to_be_visible()
 
     handed_in = tmp_path / "class" / "ada" / "ex18_your_own_queue.py"
     handed_in.parent.mkdir(parents=True)
-    handed_in.write_text(downloaded(tab), encoding="utf-8")
+    handed_in.write_text(file, encoding="utf-8")
     graded = CliRunner().invoke(main, ["grade", str(tmp_path / "class"), "--out", str(tmp_path / "out")])
     assert graded.exit_code == 0, graded.output
     assert re.search(rf"ada,.*\b{EX18.points}\b", (tmp_path / "out" / "grades.csv").read_text("utf-8-sig"))

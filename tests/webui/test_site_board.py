@@ -145,7 +145,7 @@ def test_the_page_shows_a_pass_and_plays_on_while_later_checks_run(tmp_path):
     tab.at_a_pause = now_and_then
     tab.move(1)
     pages = [reply["body"] for reply in tab.replies]
-    assert any("Task 1 passes" in page and "Next task" not in page for page in pages)
+    assert any("Task 1 passes" in page and "Checking the later tasks" in page for page in pages)
     assert "J1" in pages[-1]
     assert "Task 3 passes" in tab.move(3)
 

@@ -14,7 +14,7 @@ from exercises.grader.judging.records import SourceLine
 from exercises.grader.judging.replies import problem_of, source_line
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.answer_process import Serve, Stopped
-from exercises.grader.wire import Record, unpack
+from exercises.grader.wire import Opaque, Record, unpack
 from exercises.playback.interfaces import INTERFACES
 from exercises.playback.payers import Fate
 from exercises.playback.remote_queue import RemoteQueue
@@ -247,7 +247,8 @@ def _field(method: str, record: object, name: str, kind: type[T]) -> T:
         raise _returned(method, _shown(record), f"That isn't a {wanted}: it has no {name}.")
     value = record.fields[name]
     if not isinstance(value, kind):
-        raise _returned(method, f"the {name} {_shown(value)}", f"Its type has to be {kind.__name__}.")
+        what = f"{_shown(value)} as {name}" if isinstance(value, Opaque) else f"the {name} {_shown(value)}"
+        raise _returned(method, what, f"Its type has to be {kind.__name__}.")
     if isinstance(value, int) and abs(value) > LARGEST_INTEGER:
         raise _returned(method, f"a huge {name}", "The picture can't draw that.")
     return value

@@ -53,7 +53,7 @@ GOALS = {
     "twice": Goal(
         "Remove your key, and pay twice",
         "Make a zombie. Then send no key in your pay: your presses play again.",
-        "With no key, the bank paid twice. Only a key prevents that, so keep one in your pay.",
+        "With no key, the bank paid twice. Only a key prevents that, so now put yours back.",
         task=3,
     ),
 }

@@ -240,6 +240,7 @@ function start() {
       pane.scrollIntoView({ block: "nearest" });
     }
     if (target.id === "run-example" && draftOf(path)) save();
+    if (target.id === "hand-in") download();
     if (target.id === "add-pay" && view) {
       event.preventDefault(); // the form would change the file beneath a draft
       addPay();
