@@ -1,5 +1,7 @@
 """Each kind of failure gets advice that fits it, and that works where the learner is."""
 
+import ast
+import re
 from dataclasses import replace
 from pathlib import Path
 from textwrap import dedent
@@ -8,6 +10,7 @@ import pytest
 
 from exercises import grader
 from exercises.grader.judging import runner
+from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.causes import cause_of
 from exercises.grader.judging.endings import Broken
@@ -15,6 +18,8 @@ from exercises.grader.judging.race_failures import deadlock_failure
 from exercises.grader.judging.records import Diagnosis, How, RaceRow, RepairedLine, RowKind, SourceLine, Verdict
 from exercises.grader.judging.repaired_lines import repaired_lines
 from exercises.grader.judging.repairs import LOCK_REPAIRS, REPAIRS, repaired
+from exercises.grader.judging.shown_lines import shown_line, statement_text
+from exercises.grader.judging.time_repairs import keep_millis_as_floats
 from exercises.grader.reports import interview, report
 from exercises.grader.reports.explanation import way_on
 from exercises.grader.reports.trace import folded
@@ -292,3 +297,38 @@ def test_a_repair_that_adds_lines_blames_only_the_lines_that_matter():
         return {"    jobs = jobs or []", "    return len(jobs)", "big = int('999') == 999"} <= set(lines)
 
     assert [found.line.number for found in repaired_lines(source, repaired, passes)] == [1, 4]
+
+
+def test_an_opening_ticks_only_the_earlier_tasks_and_repeats_only_rules_that_were_never_shown():
+    exercise = find("ex18")
+    opening = report.opening(exercise, AnswerFile.of(exercise, Path()), fresh=False, task=4, shown_before=2)
+    text = "\n".join(line.text for line in opening)
+    assert re.findall(r"\[x\] Task (\d)", text) == ["1", "2", "3"]
+    assert re.findall(r"Task (\d).*\s+Your code passes this task already", text) == ["3"]
+
+
+def test_the_interviews_follow_ups_are_numbered_from_1(monkeypatch):
+    monkeypatch.setattr(interview, "steps_per_poll", lambda *_: ({}, "Not measured."))
+    exercise = find("ex17")
+    text = "\n".join(line.text for line in interview.lines(exercise, b"", Path("answer.py"), {}))
+    numbers = [int(number) for number in re.findall(r"(?m)^ *(\d+)\. ", text)]
+    assert numbers == list(range(1, len(exercise.interview.follow_ups) + 1))
+
+
+@pytest.mark.parametrize("branch", ["if a:\n pass\nelse:", "try:\n pass\nexcept E:", "try:\n pass\nfinally:"])
+def test_a_statement_of_several_lines_is_shown_whole_in_any_branch(branch):
+    assert statement_text(f"{branch}\n x = f(\n 1)".splitlines(), 5) == "x = f(1)"
+
+
+def test_a_call_that_ends_at_its_functions_head_shows_the_last_statement():
+    assert shown_line(["def poll():", " 'Hand out a job.'", " job = 1", " print(job)"], 1) == 4
+
+
+@pytest.mark.parametrize(
+    ("source", "repaired_source"),
+    [("until = now // 1000 * 1000", "until = round(now / 1000 * 1000)"), ("until = 5 * 1000",) * 2],
+)
+def test_the_repair_of_whole_seconds_gives_whole_milliseconds_and_changes_nothing_else(source, repaired_source):
+    tree = ast.parse(source)
+    keep_millis_as_floats(tree)
+    assert ast.unparse(tree) == repaired_source

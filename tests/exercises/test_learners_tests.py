@@ -67,6 +67,12 @@ def test_one_good_test_catches_what_it_is_about_and_nothing_else() -> None:
     assert caught == {"by_id_and_running"}
 
 
+def test_a_stub_excuses_only_the_flaws_of_its_own_task() -> None:
+    result = graded(with_test('raise NotImplementedError("ex13, task 5: retries and dead letters")'))
+    assert {check.task for check in result.checks if check.verdict is Verdict.NOT_ATTEMPTED} == {5}
+    assert {check.verdict for check in result.checks if check.task == 3} == {Verdict.FAIL}
+
+
 def test_a_headline_does_not_read_as_if_a_test_had_caught_the_flaw() -> None:
     """The promise alone, "One of your tests fails on ...", says the opposite of what happened."""
     headline = report_text(graded(ZOMBIE), EXERCISE).splitlines()[2]

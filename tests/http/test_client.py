@@ -25,6 +25,7 @@ from jobqueue import (
 from jobqueue.client import QueueClient
 from jobqueue.worker import Worker
 from tests.http.api_calls import Api
+from webui import create_app
 from webui.server import listen, serving
 
 if TYPE_CHECKING:
@@ -208,6 +209,15 @@ def test_an_address_that_is_none_is_refused_at_once(url) -> None:
     """Before anything is asked."""
     with pytest.raises(ValueError, match="url"):
         QueueClient(url, "token")
+
+
+@pytest.mark.parametrize("ending", ["", "/"])
+def test_a_boards_address_can_have_a_prefix_and_end_in_a_slash(api: Api, ending) -> None:
+    api.submit()
+    app = create_app({"PREFIX": "/user/ada"}, api.app.extensions["service"])
+    with closing(listen("127.0.0.1", 0)) as sock, serving(app, sock):
+        client = QueueClient(f"http://127.0.0.1:{sock.getsockname()[1]}/user/ada{ending}", "worker")
+        assert client.poll("w", 1000).job_id == "J1"
 
 
 def test_a_worker_works_over_a_real_connection(api: Api) -> None:

@@ -208,6 +208,17 @@ def test_presses_outlive_a_typo_and_a_new_press_takes_over(player):
     assert (player.state.frame.now, player.state.presses) == (0, 0)
 
 
+def test_a_redriven_broken_job_is_fixed_and_no_longer_drawn_as_broken(player):
+    player.save(after_task(5))
+    player.do("submit broken", 12)
+    (job_id,) = player.state.frame.broken
+    assert player.state.frame.views[job_id].status == "DEAD"
+    player.do("redrive")
+    assert player.state.frame.broken == set()
+    player.do(6)
+    assert player.state.frame.views[job_id].status == "SUCCEEDED"
+
+
 def test_a_minute_takes_a_limited_number_of_presses(player, monkeypatch):
     monkeypatch.setattr(plays, "MOST_PRESSES", 2)
     player.save(after_task(3))

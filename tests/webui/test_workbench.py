@@ -92,6 +92,12 @@ def test_the_line_has_the_order_in_which_the_answer_hands_its_jobs_out(stage, li
         (1, "= JobStatus.SUCCEEDED", "== JobStatus.SUCCEEDED", "A has completed J1, but it hasn't succeeded."),
         (1, "now + lease_millis", "lease_millis", "Your poll returned the lease_until 5000. A polled at 200"),
         (1, "return job.id", "return", "Your submit returned None."),
+        (
+            1,
+            "job.attempts, job.run_at,",
+            "job.attempts, self.view,",
+            "Your view returned a value of type method as next_run_at.",
+        ),
         (4, "(job.attempts - 1)", "job.attempts", "J1 waited 2.0 s, 4.0 s."),
         (5, "job.attempts >= ", "job.attempts + 1 >= ", "J2 is DEAD after 2 attempts."),
     ],
@@ -340,6 +346,16 @@ def test_saving_an_imported_module_checks_the_answer_again(tmp_path):
         tab.file.with_name("rules.py").write_text(f"raise ValueError({version!r})")
         tab.wait_for(f"ValueError: {version}")
     assert "first version" not in tab.html
+
+
+def test_check_again_runs_an_unchanged_file_again(tmp_path):
+    tab = Tab(tmp_path)
+    reason = tmp_path / "reason.txt"
+    tab.save(f"raise ValueError(open({str(reason)!r}).read())")
+    for words_of_the_error in "first run", "second run":
+        reason.write_text(words_of_the_error)
+        tab.post("check")
+        tab.wait_for(f"ValueError: {words_of_the_error}")
 
 
 def test_a_pause_ends_with_the_scenes_button_a_restart_or_play(tmp_path):
