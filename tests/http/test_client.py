@@ -9,6 +9,7 @@ from contextlib import closing, contextmanager, suppress
 from typing import TYPE_CHECKING, Any
 
 import pytest
+from flask import request
 
 from jobqueue import (
     AdmissionError,
@@ -215,9 +216,12 @@ def test_an_address_that_is_none_is_refused_at_once(url) -> None:
 def test_a_boards_address_can_have_a_prefix_and_end_in_a_slash(api: Api, ending) -> None:
     api.submit()
     app = create_app({"PREFIX": "/user/ada"}, api.app.extensions["service"])
+    paths = set()  # the board forgives a double slash, but a proxy needn't
+    app.before_request(lambda: paths.add(request.environ["PATH_INFO"]))
     with closing(listen("127.0.0.1", 0)) as sock, serving(app, sock):
         client = QueueClient(f"http://127.0.0.1:{sock.getsockname()[1]}/user/ada{ending}", "worker")
         assert client.poll("w", 1000).job_id == "J1"
+    assert {"//" in path for path in paths} == {False}
 
 
 def test_a_worker_works_over_a_real_connection(api: Api) -> None:

@@ -355,7 +355,8 @@ def test_check_again_runs_an_unchanged_file_again(tmp_path):
     for words_of_the_error in "first run", "second run":
         reason.write_text(words_of_the_error)
         tab.post("check")
-        tab.wait_for(f"ValueError: {words_of_the_error}")
+        tab.wait_for("Your file can't be checked")
+        assert f"ValueError: {words_of_the_error}" in tab.html.partition('id="checks"')[2]
 
 
 def test_a_pause_ends_with_the_scenes_button_a_restart_or_play(tmp_path):
