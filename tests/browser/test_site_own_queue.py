@@ -216,6 +216,32 @@ def test_without_storage_the_page_works_says_so_and_offers_the_download(tab, bui
     assert downloaded(tab) == after_task(1)
 
 
+FILL_STORAGE = """() => {
+  for (let size = 2 ** 23, count = 0; size >= 1; ) {
+    try { localStorage.setItem(`filler ${count++}`, "x".repeat(size)); } catch { size /= 2; }
+  }
+}"""
+
+
+def test_storage_that_is_cleared_or_fills_up_under_the_open_page_loses_no_code(tab, build):
+    tab.on("dialog", lambda dialog: dialog.accept())  # the page warns before it's left
+    tab.goto(build)
+    run(tab, after_task(1))
+    tab.locator("#next-step").wait_for()
+    tab.evaluate("localStorage.clear()")
+    tab.wait_for_function("localStorage.length")
+    tab.reload()
+    assert downloaded(tab) == after_task(1)
+
+    shows(tab, "#verdict", "Task 1 passes")
+    type_in(tab, after_task(3))
+    tab.evaluate(FILL_STORAGE)
+    tab.click("#run")
+    shows(tab, "#code-state", "Not kept")
+    tab.reload()
+    assert downloaded(tab) == after_task(3)
+
+
 def test_an_endless_call_is_stopped_and_the_page_lives_on(tab, build):
     stub = 'raise NotImplementedError("ex18, task 1: submit")'
     line = STARTER.partition(stub)[0].count("\n") + 1

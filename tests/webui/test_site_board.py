@@ -101,6 +101,7 @@ def test_a_saved_answer_is_checked_and_a_new_python_gets_its_versions_from_the_p
     assert "Checking…" in tab.move(1)
     assert "Task 1 passes" in tab.move(1)
     assert (tab.stored["step"], tab.stored["ticks"]) == ("2", ["1"])
+    assert [earlier["name"] for earlier in tab.stored["opened"]["earlier"]] == ["task-1"]
     assert tab.stored["done"] == ["exercises/ex18#task-1"]
     assert set(tab.stored["files"]) == {
         ANSWER,

@@ -169,16 +169,20 @@ class Board:
 
         if "move=check" in request["body"].split("&"):  # "Check again"
             PAGE.can_race = self._worker.has_jspi
-        headers = {"Content-Type": request["type"], "Editor-Key": _KEY}
-        status, _, body = bridge.answer(self._top, "POST", request["url"], headers, request["body"].encode())
+        status, body = self._post(request["url"], request["type"], request["body"])
         if "/build/moves" in request["url"]:
             self._has_shown_revision = True
 
-        reply: dict[str, Any] = {"status": status, "body": body.decode(), "canRace": PAGE.can_race}
+        reply: dict[str, Any] = {"status": status, "body": body, "canRace": PAGE.can_race}
         if (files := self._read_files()) != self._files:
             self._files = files
             reply["changed"] = {"files": files, **self._standing()}
         return reply
+
+    def _post(self, url: str, content_type: str, body: str) -> tuple[int, str]:
+        headers = {"Content-Type": content_type, "Editor-Key": _KEY}
+        status, _, reply = bridge.answer(self._top, "POST", url, headers, body.encode())
+        return status, reply.decode()
 
     def _copy_in(self, files: dict[str, StoredFile]) -> None:
         """Make the changes that the page has seen. A check can have written other files meanwhile."""
@@ -223,4 +227,5 @@ class Board:
         done = [f"exercises/{OWN_QUEUE}#task-{tick}" for tick in ticks]
         if state.has_passed:
             done.append(f"exercises/{OWN_QUEUE}")
-        return {"step": step, "ticks": ticks, "done": done}
+        _, opened = self._post(f"{self._top}build/open.html", "application/json", "{}")
+        return {"opened": json.loads(opened), "step": step, "ticks": ticks, "done": done}

@@ -162,7 +162,8 @@ class RaceSearch:
 
     def _raise_if_in_doubt(self) -> None:
         if self._doubts:
-            raise Undecided(f"It cannot be decided: {self._doubts[0]}.")
+            doubt = self._doubts[0]
+            raise Undecided(f"It cannot be decided: {doubt}{'' if doubt.endswith('?') else '.'}")
 
 
 @contextmanager

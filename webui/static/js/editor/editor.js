@@ -74,7 +74,14 @@ const isInConflict = (draft) => Boolean(draft && file?.version) && draft.base !=
 /** The file has the draft's text, or its earlier one. */
 function noteSaved(keep = keepDraft) {
   const text = draftOf(path)?.text ?? file.text;
-  keep(path, text === file.text ? null : { text, base: file.version });
+  if (text === file.text) dropDraft(keep);
+  else keep(path, { text, base: file.version });
+}
+
+/** While the board can't keep the file, the stored draft stays for the next page: it can be the only copy. */
+function dropDraft(keep = keepDraft) {
+  if (!board.warning()) keep(path, null);
+  else if (draftOf(path)) settleDraft(path, null);
 }
 
 function save({ replaces = false } = {}) {
@@ -103,7 +110,7 @@ async function replaceText(action, fields) {
   const shown = draft?.base ?? shownVersion;
   await ask(action, { ...fields, draft: draft?.text });
   if (draftOf(path)?.text !== draft?.text) return; // the learner has typed meanwhile
-  keepDraft(path, null);
+  dropDraft();
   const isFromElsewhere = fields.name === SAVED && file.version !== shown;
   view.show(file.text, { canUndo: !isFromElsewhere });
 }
@@ -153,7 +160,8 @@ let shownVersion; // of the file, when the editor last showed it without a draft
 function onEdit(text, textBefore) {
   const draft = draftOf(path) ?? { base: shownVersion, earlier: textBefore };
   const isAsSaved = file?.version && text === file.text && !saves && !isBeingSaved(draft);
-  keepDraft(path, isAsSaved ? null : { ...draft, text });
+  if (isAsSaved) dropDraft();
+  else keepDraft(path, { ...draft, text });
   if (isAsSaved || problem === TOO_LONG) problem = "";
   render();
 }
@@ -181,7 +189,8 @@ async function render() {
 function stateOf(draft) {
   if (saves) return "Saving…";
   if (file && !file.version) return "The file is gone. Run writes this text to it.";
-  return draft ? "Not saved yet" : "Saved";
+  if (draft) return "Not saved yet";
+  return board.warning() ? "Not kept" : "Saved";
 }
 
 /** A screen reader would announce an unchanged text again at each key. */

@@ -2,7 +2,7 @@
 //
 // They are one record, so a change is stored whole or not at all:
 //   files   by name, as site/own_queue.py has them
-//   opened  the editor's last reply; with `step` and `ticks`, it's what the page shows before Python has started
+//   opened  the answer as the editor opens it; with `step` and `ticks`, it's what the page shows before Python has started
 
 import { TOP } from "./played.js";
 
@@ -30,25 +30,34 @@ export function read() {
   try {
     const text = localStorage.getItem(KEY);
     const stored = text === seen ? null : parsed(text);
-    if (stored?.version === VERSION && stored.files) record = stored;
+    if (stored?.version === VERSION && stored.files) record = { ...record, ...stored };
+    const wasCleared = text === null && seen !== null;
     seen = text;
+    if (wasCleared) write(); // this tab has the only copy, and shows it as saved
   } catch {
-    /* storage is forbidden, which `change` will find too */
+    /* storage is forbidden, which `write` will find too */
   }
   return record;
+}
+
+function write() {
+  const wasUnstored = isUnstored;
+  try {
+    const text = localStorage.getItem(KEY);
+    // Neither a newer site's record nor another tab's work must be overwritten.
+    isUnstored = parsed(text)?.version > VERSION || (text !== null && text !== seen);
+    if (!isUnstored) {
+      localStorage.setItem(KEY, JSON.stringify(record));
+      seen = JSON.stringify(record);
+    }
+  } catch {
+    isUnstored = true;
+  }
+  if (isUnstored !== wasUnstored) dispatchEvent(new StorageEvent("storage")); // for the editor's warning
 }
 
 /** Change some fields. Where they can't be stored, they last as long as this page. */
 export function change(fields) {
   record = { ...read(), ...fields };
-  try {
-    const text = localStorage.getItem(KEY);
-    // Neither a newer site's record nor another tab's work must be overwritten.
-    isUnstored = parsed(text)?.version > VERSION || (text !== null && text !== seen);
-    if (isUnstored) return;
-    localStorage.setItem(KEY, JSON.stringify(record));
-    seen = JSON.stringify(record);
-  } catch {
-    isUnstored = true;
-  }
+  write();
 }

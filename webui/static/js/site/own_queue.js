@@ -9,7 +9,6 @@ import * as visitor from "./visitor.js";
 
 const OK = 200;
 const NOTHING_TO_SWAP = 204;
-const JSON_TYPE = "application/json";
 const world = document.getElementById("world");
 const pane = document.getElementById("code");
 const { pictures, file: starter } = JSON.parse(document.getElementById("beginning").textContent);
@@ -38,18 +37,9 @@ async function post(worker, url, type, body) {
   const { done: newlyDone = [], ...changed } = reply.changed ?? {};
   copied = { worker, files: changed.files ?? sent };
   if (reply.changed && files.read().files !== sent) return null; // another tab was quicker
-  if (reply.changed) {
-    if (type === JSON_TYPE && reply.status === OK) changed.opened = JSON.parse(reply.body);
-    store(changed);
-  }
+  if (reply.changed) files.change(changed);
   if (newlyDone.some((name) => !done.includes(name))) visitor.note({ done: newlyDone });
   return reply;
-}
-
-function store(changed) {
-  const hadUnstored = files.hasUnstored();
-  files.change(changed);
-  if (files.hasUnstored() !== hadUnstored) dispatchEvent(new StorageEvent("storage")); // for the editor's warning
 }
 
 // -- the editor's board; see editor/board.js --------------------------------------------------------------
@@ -71,7 +61,7 @@ export async function send(address, fields) {
     const url = new URL(address, location).href;
     const body = JSON.stringify({ ...fields, path: undefined }); // it tells a board's work folders apart
     let reply = null;
-    while (!reply) reply = await inTurn(async () => post(await python.started(), url, JSON_TYPE, body));
+    while (!reply) reply = await inTurn(async () => post(await python.started(), url, "application/json", body));
     return { status: reply.status, reply: JSON.parse(reply.body) };
   } catch (error) {
     return { reply: { problem: error.message } };
@@ -97,8 +87,8 @@ world.addEventListener("htmx:config:request", ({ detail: { ctx } }) => {
 
 /** Return the step that an address of this page names, or else the learner's current one. */
 function stepOf({ search }) {
-  const step = new URLSearchParams(search).get("task");
-  return Object.hasOwn(pictures, step) ? step : files.read().step;
+  const steps = [new URLSearchParams(search).get("task"), files.read().step, "1"];
+  return steps.find((step) => Object.hasOwn(pictures, step));
 }
 
 /** Return a step's first picture, with the ticks so far. Until Python has checked this version, they're earlier ones. */
