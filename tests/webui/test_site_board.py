@@ -215,16 +215,19 @@ def test_only_the_first_endless_call_of_a_check_gets_a_browsers_longer_limit(tmp
     limit = watchdog.Watchdog.limit
 
     @contextmanager
-    def shortened(dog, seconds):
-        with limit(dog, seconds / 20):
+    def recorded(dog, seconds):
+        with limit(dog, seconds):
             yield
         if dog.frames:
             limits.append(seconds)
 
-    monkeypatch.setattr(watchdog.Watchdog, "limit", shortened)
-    tab = Tab(
-        tmp_path, STARTER.replace('raise NotImplementedError("ex18, task 1: submit")', "while True: pass")
-    )
+    monkeypatch.setattr(watchdog.Watchdog, "limit", recorded)
+    # Time passes only in the answer's loop.
+    monkeypatch.setattr(sys, "seconds_looped", watchdog.monotonic(), raising=False)
+    monkeypatch.setattr(watchdog, "monotonic", lambda: sys.seconds_looped)
+    monkeypatch.setattr(watchdog.awake_seconds, "_read_at", sys.seconds_looped)
+    loop = "while True: __import__('sys').seconds_looped += 1"
+    tab = Tab(tmp_path, STARTER.replace('raise NotImplementedError("ex18, task 1: submit")', loop))
     for _version in range(2):
         limits.clear()
         tab.move(1)
