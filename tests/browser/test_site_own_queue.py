@@ -228,18 +228,39 @@ def test_storage_that_is_cleared_or_fills_up_under_the_open_page_loses_no_code(t
     tab.goto(build)
     run(tab, after_task(1))
     tab.locator("#next-step").wait_for()
+    unsaved = after_task(1) + "# not run yet\n"
+    type_in(tab, unsaved)
     tab.evaluate("localStorage.clear()")
     tab.wait_for_function("localStorage.length")
     tab.reload()
-    assert downloaded(tab) == after_task(1)
+    assert downloaded(tab) == unsaved
+    is_checked(tab, after_task(1))
 
-    shows(tab, "#verdict", "Task 1 passes")
-    type_in(tab, after_task(3))
+    type_in(tab, after_task(2))
     tab.evaluate(FILL_STORAGE)
     tab.click("#run")
     shows(tab, "#code-state", "Not kept")
     tab.reload()
+    assert downloaded(tab) == after_task(2)
+
+    run(tab, after_task(3))
+    shows(tab, "#code-state", "Not kept")
+    tab.evaluate(
+        "Object.keys(localStorage).forEach((key) => /^filler/.test(key) && localStorage.removeItem(key))"
+    )
+    shows(tab, "#code-state", "Saved")
+    tab.reload()
     assert downloaded(tab) == after_task(3)
+    expect(tab.locator("#conflict")).to_be_hidden()
+
+
+def test_the_record_of_a_newer_site_is_named_and_stays_as_it_is(tab, build):
+    tab.goto(build.replace("build.html", "course.html"))
+    tab.evaluate("""localStorage.setItem("own queue /a/b/", '{"version": 2}')""")
+    tab.goto(build)
+    shows(tab, "#code-problem", "a newer version of this site")
+    run(tab, after_task(1))
+    assert tab.evaluate("localStorage['own queue /a/b/']") == '{"version": 2}'
 
 
 def test_an_endless_call_is_stopped_and_the_page_lives_on(tab, build):

@@ -171,7 +171,12 @@ function onTooLong() {
   queueMicrotask(render);
 }
 
+let hadWarning = false;
 async function render() {
+  // The file is kept again, so a stored draft that `dropDraft` has left is outdated.
+  if (hadWarning && !board.warning()) keepDraft(path, draftOf(path));
+  hadWarning = Boolean(board.warning());
+
   if (!view && (file || draftOf(path))) await createView();
   const draft = draftOf(path);
   if (view && (draft || file)) view.show((draft ?? file).text);
@@ -287,6 +292,7 @@ function start() {
   addEventListener("storage", catchUp);
   addEventListener("pageshow", ({ persisted }) => persisted && catchUp());
   document.addEventListener("resume", catchUp);
+  document.addEventListener("jobkit:cleared", () => view && file && view.text !== file.text && onEdit(view.text, file.text));
   addEventListener("beforeunload", (event) => isStored(path) || event.preventDefault());
 
   if (board.canEdit() || draftOf(path)) {

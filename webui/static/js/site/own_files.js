@@ -12,6 +12,7 @@ const KEY = `own queue ${new URL(TOP).pathname}`;
 let record = { version: VERSION, files: {}, opened: null, step: "1", ticks: [] };
 let seen = null; // what was in the storage when this tab last read or wrote it
 let isUnstored = false;
+let isFromNewerSite = false; // the stored record
 
 function parsed(text) {
   try {
@@ -24,8 +25,11 @@ function parsed(text) {
 /** Return whether this tab has changes that the browser hasn't stored. */
 export const hasUnstored = () => isUnstored;
 
+export const isOutdated = () => isFromNewerSite;
+
 /** Return the record. It's the same object until something changes. */
 export function read() {
+  if (isUnstored) write(); // there may be room by now
   if (isUnstored) return record;
   try {
     const text = localStorage.getItem(KEY);
@@ -33,7 +37,8 @@ export function read() {
     if (stored?.version === VERSION && stored.files) record = { ...record, ...stored };
     const wasCleared = text === null && seen !== null;
     seen = text;
-    if (wasCleared) write(); // this tab has the only copy, and shows it as saved
+    if (wasCleared || stored?.version > VERSION) write(); // this tab has the only copy, or has to warn
+    if (wasCleared) document.dispatchEvent(new Event("jobkit:cleared"));
   } catch {
     /* storage is forbidden, which `write` will find too */
   }
@@ -45,7 +50,8 @@ function write() {
   try {
     const text = localStorage.getItem(KEY);
     // Neither a newer site's record nor another tab's work must be overwritten.
-    isUnstored = parsed(text)?.version > VERSION || (text !== null && text !== seen);
+    isFromNewerSite = parsed(text)?.version > VERSION;
+    isUnstored = isFromNewerSite || (text !== null && text !== seen);
     if (!isUnstored) {
       localStorage.setItem(KEY, JSON.stringify(record));
       seen = JSON.stringify(record);

@@ -52,7 +52,10 @@ export const UNSTORED_DRAFT = "This browser can't keep your code: its storage is
 
 export const canEdit = () => true;
 
-export const warning = () => (files.hasUnstored() ? UNSTORED_DRAFT : "");
+export function warning() {
+  if (files.isOutdated()) return "Your code is kept for a newer version of this site. Reload the page to get that version.";
+  return files.hasUnstored() ? UNSTORED_DRAFT : "";
+}
 
 export async function send(address, fields) {
   if (address === pane.dataset.open && !python.isReady()) return { status: OK, reply: files.read().opened ?? starter };
