@@ -312,3 +312,30 @@ def test_a_first_picture_says_so_when_python_does_not_start(new_context, publish
     page.goto(f"{top}/lite/404.html")
     expect(page.get_by_role("link", name="the front page")).to_be_visible()
     check_access(page)
+
+
+@pytest.mark.pages("site/build.html")
+def test_without_its_python_the_build_page_says_so_and_still_has_its_tasks_and_editor(
+    new_context, lite_top, host
+):
+    site = Site(has_lite=True)
+    Writer(static_board(site, {}), site, host / "a" / "b" / "c").write("/build")
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/build.html?task=3")
+    expect(page.locator("#loading")).to_contain_text("Python didn't start")
+    expect(page.locator("#task-title")).to_contain_text("Task 3")
+    page.click("#step-pay")
+    expect(page.locator("#task-title")).to_have_text("Last step: pay once")
+    page.go_back()
+    expect(page.locator("#task-title")).to_contain_text("Task 3")
+
+    page.locator("#editor .cm-content").click()
+    page.keyboard.press("ControlOrMeta+a")
+    page.keyboard.insert_text("mine = 1")
+    page.click("#run")
+    expect(page.locator("#code-problem")).to_contain_text("Not saved. Python didn't start")
+    page.reload()
+    with page.expect_download() as download:
+        page.click("#download")
+    assert download.value.path().read_text() == "mine = 1"
+    check_access(page)
