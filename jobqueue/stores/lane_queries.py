@@ -60,7 +60,8 @@ OUTCOMES = """
     UNION ALL
     SELECT number, generation, outcome, NULL FROM past_attempts WHERE {is_listed}
 """
-HAS_READY = "SELECT 1 FROM jobs WHERE is_ready = 1 AND band = :band AND tenant = :tenant LIMIT 1"
+# It asks for the first in the lanes' order. For just any job, a planner may walk all ready jobs.
+HAS_READY = first_head("band = :band AND tenant = :tenant")
 
 
 class Lane(NamedTuple):
