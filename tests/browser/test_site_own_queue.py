@@ -424,6 +424,4 @@ def test_each_check_gives_a_lock_the_verdict_that_it_gives_natively(grade_in_bro
     verdicts, has_passed, mistake = grade_in_browser(source)
     assert has_passed is native.passed is is_right
     assert mistake == (native.diagnosis and native.diagnosis.misconception)
-    # This gap needs two switches. Such schedules are sampled, and the sample depends on the Python's bytecode.
-    if mistake != "flag_for_a_lock":
-        assert verdicts == {check.name: check.verdict for check in native.checks}
+    assert verdicts == {check.name: check.verdict for check in native.checks}

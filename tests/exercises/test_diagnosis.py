@@ -1,5 +1,6 @@
 """From failures to the idea behind them, also in real wrong answers; and the honesty to say nothing."""
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -138,6 +139,26 @@ def test_a_far_pattern_is_not_named() -> None:
     """One failure of four in common is no likeness."""
     wide = misconception("wide", form(a="x", b="x", c="x", d="x"))
     assert diagnose(results(a="x", b=PASS, c=PASS, d=PASS), [wide]) is None
+
+
+GAP = "one id twice, by a gap"
+FLAG = misconception("flag", form(a=GAP, b="x", c="x", d="x"))
+
+
+def test_a_gap_is_named_by_its_key_check_whichever_other_races_were_found() -> None:
+    found = diagnose(results(e="x", a=GAP, b="y", c=PASS, d=PASS), [FLAG, TWO])
+    assert (found.misconception, found.check, found.exact) == ("flag", "a", False)
+
+
+def test_a_gap_is_not_named_by_another_check_or_if_two_mistakes_have_it() -> None:
+    assert diagnose(results(a=PASS, b=GAP, c=PASS, d=PASS), [FLAG]) is None
+    twin = misconception("twin", form(a=GAP, b="z", c="z", d="z"))
+    assert diagnose(results(a=GAP, b=PASS, c=PASS, d=PASS), [FLAG, twin]) is None
+
+
+def test_a_gap_does_not_hide_the_failure_of_an_earlier_task() -> None:
+    earlier, *races = results(e="x", a=GAP, b=PASS, c=PASS, d=PASS)
+    assert diagnose([earlier, *(replace(race, task=2) for race in races)], [FLAG]) is None
 
 
 def test_the_trace_shown_is_of_a_check_that_failed() -> None:

@@ -50,6 +50,7 @@ class How(StrEnum):
 WITHOUT_END = (How.WAITS, How.OWN_LOCK, How.DEADLOCK, How.LEFT_HELD, How.NEVER_WOKEN)
 
 PAID_TWICE = "paid twice"  # a way to fail that does harm: it is reported before any other
+BY_A_GAP = ", by a gap"  # in the label of a race that needs several thread switches
 # A report shows the check whose verdict has the lowest number here.
 REPORTED_FIRST = {
     Verdict.GRADER_FAULT: 0,

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.race_checks import holds
-from exercises.grader.judging.records import How
+from exercises.grader.judging.records import BY_A_GAP, How
 from exercises.grader.races.play import AFTER, BEFORE
 from exercises.grader.races.race_test import Call, Got, Judge, Library, RaceTest, Seen, Take, Wrong
 from exercises.grader.wire import Record
@@ -166,7 +166,7 @@ def _circumstance(seen: Seen) -> str:
     """
     if any(got.field("last_error") == "lease expired" for got in seen.of(AFTER)):
         return ", after a sweep"
-    return ", by a gap" if len(seen.switches) > 1 else ""
+    return BY_A_GAP if len(seen.switches) > 1 else ""
 
 
 def describer(queue: AnswerClass) -> Callable[[Got], str]:
