@@ -167,17 +167,23 @@ def test_a_taken_port_gets_one_clear_line(command) -> None:
     assert len(result.output.splitlines()) == 1
 
 
+@pytest.fixture
+def without_nohup():
+    """If the tests run under nohup, a child would inherit that SIGHUP is ignored. It inherits no handler."""
+    before = signal.signal(signal.SIGHUP, lambda *_: None)
+    yield
+    signal.signal(signal.SIGHUP, before)
+
+
 @pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGINT for one process")
 @pytest.mark.parametrize("name", STOPS)
+@pytest.mark.usefixtures("without_nohup")
 def test_the_board_answers_and_stops_at_once(name, tmp_path: Path) -> None:
     """The printed address answers; Ctrl-C, kill and a closed terminal end the program with code 0."""
     sort = getattr(signal, name)
     command = [sys.executable, "-u", "-m", "webui.cli", "board", "--db", "memory:"]
     environment = os.environ | own_data(tmp_path)
-    heard = signal.signal(sort, signal.SIG_DFL)  # under nohup, the board would inherit that it's ignored
-    process = Child(command, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True)
-    signal.signal(sort, heard)
-    with process:
+    with Child(command, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True) as process:
         lines = said_at_start(process)
         url = lines[0].split()[-1]
         assert [line.split()[0] for line in lines[4:]] == ["producer", "worker", "operator"]
@@ -263,6 +269,7 @@ ON_LINUX = pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="waiting for
     "name", [STOPS[0], *(pytest.param(name, marks=pytest.mark.long) for name in STOPS[1:])]
 )
 @pytest.mark.slow
+@pytest.mark.usefixtures("without_nohup")
 def test_the_lab_leaves_nothing_behind(lab, name: str) -> None:
     """It ends with code 0, JupyterLab with it, and of its temporary folder nothing is left; the copies stay."""
     with urllib.request.urlopen(lab.address(), timeout=PATIENCE) as answer:
