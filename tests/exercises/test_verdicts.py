@@ -9,12 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from exercises.grader.judging.catalogue import Exercise, catalogue
+from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.check_loop import COMES_BACK
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import Written, read_verdicts
 from exercises.grader.judging.records import WITHOUT_END, CheckResult, Verdict
+from exercises.grader.process.answer_lines import place_of_error
 from exercises.grader.reports import report
+from exercises.grader.verify import verify_mistakes
 from exercises.grader.verify.grading_pool import graded
 from exercises.grader.verify.verdicts_file import as_text
 from tests.exercises.graded_answers import need_server_for
@@ -48,6 +50,31 @@ def test_a_mistake_in_each_exercise_does_what_is_written(exercise: Exercise) -> 
     assert (result.diagnosis.misconception, result.diagnosis.exact) == (wrong.id, True)
     assert report.head(result) == wrong.forms[0].written.report
     assert 0 < result.points < exercise.points
+
+
+@pytest.mark.parametrize(
+    ("short", "written", "found", "is_a_problem"),
+    [
+        ("ex01", "min() arg is an empty sequence", "min() iterable argument is empty", False),
+        ("ex01", "got ValueError: min()", "got IndexError: min()", True),
+        ("ex01", "best job None; got ValueError", "best job J1; got ValueError", True),
+        ("ex03", "StaleTokenError: J2:1 is not", "StaleTokenError: J2:2 is not", True),
+    ],
+)
+def test_only_the_message_of_a_builtin_error_may_differ(monkeypatch, short, written, found, is_a_problem):
+    exercise = find(short)
+    recorded = exercise.text("verdicts.toml")
+    assert written in recorded
+    monkeypatch.setattr(verify_mistakes, "found_verdicts", lambda *_, **__: recorded.replace(written, found))
+    assert bool(list(verify_mistakes.verdicts_problems(exercise))) is is_a_problem
+
+
+def test_an_error_in_a_comprehension_belongs_to_its_function_on_every_python():
+    answer = {}
+    exec(compile("def poll():\n  return [\n    {}[key] for key in 'a']", "answer.py", "exec"), answer)  # noqa: S102
+    with pytest.raises(KeyError) as raised:
+        answer["poll"]()
+    assert place_of_error(raised.value, "answer.py") == (3, "poll")
 
 
 PLAIN_CAUSES = (" stops with an error. ", " never returns a value")

@@ -9,6 +9,7 @@ from functools import lru_cache
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
+from exercises.grader.races.bytecode import COMPREHENSIONS
 from jobqueue import ManualClock
 
 MOST_LINES_BEFORE = 12
@@ -117,11 +118,14 @@ def place_of_error(error: BaseException, path: str) -> Place | None:
     if isinstance(error, SyntaxError) and error.filename == path:
         return (error.lineno or 1, "")
     place = None
+    function = ""
     traceback = error.__traceback__
     while traceback is not None:
         code = traceback.tb_frame.f_code
         if code.co_filename == path:
-            place = (traceback.tb_lineno, code.co_name)
+            if code.co_name not in COMPREHENSIONS:  # only Python 3.11 gives them a frame
+                function = code.co_name
+            place = (traceback.tb_lineno, function)
         traceback = traceback.tb_next
     return place
 

@@ -9,7 +9,9 @@ Each variant (`Form`) of each mistake is built into the solution, and graded lik
     Text        a source to grade; if it names some checks, only those run, and the others count as passed
 """
 
+import builtins
 import difflib
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
@@ -84,7 +86,7 @@ def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[st
         return  # an edit doesn't apply, which `mistake_problems` reports
     path = exercise.folder / VERDICTS_FILE
     written = path.read_text(encoding="utf-8") if path.is_file() else ""
-    if found == written:
+    if without_builtin_messages(found) == without_builtin_messages(written):
         return
     changes = difflib.unified_diff(
         written.splitlines(),
@@ -97,6 +99,18 @@ def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[st
     shown = list(islice(changes, MOST_DIFF_LINES))
     command = f"jobkit verify {exercise.as_argument} --write"
     yield "\n".join([f"{VERDICTS_FILE} says something else; if that is wanted: {command}", *shown])
+
+
+def without_builtin_messages(text: str) -> str:
+    """Cut each line after the name of a built-in error: its message differs between Pythons and systems.
+
+    >>> without_builtin_messages("got ValueError: min() arg is an empty sequence")
+    'got ValueError'
+    >>> without_builtin_messages("got StaleTokenError: J1:1 is stale")
+    'got StaleTokenError: J1:1 is stale'
+    """
+    names = "|".join(name for name in vars(builtins) if name.endswith("Error"))
+    return re.sub(rf"\b({names}): .*", r"\1", text)
 
 
 def found_verdicts(exercise: Exercise, *, quick: bool = False) -> str:
