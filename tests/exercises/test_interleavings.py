@@ -1,6 +1,5 @@
 """The search for schedules, tried on sample programs: it finds each wrong one, and passes each right one."""
 
-import dis
 import json
 import os
 import shutil
@@ -12,7 +11,6 @@ from types import CodeType
 
 import pytest
 
-from exercises.grader.races.bytecode import with_nested_code
 from exercises.grader.races.patched_locks import LOCKS
 from exercises.grader.races.patched_primitives import patched
 from exercises.grader.races.planner import Planner
@@ -199,29 +197,6 @@ def test_the_patched_primitives_are_gone_afterwards() -> None:
 def test_what_is_no_id_is_not_read_as_one(text: str) -> None:
     """An id has one form."""
     assert read_id(text) is None
-
-
-@pytest.mark.parametrize(
-    ("use", "is_shared"),
-    [
-        ("[job for job in jobs if job < now]", False),
-        ("{job: [now for _ in job] for job in jobs}", False),
-        ("lambda: now", True),
-        ("(job for job in jobs if job < now)", True),
-        ("[lambda: now for job in jobs]", True),
-        ("[now for job in jobs], lambda: now", True),
-    ],
-)
-def test_a_variable_has_switch_points_only_if_a_closure_can_take_it_away(use, is_shared):
-    """Python 3.11 alone has cells for comprehensions, and must not try other schedules for that."""
-    module = compile(f"def poll(jobs):\n    now = 1\n    return {use}", "answer.py", "exec")
-    points = Points([module])
-    found = set()
-    for code in with_nested_code(module):
-        for instruction in dis.get_instructions(code):
-            if instruction.argval == "now" and instruction.opname.endswith(("_DEREF", "STORE_FAST")):
-                found.add(points.of(code).is_switch_point[instruction.offset // 2])
-    assert found == {is_shared}
 
 
 SCRIPT = """

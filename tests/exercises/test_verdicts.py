@@ -5,6 +5,7 @@
 
 import tomllib
 from collections import Counter
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -12,8 +13,8 @@ import pytest
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.check_loop import COMES_BACK
 from exercises.grader.judging.diagnosis import diagnose
-from exercises.grader.judging.misconceptions import Written, read_verdicts
-from exercises.grader.judging.records import WITHOUT_END, CheckResult, Verdict
+from exercises.grader.judging.misconceptions import Form, Misconception, Written, read_verdicts
+from exercises.grader.judging.records import WITHOUT_END, CheckResult, Result, Verdict
 from exercises.grader.process.answer_lines import place_of_error
 from exercises.grader.reports import report
 from exercises.grader.verify import verify_mistakes
@@ -67,6 +68,58 @@ def test_only_the_message_of_a_builtin_error_may_differ(monkeypatch, short, writ
     assert written in recorded
     monkeypatch.setattr(verify_mistakes, "found_verdicts", lambda *_, **__: recorded.replace(written, found))
     assert bool(list(verify_mistakes.verdicts_problems(exercise))) is is_a_problem
+
+
+GAP = "one id twice, by a gap"
+RACE_LOST = {"verdict": Verdict.FAIL, "how": "broken off", "schedule": "AB-A1"}
+
+
+@pytest.mark.parametrize(
+    ("key_label", "changes", "is_a_problem"),
+    [
+        (GAP, {"lost_race": {"verdict": Verdict.PASS, "note": "tried 9 interleavings"}}, False),
+        (GAP, {"lost_race": RACE_LOST | {"how": "seen half done"}, "won_race": RACE_LOST}, False),
+        (GAP, {"lost_race": {"verdict": Verdict.SKIPPED}}, False),
+        (GAP, {"lost_race": {"verdict": Verdict.INCONCLUSIVE, "schedule": "AB"}}, True),
+        (GAP, {"lost_race": None}, True),
+        (GAP, {"key": RACE_LOST | {"how": "both accepted, by a gap"}}, True),
+        (GAP, {"script": {"verdict": Verdict.PASS}}, True),
+        (GAP, {"script": {"verdict": Verdict.FAIL, "how": "refused"}}, True),
+        ("one id twice", {"won_race": RACE_LOST}, True),
+    ],
+    ids=[
+        "missed",
+        "others",
+        "skipped",
+        "undecided",
+        "gone",
+        "key",
+        "script passes",
+        "script differs",
+        "no gap",
+    ],
+)
+def test_only_the_further_races_of_a_gap_may_differ(monkeypatch, tmp_path, key_label, changes, is_a_problem):
+    """Which of them a search finds depends on the bytecode. `--write` records what it has found."""
+    recorded = {"key": key_label, "lost_race": "broken off", "script": "accepted"}
+    outcomes = {
+        "key": RACE_LOST | {"how": key_label},
+        "lost_race": RACE_LOST,
+        "won_race": {"verdict": Verdict.PASS, "note": "tried 9 interleavings"},
+        "script": {"verdict": Verdict.FAIL, "how": "accepted"},
+    }
+    checks = [CheckResult(name, 1, 1, "", **fields) for name, fields in (outcomes | changes).items() if fields]
+    monkeypatch.setattr(verify_mistakes, "graded", lambda *_: [Result("ex06", "", tuple(checks))])
+    monkeypatch.setattr(report, "head", lambda _: "")
+
+    flag = Misconception("flag", "", "", (), (Form((), "key", Written(recorded)),))
+    exercise = replace(find("ex06"), folder=tmp_path, misconceptions=(flag,))
+    written = as_text(exercise.short, {"flag": [Written(recorded)]})
+    (tmp_path / "solution.py").touch()
+    (tmp_path / "verdicts.toml").write_text(written, encoding="utf-8")
+
+    assert bool(list(verify_mistakes.verdicts_problems(exercise))) is is_a_problem
+    assert verify_mistakes.found_verdicts(exercise) != written
 
 
 def test_an_error_in_a_comprehension_belongs_to_its_function_on_every_python():

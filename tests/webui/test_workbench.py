@@ -137,8 +137,15 @@ def test_two_polls_race_until_one_has_to_wait_for_the_lock(source, said, leases,
     assert len([row for row in rows if row.words.startswith("B waits")]) == waits
 
 
+def with_one_error_in_a_race():
+    """Return a queue without a lock. Pythons differ in which error they find first, and in their wording."""
+    source = with_a_deque(7).replace("for job in self.line", "for job in list(self.line)")
+    guard = "if job not in self.line: raise ValueError(f'{job} is not in deque')"
+    return source.replace("self.line.remove(job)\n", f"{guard}\n        self.line.remove(job)\n")
+
+
 def test_a_race_that_ends_in_an_error_is_not_called_a_second_hand_out():
-    source = with_a_deque(7)
+    source = with_one_error_in_a_race()
     frames = record_race(EXERCISE, Answer(source, FILE), runner.run(EXERCISE, source.encode(), FILE))
     assert ending_of(frames).startswith("dead: The race made your code raise an error. A: ValueError")
 
@@ -429,7 +436,7 @@ def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
         ),
         (3, changed(3, 'f"T{self.hand_outs}"', "worker_id"), r"(\d+) of 13 checks pass .* \1 passing"),
         (8, "def x(:", "Your queue can't start. Python cannot read the file"),
-        (8, with_a_deque(7), r"ValueError: Job\(id='J1', ...\) is not in deque"),
+        (8, with_one_error_in_a_race(), r"ValueError: Job\(id='J1', ...\) is not in deque"),
     ],
     ids=["J0", "no default", "endless loop", "main block", "backticks", "counts", "no race", "a long record"],
 )

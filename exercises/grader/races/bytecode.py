@@ -48,13 +48,10 @@ def find_reassigned(codes: Sequence[CodeType]) -> Reassigned:
 def with_nested_code(code: CodeType) -> Iterator[CodeType]:
     """Yield a code object, and the code of all functions and classes that are defined in it."""
     yield code
-    for nested in _directly_nested(code):
-        yield from with_nested_code(nested)
-
-
-def _directly_nested(code: CodeType) -> list[CodeType]:
     constants: Iterable[object] = code.co_consts
-    return [constant for constant in constants if isinstance(constant, CodeType)]
+    for constant in constants:
+        if isinstance(constant, CodeType):
+            yield from with_nested_code(constant)
 
 
 def code_defined_in(*modules: ModuleType) -> Iterator[CodeType]:
@@ -86,31 +83,3 @@ def comprehension_calls(code: CodeType) -> Iterator[dis.Instruction]:
             called = not_yet_called.pop()
             if called in COMPREHENSIONS:
                 yield instruction
-
-
-def comprehension_cells(code: CodeType, outer: Iterable[str] = ()) -> dict[int, set[str]]:
-    """Return the variables that are cells only because a comprehension uses them. Only Python 3.11 has any.
-
-    A *cell* holds a variable that nested code uses. A lambda or a generator can take it to another thread,
-    but a comprehension can't.
-
-    Args:
-        code: The result has an entry for this code and all nested code, by `id`.
-        outer: If `code` is a comprehension, the variables of this kind in the code around it.
-    """
-    names = {*code.co_cellvars, *outer} - _captured_names(code)
-    cells = {id(code): names}
-    for nested in _directly_nested(code):
-        cells |= comprehension_cells(nested, names if nested.co_name in COMPREHENSIONS else ())
-    return cells
-
-
-def _captured_names(code: CodeType) -> set[str]:
-    """Return the outer variables that the functions, lambdas, generators and classes in this code use."""
-    names: set[str] = set()
-    for nested in _directly_nested(code):
-        if nested.co_name in COMPREHENSIONS:
-            names |= _captured_names(nested)
-        else:
-            names.update(nested.co_freevars)
-    return names

@@ -19,7 +19,6 @@ from types import CodeType
 from exercises.grader.races.bytecode import (
     code_defined_in,
     comprehension_calls,
-    comprehension_cells,
     find_reassigned,
     with_nested_code,
 )
@@ -54,10 +53,8 @@ class Points:
 
     def __init__(self, outermost: Iterable[CodeType]) -> None:
         answers_code: list[CodeType] = []
-        self._comprehension_cells: dict[int, set[str]] = {}
         for code in outermost:
             answers_code += with_nested_code(code)
-            self._comprehension_cells |= comprehension_cells(code)
         self.paths = frozenset(code.co_filename for code in answers_code)
         self.reassigned = find_reassigned(answers_code)
         self._calls_sort = any("sort" in code.co_names for code in answers_code)
@@ -88,14 +85,10 @@ class Points:
             is_point[_index(instruction)] = is_shared
             follows_constant_attribute = instruction.opname == "LOAD_ATTR" and not is_shared
 
-        # Only Python 3.11 calls a comprehension as a function, and keeps its variables in cells. The search
-        # tries a sample of the switch points, so counting these would give other verdicts than later versions.
+        # Only Python 3.11 calls a comprehension as a function. The search tries a sample of the switch points,
+        # so counting those calls would give 3.11 other verdicts than later versions.
         for instruction in comprehension_calls(code):
             is_point[_index(instruction)] = False
-        local_cells = self._comprehension_cells.get(id(code), set())
-        for instruction in dis.get_instructions(code):
-            if instruction.opname.endswith("_DEREF") and instruction.argval in local_cells:
-                is_point[_index(instruction)] = False
 
         # A list looks empty to other threads while `sort` calls its key function. So allow a switch at the
         # start of any lambda. Index 0 is Python's own set-up instruction.

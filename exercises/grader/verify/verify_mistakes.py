@@ -12,7 +12,7 @@ Each variant (`Form`) of each mistake is built into the solution, and graded lik
 import builtins
 import difflib
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 from typing import NamedTuple
@@ -22,7 +22,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import FILE as VERDICTS_FILE
 from exercises.grader.judging.misconceptions import Form, Misconception, Written
-from exercises.grader.judging.records import Result, Verdict
+from exercises.grader.judging.records import BY_A_GAP, CheckResult, Result, Verdict
 from exercises.grader.reports import report
 from exercises.grader.verify.grading_pool import Text, graded
 from exercises.grader.verify.verdicts_file import as_text
@@ -81,7 +81,7 @@ def mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str
 def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a diff if verdicts.toml differs from the checks that the known mistakes really fail."""
     try:
-        found = found_verdicts(exercise, quick=quick)
+        found = found_verdicts(exercise, quick=quick, ignore_chance=True)
     except BadExerciseError:
         return  # an edit doesn't apply, which `mistake_problems` reports
     path = exercise.folder / VERDICTS_FILE
@@ -113,8 +113,11 @@ def without_builtin_messages(text: str) -> str:
     return re.sub(rf"\b({names}): .*", r"\1", text)
 
 
-def found_verdicts(exercise: Exercise, *, quick: bool = False) -> str:
-    """Grade every known mistake, and return the text that verdicts.toml should have."""
+def found_verdicts(exercise: Exercise, *, quick: bool = False, ignore_chance: bool = False) -> str:
+    """Grade every known mistake, and return the text that verdicts.toml should have.
+
+    With `ignore_chance`, a variant keeps its recorded failures if it differs from them only by chance.
+    """
     variants = _grade_variants(exercise, quick=quick)
     known = _as_observed(exercise.misconceptions, variants)
     verdicts: dict[str, list[Written]] = {}
@@ -122,8 +125,35 @@ def found_verdicts(exercise: Exercise, *, quick: bool = False) -> str:
         head = ""
         if variant.is_first_form:
             head = report.head(replace(variant.result, diagnosis=diagnose(variant.result.checks, known)))
-        verdicts.setdefault(variant.mistake.id, []).append(Written(variant.failures, head))
+        failures: Mapping[str, str] = variant.failures
+        if ignore_chance and _differs_only_by_chance(variant):
+            failures = variant.form.fails
+        verdicts.setdefault(variant.mistake.id, []).append(Written(failures, head))
     return as_text(exercise.short, verdicts)
+
+
+def _differs_only_by_chance(variant: _Graded) -> bool:
+    """Return whether a variant fails its key check by a gap, as recorded, and differs only in other races.
+
+    A *gap* is a race that needs several thread switches. Only a sample of such schedules is tried, and the
+    sample depends on a Python's bytecode.
+    """
+    recorded = variant.form.fails
+    found = variant.failures
+    differing = {name for name in (*recorded, *found) if recorded.get(name) != found.get(name)}
+    key_check = variant.form.killed_by
+    if key_check in differing or BY_A_GAP not in found.get(key_check, ""):
+        return False
+    return differing <= {check.name for check in variant.result.checks if _depends_on_schedules(check)}
+
+
+def _depends_on_schedules(check: CheckResult) -> bool:
+    """Return whether a check has searched for a race, or was skipped and so can be waiting for one that has."""
+    if check.verdict is Verdict.PASS:
+        return bool(check.note)  # it says how much was searched
+    if check.verdict is Verdict.FAIL:
+        return bool(check.schedule)
+    return check.verdict is Verdict.SKIPPED
 
 
 def _all_forms(exercise: Exercise) -> Iterator[tuple[Misconception, Form]]:
