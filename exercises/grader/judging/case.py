@@ -97,6 +97,7 @@ class Case:
         self._ask = ask
         self.source = lines_of(source)
         self.replay = replay
+        self.misfit = ""  # why a race test couldn't follow that schedule
         self._seed = seed
         self._trace: list[str] = []
         self._last_call_gave_none = False

@@ -80,12 +80,13 @@ class RaceSearch:
             self._begin({})
             reply = self._case.meet("find", schedule_id)
             if reply["kind"] == "lost":
-                self._case.retell(())
+                # The id can belong to a later race test of this check, so the check goes on.
                 shown_id = schedule_id[:LONGEST_SHOWN_ID]
                 location = str(reply["place"])[:LONGEST_SHOWN_ID]
-                raise Undecided(
+                self._case.misfit = (
                     f"The schedule {shown_id} does not fit this file: no thread comes to {location}."
                 )
+                return
             self._report(reply)
 
     def _begin(self, bounds: Mapping[str, int]) -> None:
