@@ -13,6 +13,7 @@ from click.testing import CliRunner
 
 from exercises.grader.classroom.grading.record import Record
 from exercises.grader.judging import runner
+from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.progress.progress_file import Progress
 from jobqueue import JobQueue, ManualClock, RetryPolicy
@@ -22,6 +23,7 @@ from tests.notebooks.test_first_lesson import learner as kernel  # noqa: F401 - 
 from webui import create_app
 from webui.cli import main
 from webui.live.service import serving_queue
+from webui.workbench.editing import OpenAnswer
 
 KEPT = Path(__file__).parent / "kept"
 RELEASES = sorted(path.name for path in KEPT.iterdir())
@@ -56,6 +58,7 @@ WITH_A_WORKER = {
     ("be4e273b", "00_start_here"): "Ready: report-J1.txt",
     ("5924fe5d", "00_start_here"): "Ready: report-J1.txt",
     ("3a5244e2", "00_start_here"): "Ready: report-J1.txt",
+    ("10c8dc71", "00_start_here"): "Ready: report-J1.txt",
 }
 
 
@@ -232,3 +235,26 @@ def test_a_grade_record_opens_whole(release):
     assert (record.points, record.possible) == (saved["points"], saved["possible"])
     (grade,), (then,) = record.as_json()["grades"], saved["grades"]
     assert [check["name"] for check in grade["checks"]] == [check["name"] for check in then["checks"]]
+
+
+@pytest.mark.parametrize("release", releases_with("answers.json"))
+def test_an_answer_opens_with_all_its_versions(release, tmp_path):
+    """The learner has passed four tasks, and gone back to the third."""
+    files = json.loads(read(release, "answers.json"))
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text, encoding="utf-8")
+    file = AnswerFile.of(find("ex18"), tmp_path)
+    answer = OpenAnswer(find("ex18"), file)
+
+    assert answer.text == files["answers/ex18_your_own_queue.py"]
+    assert file.previous_task() == 3
+    assert [text.name for text in answer.earlier_texts()] == [
+        "task-4",
+        "task-3",
+        "task-2",
+        "task-1",
+        "backup-1",
+    ]
+    answer.go_back("task-2", None)
+    assert answer.text == files["answers/.versions/ex18_your_own_queue/task-2.py"]

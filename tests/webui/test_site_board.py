@@ -13,6 +13,7 @@ from exercises.grader.process import browser_answer, watchdog
 from exercises.grader.process.browser_answer import PAGE, BrowserAnswer
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.exercises.test_in_browser import pytestmark, timer_ticks  # noqa: F401
+from tests.released.sources import KEPT
 from webui.site import bridge
 from webui.site.own_queue import Board
 
@@ -116,6 +117,19 @@ def test_a_saved_answer_is_checked_and_a_new_python_gets_its_versions_from_the_p
     assert file["text"].endswith("# Zoë\n")
     assert [(earlier["name"], earlier["seconds"]) for earlier in file["earlier"]] == [("task-1", 7)]
     assert "changed" not in later.replies[-1]
+
+
+@pytest.mark.parametrize("kept", sorted(KEPT.glob("*/site_answers.json")), ids=lambda path: path.parent.name)
+def test_a_record_that_a_release_stored_in_the_browser_opens_whole(tmp_path, kept):
+    record = json.loads(kept.read_text(encoding="utf-8"))
+    tab = Tab(tmp_path)
+    tab.stored = dict(record)
+
+    _, file = tab.edit("open")
+    assert file["text"] == record["opened"]["text"]
+    assert [earlier["name"] for earlier in file["earlier"]] == ["task-2", "task-1", "backup-1"]
+    assert "Task 2 passes" in tab.settled(2)
+    assert set(tab.stored["files"]) >= set(record["files"])
 
 
 def test_a_save_is_refused_after_another_tab_has_saved(tmp_path):
