@@ -55,6 +55,15 @@ const scrollsByItself = cm.EditorView.scrollHandler.of((view, range, { y }) => {
   return true;
 });
 
+// Dictation or a text expander can send a line break as text. Left to Chromium, a lone one arrives twice.
+const insertsLineBreaks = cm.EditorView.domEventHandlers({
+  beforeinput({ inputType, data, cancelable }, view) {
+    if (inputType !== "insertText" || !cancelable || !data?.includes("\n")) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: "input", scrollIntoView: true });
+    return true;
+  },
+});
+
 const usualIndent = cm.indentUnit.compute(["doc"], ({ doc }) => (/^\t/m.test(doc.toString()) ? "\t" : "    "));
 
 const parseAll = (view) => cm.forceParsing(view, view.state.doc.length, PARSE_MILLIS);
@@ -83,7 +92,7 @@ export class CodeView {
       return fits;
     });
     const extensions = [
-      [cm.pythonLanguage, usualIndent, cm.indentOnInput(), cm.bracketMatching(), refusesTooLong],
+      [cm.pythonLanguage, usualIndent, cm.indentOnInput(), cm.bracketMatching(), refusesTooLong, insertsLineBreaks],
       [cm.lineNumbers(), cm.highlightActiveLineGutter(), cm.codeFolding(), cm.foldGutter(), undoHistory.of(historyFor(text, snapshot))],
       [cm.EditorView.lineWrapping, hangingIndents, marks, cm.syntaxHighlighting(colours), theme, scrollsByItself],
       cm.keymap.of([{ key: "Mod-Enter", run: () => true }, parsesBeforeEnter, cm.indentWithTab]), // the page runs on Mod-Enter
