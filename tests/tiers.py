@@ -14,6 +14,7 @@ SLOW = {
     "exercises/": (
         "test_advice.py",
         "test_commands.py",
+        "test_first_slips.py::test_a_report_",
         "test_grading_pass.py",
         "test_in_browser.py::test_a_site_",
         "test_learners_tests.py::test_a_bad_test_is_named_and_the_others_still_count[not plain]",

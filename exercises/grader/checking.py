@@ -173,6 +173,7 @@ def check_answer(
     """
     before = Progress.read(answer.path.parent.parent)
     code = code_of(answer, text, in_cell=in_cell)
+    answer.restrict_copies()
     versions = _Versions(exercise, answer, text)
     begun = max(_task_worked_on(before, exercise, text), answer.previous_task())
     seed = secrets.randbelow(runner.LARGEST_SEED)
@@ -210,7 +211,6 @@ def check_answer(
     if result.setback_in:  # the learner stays on their task
         state.open_task = result.setback_in
         state.verdict = Verdict.FAIL  # even for a method that has gone missing
-        state.misconception = None  # its hints are about the earlier task
     if only_changes_count and is_unchanged:
         progress.last = last  # `note_result` has set it to this exercise
     checked = Checked(

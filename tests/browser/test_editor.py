@@ -122,10 +122,33 @@ def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, a
     listed = tab.locator(".changed li", has_text="at + max(")
     expect(listed).to_be_in_viewport(ratio=1)
     expect(tab.locator(".cm-line.run", has_text="ready = ")).to_be_in_viewport()
-    expect(tab.locator(".cm-line.dead, .hint")).to_have_count(0)
+    expect(tab.locator(".cm-line.dead")).to_have_count(0)
+    expect(tab.locator(".hint summary")).to_have_text("Hint for task 4")
     listed.get_by_role("button").click()
     expect(tab.locator(".cm-line.run", has_text="at + max(")).to_be_in_viewport()
     check_access(tab, ALL_LOOKS)
+
+
+@pytest.mark.parametrize("text", ["\n        a = 1\n        b = 2", "\n"], ids=["lines", "a line break"])
+@pytest.mark.parametrize("sender", ["dictation", "an input method", "an extension"])
+def test_text_that_is_inserted_without_the_clipboard_changes_nothing_else(tab, board, answer, sender, text):
+    head = "    def poll(self):"
+    filler = "".join(f"    # line {number}\n" for number in range(200))
+    source = f"class JobQueue:\n{filler}{head}\n        pass\n{filler}"
+    answer.write_text(source)
+    tab.goto(with_key(f"{board}build?task=2"))
+    tab.locator(".cm-line", has_text=head.strip()).click()
+    tab.keyboard.press("End")
+
+    if sender == "an input method":
+        composing = {"text": "ab", "selectionStart": 2, "selectionEnd": 2}
+        tab.context.new_cdp_session(tab).send("Input.imeSetComposition", composing)
+    if sender == "an extension":
+        tab.evaluate("text => document.execCommand('insertText', false, text)", text)
+    else:
+        tab.keyboard.insert_text(text)
+    run(tab)
+    assert answer.read_text() == source.replace(head, head + text)
 
 
 def test_one_screen_holds_each_tasks_rules_the_editor_the_picture_and_the_verdict(tab, board, answer):

@@ -15,7 +15,16 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.causes import cause_of
 from exercises.grader.judging.endings import Broken
 from exercises.grader.judging.race_failures import deadlock_failure
-from exercises.grader.judging.records import Diagnosis, How, RaceRow, RepairedLine, RowKind, SourceLine, Verdict
+from exercises.grader.judging.records import (
+    TOO_BUSY,
+    Diagnosis,
+    How,
+    RaceRow,
+    RepairedLine,
+    RowKind,
+    SourceLine,
+    Verdict,
+)
 from exercises.grader.judging.repaired_lines import repaired_lines
 from exercises.grader.judging.repairs import LOCK_REPAIRS, REPAIRS, repaired
 from exercises.grader.judging.shown_lines import shown_line, statement_text
@@ -332,3 +341,33 @@ def test_the_repair_of_whole_seconds_gives_whole_milliseconds_and_changes_nothin
     tree = ast.parse(source)
     keep_millis_as_floats(tree)
     assert ast.unparse(tree) == repaired_source
+
+
+@pytest.mark.parametrize(
+    ("ending", "can_be_a_sleep"),
+    [
+        ({"verdict": Verdict.INCONCLUSIVE, "how": How.OUT_OF_TIME}, True),
+        ({"verdict": Verdict.STOPPED, "how": How.NO_ANSWER}, True),
+        ({"verdict": Verdict.INCONCLUSIVE, "how": "", "reason": f"{TOO_BUSY}: 0 of 9 checks were run."}, False),
+    ],
+)
+def test_a_report_on_a_time_limit_says_to_check_again(wrong_id, ending, can_be_a_sleep):
+    said = report_on(with_check(wrong_id, **ending))
+    assert "check again" in said
+    assert ("sleep" in said) == can_be_a_sleep
+    assert "check again" not in report_on(wrong_id)
+
+
+def test_a_long_script_keeps_the_calls_for_the_job_that_fails(wrong_id):
+    others = [f"B completes J{number} -> accepted" for number in range(70, 100)]
+    views = [f"{second} s  view J7 -> fine" for second in range(3)]
+    trace = (*others, "A fails J7 -> accepted", *views, *others, "view J7 -> attempts 0")
+    said = report_on(with_check(wrong_id, trace=trace))
+    assert "28 more steps, see --all A fails J7 -> accepted ..." in said
+
+
+def test_a_long_race_keeps_its_switch_and_the_interrupted_call(wrong_id):
+    others = [RaceRow(RowKind.RESULT, "-> fine")] * 30
+    rows = (*others, RaceRow(RowKind.CALL, "A polls"), RaceRow(RowKind.SWITCH, "A is interrupted"), *others)
+    said = report_on(with_check(wrong_id, trace=tuple(row.words for row in rows), rows=rows, schedule="AB"))
+    assert "30 more steps, see --all A polls A is interrupted ..." in said

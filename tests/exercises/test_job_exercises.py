@@ -10,6 +10,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import report
+from exercises.grader.reports.problem import problem_lines
 from tests.cases import one_in
 from tests.exercises.classes import jobkit, table_in
 from tests.exercises.graded_answers import report_text
@@ -191,3 +192,21 @@ def test_the_marked_step_belongs_to_the_stated_failure(name, old, new, job, step
     jobs = ["J1", *re.findall(r"takes (J\d+)", "\n".join(check.trace[: check.here]))]
     assert jobs[-1] == job
     assert step in check.trace[check.here]
+
+
+@pytest.mark.parametrize(
+    ("short", "mistake", "steps"),
+    [
+        ("ex14", "checks_then_books", ["A  db.execute('SELECT 1", "A  freezes", "B  db.execute('UPDATE"]),
+        ("ex15", "steps_by_three", ["source.read(0)", "source.read(3)"]),
+        ("ex15", "checks_then_inserts", ["A  db.execute('SELECT COUNT", "B  db.executemany"]),
+        ("ex15", "checkpoint_counts_this_attempt", ["A  context.checkpoint", "B  context.checkpoint"]),
+        ("ex16", "checks_then_writes", ["A  crm.get", "B  crm.put"]),
+    ],
+)
+def test_the_shortest_report_keeps_the_steps_that_decide(short, mistake, steps):
+    exercise = find(short)
+    result = grade(short, exercise.mistake(mistake).applied_to(exercise.text("solution.py")))
+    said = "\n".join(line.text for line in problem_lines(result, exercise, room=0, hints=True))
+    assert [step for step in steps if step not in said] == []
+    assert "more step" in said

@@ -20,6 +20,7 @@ FILE = AnswerFile.of(EXERCISE, Path())
 MAX_FOR_MIN = ("at + min(backoff", "at + max(backoff")
 SLIP = "job.run_at = at + max(backoff, self.policy.max_backoff_millis)"
 PASSED_BEFORE = "Task 2 has passed before. This check still passes on the version that first passed task 3."
+HINT_FOR_TASK_4 = "Hint for task 4, backoff: Write one method"
 GUESSES = ("common cause", "Common causes", "Hint 1", "no single known mistake", "What the check is about")
 
 
@@ -61,10 +62,55 @@ def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view(
     assert "returned   at" not in report
     assert [guess for guess in GUESSES if guess in report] == []
 
-    assert "Hint" not in jobkit("hint")
+    assert HINT_FOR_TASK_4 in report
+    assert HINT_FOR_TASK_4 in jobkit("hint")
     assert f", {number_of(SLIP, slipped)}" in jobkit("hint")
     assert "Task 4 of 8: backoff" in jobkit("start", "ex18")
     assert Progress.read(Path()).has_built(3)
+
+
+def test_a_known_mistake_of_the_current_task_is_offered_beside_the_changed_lines():
+    report = check(after_task(3), changed(after_task(4), ("job.run_at <= now", "job.run_at < now")))
+    assert "Task 1 has passed before" in report
+    assert f"A common cause of this failure: {EXERCISE.mistake('ready_after_its_run_at').title}" in report
+    assert "job.run_at < now" in report.partition("Changed lines")[2]
+    assert "Hint 1 of 3" in report
+    assert "Hint 2 of 3" in jobkit("hint")
+
+
+def test_a_known_mistake_of_an_earlier_task_is_not_offered():
+    report = check(after_task(3), changed(after_task(4), ("now >= job.lease_until", "now > job.lease_until")))
+    assert [guess for guess in GUESSES if guess in report] == []
+    assert HINT_FOR_TASK_4 in report
+
+
+IMPORT = """def import_sales(context, source, db):
+    start = 0
+    while page := source.read(start):
+        for product, cents in page:
+            db.execute("INSERT OR IGNORE INTO sales VALUES (?, ?, ?)", (start, product, cents))
+            start += 1
+        db.commit()
+"""
+
+
+def test_a_checkpoint_before_the_commit_gets_its_cause_and_its_deciding_steps():
+    early = changed(
+        IMPORT,
+        ("start = 0", "start = int(context.lease.checkpoint or 0)"),
+        ("db.commit()", "context.checkpoint(str(start))\n        db.commit()"),
+    )
+    for source in (IMPORT, early):
+        AnswerFile.of(find("ex15"), Path()).path.write_text(source, encoding="utf-8")
+        report = jobkit("check", "ex15")
+
+    assert "Task 2 has passed before" in report
+    assert "A  context.checkpoint('3') -> True\n  A  crashes before db.commit" in report
+    assert "B  source.read(3)" in report
+    assert "more steps" in report
+    assert "The checkpoint is ahead of the table." in report
+    assert "7  context.checkpoint(str(start))" in report
+    assert "Hint 1 of 3" in report
 
 
 def test_the_fields_of_json_stay():
@@ -123,12 +169,13 @@ def test_an_exception_is_named_as_the_cause():
     assert "_end_attempt stops with an error. NameError" in report
 
 
-def test_a_repair_of_a_changed_line_names_the_cause_and_gives_no_hints():
+def test_a_repair_of_a_changed_line_names_the_cause_with_its_hints():
     slipped = changed(after_task(4), ("token != job.token", "token is not job.token"))
     report = check(after_task(3), slipped)
     assert "has passed before" in report
     assert "The mistake in your code: Equal values are compared with `is`." in report
-    assert "int" not in report.replace("Points", "").replace("points", "")
+    assert "Hint 1 of 3: Find each `is`" in report
+    assert "Hint for task" not in report
 
 
 def test_an_endless_loop_shows_the_lines_of_that_call():
@@ -178,6 +225,7 @@ def test_a_race_after_the_last_task_shows_the_lines_that_ran_in_it():
     )
     report = check(finished, changed(unlocked, ("self.hand_outs = 0", "self.hand_outs = 100")))
     assert "Task 8 has passed before" in report
+    assert "Hint for task" not in report
     assert "if True:" in report.partition("Changed lines that ran")[2]
 
 
@@ -187,6 +235,7 @@ def test_a_rehearsal_shows_no_edit():
     report = check(changed(after_task(4), MAX_FOR_MIN))
     assert "<-- here" in report
     assert "Changed lines" not in report
+    assert "Hint" not in report
 
 
 def test_an_answer_that_moves_the_clock_is_told_where():

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from exercises.files import mode_of
 from exercises.grader.checking import check_answer
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import find
@@ -250,6 +251,31 @@ def test_a_link_stays_a_link_and_a_private_file_private(editor, tmp_path):
     editor.save("second\n")
     assert editor.file.is_symlink()
     assert (target.read_text(), stat.S_IMODE(target.stat().st_mode)) == ("second\n", 0o600)
+
+
+def modes_of_copies(answer):
+    return [mode_of(path) for path in (*answer.backups().values(), *answer.first_passes().values())]
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="modes")
+@pytest.mark.parametrize("mode", [0o600, 0o640, 0o644], ids=oct)
+def test_a_copy_is_as_readable_as_the_answer(editor, mode):
+    editor.open(b"mine\n")
+    allowed_by_the_umask = mode_of(editor.file)
+    editor.file.chmod(mode)
+    editor.answer.keep_first_pass(1, b"mine\n")
+    editor.ask("go-back", name="starter", draft="unsaved\n")
+    assert modes_of_copies(editor.answer) == [mode & allowed_by_the_umask] * 3
+    assert mode_of(editor.file) == mode
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="modes")
+def test_a_check_makes_the_earlier_copies_of_a_private_answer_private(editor):
+    editor.check(after_task(1))
+    editor.answer.back_up(b"mine\n")
+    editor.file.chmod(0o600)
+    editor.check(after_task(1))
+    assert modes_of_copies(editor.answer) == [0o600, 0o600]
 
 
 def test_a_read_only_file_is_not_replaced(editor, monkeypatch):

@@ -177,8 +177,7 @@ class OpenAnswer:
         if len(content) > LARGEST_ANSWER_BYTES:
             raise TooLargeError(f"This text is larger than {LARGEST_ANSWER}, the limit for an answer.")
         target = self._file.path.resolve()  # a link stays a link
-        mode = None if self._content is None else target.stat().st_mode
-        if mode is not None and not os.access(target, os.W_OK):
+        if self._content is not None and not os.access(target, os.W_OK):
             raise ExerciseError(f"{self._file.path} is read-only. Allow writing to it.")
 
         def before_replacing() -> None:
@@ -188,9 +187,6 @@ class OpenAnswer:
                 self._back_up(self._content)
 
         write_whole(target, content, before_replacing=before_replacing)
-        if mode is not None:
-            with suppress(OSError):  # some file systems have no modes
-                target.chmod(mode)
         self._content = content
         self.text = with_newlines(text)
 

@@ -19,6 +19,7 @@ queues_under_test.py  the correct and flawed queues for them
 causes.py             the obvious cause of a failure: an exception, or a forgotten return
 misconceptions.py     the known mistakes, from mutants.toml
 diagnosis.py          matches the failures with a known mistake
+slips.py              a beginner's slip behind an exception, and its repair
 repairs.py            mistakes of any exercise, found by repairing them in a copy of the answer
 order_repairs.py, time_repairs.py, lock_repairs.py   the repairs for heaps, for rounded times, and for locks
 repaired_lines.py     the learner's lines that a repair has changed

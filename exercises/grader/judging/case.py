@@ -105,6 +105,7 @@ class Case:
         # What the report shows besides the trace. A check can set these.
         self.line: SourceLine | None = None  # the learner's line; each call sets it to where the call ended
         self.here: int | None = None  # the index of the failing step; None for the last
+        self.deciding: tuple[int, ...] = ()  # the indexes of the steps that a report never folds
         self.schedule = ""  # in a race test, the id of the thread schedule that is shown
         self.rows: tuple[RaceRow, ...] = ()  # in a race test, what each step of the trace shows
         self.note = ""  # in a race test, how much was searched
@@ -266,6 +267,7 @@ class Case:
         """Replace the whole trace. A check that runs several scripts uses this to show only one of them."""
         self._trace = list(trace)
         self.here = None
+        self.deciding = ()
         self.rows = ()
         if not trace:
             self.subject = None

@@ -2,13 +2,12 @@
 
 An edit for one task often breaks a check of an earlier one: a *setback*. The known mistakes of that earlier
 task then blame code that was right. So the check runs on the kept version too. If it passes there, the report
-shows what has changed since, and guesses no cause.
+shows what has changed since, and offers only a known mistake of the task that the learner is writing.
 
 To see which lines run and what `view` says, the check runs a second time. The first run, which gives the
 verdict, is left alone: tracing is slow, and a `view` can expire a lease.
 """
 
-import re
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -20,7 +19,7 @@ from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check_loop import run_checks
 from exercises.grader.judging.edits import edit_between
-from exercises.grader.judging.records import CheckResult, CloserLook, Edit, Result, Verdict
+from exercises.grader.judging.records import JOB_ID, CheckResult, CloserLook, Diagnosis, Edit, Result, Verdict
 from exercises.grader.judging.replies import Reply
 from exercises.grader.judging.runner import REFUTING, with_only
 from exercises.grader.process.answer_process import Serve, Stopped
@@ -28,7 +27,6 @@ from exercises.grader.process.workspace import Host
 
 STEPS_OF_AN_ENDLESS_CALL = 100_000  # lines; few enough to trace them well within a call's time limit
 MOST_VIEWS = 2
-_JOB_ID = re.compile(r"\bJ\d+\b")
 
 Views = tuple[str, ...]
 
@@ -73,10 +71,14 @@ def with_closer_look(
     has_passed_task = kept is not None and first_failure.task <= kept.task
     is_judged = first_failure.verdict in {*REFUTING, Verdict.NOT_ATTEMPTED}
     if kept and has_passed_task and is_judged and passes_on(kept):
-        # In the other exercises, the first task that fails is always the current one.
-        own_task = min(kept.task + 1, exercise.tasks[-1].number) if is_own_queue else first_failure.task
-        look = replace(look_at(first_failure, kept), setback_in=own_task)
-        return replace(result if _repairs_the_edit(result, look.edit) else undiagnosed, closer_look=look)
+        current_task = min(kept.task + 1, exercise.tasks[-1].number)
+        # The other exercises always show the first task that fails.
+        shown_task = current_task if is_own_queue else first_failure.task
+        look = replace(look_at(first_failure, kept), setback_in=shown_task)
+        diagnosis = result.diagnosis
+        if not _repairs_the_edit(result, look.edit):
+            diagnosis = _mistake_of_task(current_task, diagnosis, first_failure, exercise)
+        return replace(result, diagnosis=diagnosis, closer_look=look)
 
     if reported.verdict not in REFUTING:
         return result
@@ -85,6 +87,22 @@ def with_closer_look(
     if result.diagnosis or reported.cause:
         return result
     return replace(result, closer_look=look_at(reported, kept))
+
+
+def _mistake_of_task(
+    task: int, diagnosis: Diagnosis | None, failed: CheckResult, exercise: Exercise
+) -> Diagnosis | None:
+    """Return the diagnosis for a failed check, if it names a known mistake of this task that fails it."""
+    if diagnosis is None or diagnosis.rivals:
+        return None
+    mistake = exercise.mistake(diagnosis.misconception)
+    if mistake is None or not mistake.forms:
+        return None
+    usual_task = next(check.task for check in exercise.checks if check.name == mistake.killed_by)
+    fails_it = diagnosis.check == failed.name or any(failed.name in form.fails for form in mistake.forms)
+    if fails_it and task in {usual_task, *mistake.also_in_tasks}:
+        return replace(diagnosis, check=failed.name)
+    return None
 
 
 def _repairs_the_edit(result: Result, edit: Edit) -> bool:
@@ -163,8 +181,8 @@ def _views_afterwards(
     subject = case.subject_of(broken)
     if subject is None or failed.hides_its_script or not failed.trace:
         return ()
-    job_ids = _JOB_ID.findall(f"{failed.trace[-1]} {failed.expected}")
-    job_ids = job_ids or _JOB_ID.findall(" ".join(failed.trace))[-1:]
+    job_ids = JOB_ID.findall(f"{failed.trace[-1]} {failed.expected}")
+    job_ids = job_ids or JOB_ID.findall(" ".join(failed.trace))[-1:]
     with suppress(Stopped, OutOfTime):
         views = [subject.view_in_words(job_id) for job_id in list(dict.fromkeys(job_ids))[:MOST_VIEWS]]
         return tuple(filter(None, views))

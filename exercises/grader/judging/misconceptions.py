@@ -113,6 +113,7 @@ class Misconception:
     scenario: str = ""  # the name of a story on the board that shows the same mistake, if there is one
     code_has: str = ""
     code_lacks: str = ""
+    also_in_tasks: tuple[int, ...] = ()  # tasks after that of `killed_by`, whose code can bring it in too
 
     def fits(self, code: str) -> bool:
         """Return whether code, stripped of comments and docstrings, matches `code_has` and not `code_lacks`."""
@@ -161,6 +162,7 @@ def read_misconception(
         scenario=entry.get("scenario", ""),
         code_has=texts.get("code_has", ""),
         code_lacks=texts.get("code_lacks", ""),
+        also_in_tasks=tuple(entry.get("also_in_tasks", ())),
     )
 
 
@@ -196,7 +198,7 @@ def inherited(
         if entry["id"] not in without:
             old = [rename(text) for text in _as_list(entry["old"])]
             new = [rename(text) for text in _as_list(entry["new"])]
-            found[entry["id"]] = {**entry, "old": old, "new": new, "form": []}
+            found[entry["id"]] = {**entry, "old": old, "new": new, "form": [], "also_in_tasks": []}
     for check, ids in (killed_by or {}).items():
         for name in ids:
             found[name] = {**found[name], "killed_by": check}

@@ -1,11 +1,14 @@
 """The result records of grading an answer. Every report format is built from these alone."""
 
+import re
 from dataclasses import asdict, dataclass, field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
+JOB_ID = re.compile(r"\bJ\d+\b")
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
 CHANGES_A_GIVEN = "Your code changes what it was given: "  # how a cause begins that leaves nothing to guess
+TOO_BUSY = "The machine was too busy to run your code"  # how the reason begins at the wall-clock limit
 SEEN_AT_THE_END = "The check sees this only when the job ends, not at one of its calls."
 
 
@@ -128,6 +131,7 @@ class CheckResult:
         note: For a race test, how much was searched. For a script, what the trace doesn't show.
         hidden: Whether the check's inputs are random for each run and not shown.
         rows: For a race test, what each step of `trace` shows.
+        deciding: The indexes of the steps that decide the failure, if the check knows them.
     """
 
     name: str
@@ -149,6 +153,7 @@ class CheckResult:
     note: str = ""
     hidden: bool = False
     rows: tuple[RaceRow, ...] = ()
+    deciding: tuple[int, ...] = ()
 
     @property
     def hides_its_script(self) -> bool:
@@ -188,7 +193,7 @@ class Diagnosis:
     `exact` is True if it matches the result of every check. `against` names the checks that passed although
     this misconception would fail them. `rivals` are other misconceptions that match equally well. `scenario`
     names a story on the board that shows the same mistake. `repaired` has the lines whose repair makes the
-    check pass. Without those, the answer only behaves like the misconception.
+    check pass, or get past its exception. Without those, the answer only behaves like the misconception.
     """
 
     misconception: str
@@ -368,6 +373,7 @@ class Result:
         del fields["closer_look"]
         for check in fields["checks"]:
             del check["rows"]
+            del check["deciding"]
         if self.diagnosis:
             del fields["diagnosis"]["repaired"]
         return {"points": self.points, "possible": self.possible, "passed": self.passed, **fields}

@@ -64,6 +64,44 @@ def _is_singleton(node: ast.expr) -> bool:
     return last_name(node).isupper()
 
 
+def _refuse_if_either_is_wrong(tree: ast.Module) -> None:
+    """Put `or` into `status != RUNNING and token != job.token`."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.BoolOp) and _tests_the_holder(node, (ast.NotEq, ast.IsNot)):
+            node.op = ast.Or()
+
+
+def _accept_if_both_are_right(tree: ast.Module) -> None:
+    """Put `and` into `status == RUNNING or token == job.token`."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.BoolOp) and _tests_the_holder(node, (ast.Eq, ast.Is)):
+            node.op = ast.And()
+
+
+def _tests_the_holder(test: ast.BoolOp, operators: tuple[type[ast.cmpop], ...]) -> bool:
+    """Return whether a condition compares a status with RUNNING, and also a token, by these operators."""
+    compared = " ".join(
+        ast.unparse(part).lower()
+        for part in test.values
+        if isinstance(part, ast.Compare) and isinstance(part.ops[0], operators)
+    )
+    return "running" in compared and ("token" in compared or "generation" in compared)
+
+
+def _expire_only_running_jobs(tree: ast.Module) -> None:
+    """Test for RUNNING, where a loop over jobs begins with `if now >= job.lease_until`, and no such test."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.For(target=ast.Name(job), body=[ast.If(test) as branch, *_]):
+                if f"{job}.lease_until" not in ast.unparse(test) or "RUNNING" in ast.unparse(branch):
+                    continue
+                parts = test.values if isinstance(test, ast.BoolOp) and isinstance(test.op, ast.And) else [test]
+                others = [part for part in parts if f"{job}.status" not in ast.unparse(part)]
+                is_running = parse_expression(f"{job}.status == JobStatus.RUNNING")
+                if others:
+                    branch.test = ast.BoolOp(ast.And(), [is_running, *others])
+
+
 def _with_powers(source: str) -> str:
     """Replace `^` with `**`, which binds more tightly."""
     has_xor = any(isinstance(node, ast.BitXor) for node in ast.walk(parse(source)))
@@ -167,6 +205,9 @@ REPAIRS = (
     *TEST_REPAIRS,
     Repair("compared_and_not_assigned", _AssignInsteadOfComparing().visit),
     Repair("statement_without_effect", _RaiseAndCall().visit),
+    Repair("and_for_or", _refuse_if_either_is_wrong),
+    Repair("or_for_and", _accept_if_both_are_right),
+    Repair("expires_without_a_lease", _expire_only_running_jobs),
     Repair("caret_for_a_power", lambda _: None, edit=_with_powers),
     Repair("shared_by_the_class", _unshare_class_containers, is_model=False),
     Repair("shared_default", _unshare_defaults, is_model=False),

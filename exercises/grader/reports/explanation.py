@@ -1,7 +1,8 @@
 """What a report says about the one check that it explains. The terminal, a notebook and ex18's page show this.
 
-A diagnosis is *proved* if repairing the answer made the check pass, and only then is it stated as a fact. Any
-other comes from a likeness of failed checks, which many slips share, and is offered as a common cause.
+A diagnosis is *proved* if repairing the answer made the check pass, or got it past an exception. Only then is
+it stated as a fact. Any other comes from a likeness of failed checks, which many slips share, and is
+offered as a common cause.
 """
 
 import re
@@ -9,8 +10,9 @@ from dataclasses import dataclass, field, replace
 from textwrap import shorten
 
 from exercises import grader
-from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import (
+    TOO_BUSY,
     CheckResult,
     CloserLook,
     Diagnosis,
@@ -29,9 +31,13 @@ _ADVICE: dict[str, str] = {
     How.NO_ANSWER: (
         "Look for a loop that never ends: does each round change what its condition asks? "
         "Don't sleep or wait for the clock, which stands still during a call. "
-        "If the arguments are huge, compute the result instead of counting up to it."
+        "If the arguments are huge, compute the result instead of counting up to it. "
+        "If you find nothing, check again: a very busy machine can stop right code too."
     ),
-    How.OUT_OF_TIME: "Look for a sleep, or for slow work that every call repeats.",
+    How.OUT_OF_TIME: (
+        "A very busy machine can cause this, so check again. "
+        "If it also happens on an idle machine, look for a sleep, or for slow work that every call repeats."
+    ),
     How.OUT_OF_MEMORY: "Look for a loop that keeps adding to a list, or for a huge number.",
     "nothing imported": "Does your job insert the rows, and commit?",
     "not committed": "What isn't committed is rolled back. Does your job insert the rows, and commit?",
@@ -43,6 +49,7 @@ _CLOSED_CONNECTION = (
 )
 _IDS_FROM_ZERO = "The ids begin at J1, and yours at J0. Add one to the number in each id."
 _ANYWHERE = "The fault can be in these lines, in a line that is missing, or in older code."
+_CHECK_AGAIN = "That says nothing about your code, so check again."
 _NO_INPUT = "Nobody can answer input() during a check, so remove that call."
 
 
@@ -59,6 +66,7 @@ class Explanation:
         details: The paragraphs below it.
         repaired: The lines whose repair has proved the diagnosis.
         hints: For the diagnosis, each clearer than the one before.
+        hinted_task: After a setback without a diagnosis, the task whose first step is the hint.
         afterwards: What the answer's `view` says after the failing step.
         since: Since when the lines of `edit` have changed; empty if there are none to show.
         edit: The learner's changes.
@@ -79,6 +87,13 @@ class Explanation:
     edit: Edit = field(default_factory=Edit)
     caveat: str = ""
     debugging: str = ""
+    hinted_task: Task | None = None
+
+    @property
+    def task_hint(self) -> str:
+        """The hint for `hinted_task`; empty without one."""
+        task = self.hinted_task
+        return f"Hint for task {task.number}, {task.title}: {task.first_step}" if task else ""
 
 
 def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
@@ -86,18 +101,27 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
     explanation = _what_went_wrong(check, result, exercise)
     if hints and result.closer_look:
         explanation = _with_closer_look(explanation, result.closer_look, check)
+        explanation = replace(explanation, hinted_task=_task_to_hint_at(result, exercise))
     if not hints or check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.GRADER_FAULT}:
         return explanation
 
     explanation = replace(explanation, debugging=_debugging(check, result, exercise))
-    if result.setback_in and result.diagnosis:  # its hints are about the earlier task
-        return replace(_with_diagnosis(explanation, result.diagnosis), hints=(), since="", caveat="")
+    if result.setback_in and result.diagnosis and result.diagnosis.is_proved:  # it shows the line that matters
+        explanation = replace(explanation, since="", caveat="")
     if result.diagnosis:
         return _with_diagnosis(explanation, result.diagnosis)
     advice = _advice_on(check)
     if advice or result.setback_in:
         return replace(explanation, lead=advice)
     return _without_a_diagnosis(explanation, check, result)
+
+
+def _task_to_hint_at(result: Result, exercise: Exercise) -> Task | None:
+    """Return the task that a learner is writing at a setback; None with a diagnosis, or if all are done."""
+    look = result.closer_look
+    if look is None or not look.setback_in or result.diagnosis:
+        return None
+    return next((task for task in exercise.tasks if task.number > look.since_task), None)
 
 
 def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: Result) -> Explanation:
@@ -116,15 +140,13 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
     check = result.reported_check
     if check is None or (result.diagnosis and result.diagnosis.is_proved):
         return []
-    if result.setback_in and check.verdict is Verdict.NOT_ATTEMPTED:
-        return []
-    if check.how == How.STUB_LEFT:
+    if check.how == How.STUB_LEFT and not result.setback_in:
         return ["Once that line is gone, the checks can judge the rest."]
-    if check.verdict is Verdict.NOT_ATTEMPTED and check.trace:
+    if check.verdict is Verdict.NOT_ATTEMPTED and check.trace and not result.setback_in:
         task = next(task for task in exercise.tasks if task.number == check.task)
         return [f"Task {task.number}. {task.first_step}", if_already_written(check, result, exercise)]
     explanation = explain(check, result, exercise)
-    return list(filter(None, [_advice_on(check), explanation.debugging]))
+    return list(filter(None, [_advice_on(check), explanation.task_hint, explanation.debugging]))
 
 
 def if_already_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
@@ -213,6 +235,8 @@ def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanati
 
 
 def _advice_on(check: CheckResult) -> str:
+    if check.reason.startswith(TOO_BUSY):
+        return _CHECK_AGAIN
     if EOFError.__name__ in check.got + check.reason:
         return _NO_INPUT
     if (check.expected, check.got) == ("job id 'J1'", "job id 'J0'"):

@@ -13,11 +13,20 @@ from exercises.grader.judging.records import CheckResult, How, Result, Verdict
 from exercises.grader.lines import WIDTH, Line, wrapped
 from exercises.grader.reports.explanation import Explanation, explain, if_already_written
 from exercises.grader.reports.hints import hint_line
-from exercises.grader.reports.trace import FAULT_OR_NEW_OBJECT, HERE, folded, own_line, story, value_lines
+from exercises.grader.reports.trace import (
+    FAULT_OR_NEW_OBJECT,
+    HERE,
+    OPENING_STEPS,
+    deciding_steps,
+    folded,
+    own_line,
+    story,
+    value_lines,
+)
 from jobqueue.display.markup import excerpt
 from jobqueue.wording import plural
 
-FEWEST_STEPS = 5  # a trace is never shortened below this
+FEWEST_STEPS = 5  # of a shortened trace, unless the check has named the steps that decide
 PRINTED_LINES_IF_SHORTENED = 2
 MOST_CHANGED_LINES = 12
 MOST_REMOVED_LINES = 4
@@ -25,7 +34,10 @@ LONGEST_LINE = 2 * WIDTH  # of those: the slip can be at a line's end
 
 
 def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
-    """Return the lines about the first problem, at most `room` of them; with None, however many it takes."""
+    """Return the lines about the first problem, shortened to fit `room`; with None, all of them.
+
+    The deciding steps, the learner's changed lines and the hint stay, even if they need more room.
+    """
     check = result.reported_check
     if check is None:
         return [Line("There is nothing to check here.")]
@@ -57,7 +69,7 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     lines = [*map(_truncate, [*above, *trace]), *below]
     if len(lines) > room:
         lines = [line for line in lines if line.text]
-    return lines if result.closer_look else lines[:room]  # the learner's own lines are worth a second screen
+    return lines
 
 
 def _fitted_trace(check: CheckResult, result: Result, room: int) -> list[Line]:
@@ -65,7 +77,9 @@ def _fitted_trace(check: CheckResult, result: Result, room: int) -> list[Line]:
     lines = list(story(check, result))
     if check.schedule and len(lines) > room:
         check = folded(check)
-    for most in range(max(len(check.trace), FEWEST_STEPS), FEWEST_STEPS - 1, -1):
+    fewest = OPENING_STEPS + 1 if check.deciding else FEWEST_STEPS
+    check = replace(check, deciding=deciding_steps(check))
+    for most in range(max(len(check.trace), FEWEST_STEPS), fewest - 1, -1):
         if len(lines) <= room:
             break
         lines = list(
@@ -112,9 +126,10 @@ def _advice(explanation: Explanation, path: str, *, is_whole: bool) -> Iterator[
     for repair in explanation.repaired:
         yield from map(_truncate, own_line(repair.line, path))
         if repair.repaired:
-            yield _truncate(Line(f"  repaired     {repair.repaired}", "good"))
+            yield Line(f"  repaired     {excerpt(repair.repaired, LONGEST_LINE)}", "good")
     if explanation.since:
         yield from _edit_lines(explanation, is_whole=is_whole)
+    yield from _indented(explanation.task_hint)
     if explanation.hints:  # `jobkit hint` goes on from here
         yield from _indented(hint_line(1, explanation.hints))
     elif explanation.debugging:

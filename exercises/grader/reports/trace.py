@@ -22,7 +22,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from exercises.grader.judging.catalogue import option_for
-from exercises.grader.judging.records import NEW_OBJECT, CheckResult, Result, RowKind, SourceLine
+from exercises.grader.judging.records import JOB_ID, NEW_OBJECT, CheckResult, Result, RowKind, SourceLine
 from exercises.grader.lines import WIDTH, Line, wrapped
 from jobqueue.wording import plural
 
@@ -33,6 +33,8 @@ VALUE_LINES = 3  # an expected or actual value is wrapped if it fits into this m
 FEWEST_REPEATS = 3  # this many equal calls in a row become one line
 OPENING_STEPS = 2  # a shortened trace keeps them, since they set the scene
 MOST_FAULTS = 2  # it also keeps the last steps that inject a fault, since later steps depend on them
+STEPS_OF_A_JOB = 3  # and the latest calls for each job that the failure names
+MOST_JOBS = 2
 
 TIME_PASSES = "time passes"  # from `Driver.at`
 # From the crash test, the database drivers and the shop.
@@ -47,6 +49,7 @@ class Step(NamedTuple):
 
     text: str
     is_failing: bool = False
+    is_deciding: bool = False
 
 
 def story(
@@ -61,7 +64,7 @@ def story(
     """Yield the report lines of a failed check: its steps, expected and actual result, source line and output.
 
     `most` limits the number of steps and `printed` the lines of output. `where` marks the failing step.
-    A shortened trace still has the last steps that match `keeps`.
+    A shortened trace still has the check's `deciding` steps, and the last ones that match `keeps`.
     """
     if check.trace:
         yield Line()
@@ -102,6 +105,10 @@ def _step_lines(check: CheckResult, marker: str, most: int | None, keeps: re.Pat
         kept = [index for index in range(failing) if keeps.search(steps[index].text)]
         opening = 0 if is_race else OPENING_STEPS  # in a race test, the setup steps matter least
         shown = _choose_steps(len(steps), failing, most, opening, kept[-MOST_FAULTS:])
+    if check.deciding:
+        shown |= {index for index, step in enumerate(steps) if step.is_deciding}
+        # The note on a gap of one step would take as much room as the step.
+        shown |= {index + 1 for index in shown if index + 2 in shown}
 
     for is_shown, indexes in groupby(range(len(steps)), key=lambda index: index in shown):
         run = [steps[index] for index in indexes]
@@ -115,21 +122,59 @@ def _step_lines(check: CheckResult, marker: str, most: int | None, keeps: re.Pat
                 yield Line(f"  {step.text}")
 
 
+def deciding_steps(check: CheckResult) -> tuple[int, ...]:
+    """Return the indexes of the steps that decide a failure.
+
+    A job's crash test names them. In a race, they're the thread switches. In a script, they're the latest
+    calls for the jobs that the failure names.
+    """
+    if check.deciding or not check.trace:
+        return check.deciding
+    if check.schedule:
+        return tuple(_switches_and_their_calls(check))
+
+    steps = _steps_of(check)
+    failing = next(index for index, step in enumerate(steps) if step.is_failing)
+    job_ids = JOB_ID.findall(f"{steps[failing].text} {check.expected}")
+    deciding = []
+    for job_id in list(dict.fromkeys(job_ids))[:MOST_JOBS]:
+        calls = [index for index in range(failing) if _acts_on(job_id, steps[index])]
+        deciding += calls[-STEPS_OF_A_JOB:]
+    return tuple(deciding)
+
+
+def _switches_and_their_calls(check: CheckResult) -> Iterator[int]:
+    latest_call = 0
+    for index, row in enumerate(check.rows):
+        if row.kind is RowKind.CALL:
+            latest_call = index
+        elif row.kind is RowKind.SWITCH:
+            yield latest_call
+            yield index
+
+
+def _acts_on(job_id: str, step: Step) -> bool:
+    return job_id in JOB_ID.findall(step.text) and f"view {job_id}" not in step.text
+
+
 def _steps_of(check: CheckResult) -> list[Step]:
     last = len(check.trace) - 1
     failing = last if check.here is None else min(check.here, last)
-    return [Step(text, is_failing=index == failing) for index, text in enumerate(check.trace)]
+    return [
+        Step(text, is_failing=index == failing, is_deciding=index in check.deciding)
+        for index, text in enumerate(check.trace)
+    ]
 
 
 def _collapse_repeats(steps: Sequence[Step]) -> Iterator[Step]:
     """Collapse each run of steps that differ only in their result into one. The failing step stays apart.
 
     >>> list(_collapse_repeats([Step("poll -> J1"), Step("poll -> J2"), Step("poll -> J3")]))
-    [Step(text='poll, 3 times -> J1 ... J3', is_failing=False)]
+    [Step(text='poll, 3 times -> J1 ... J3', is_failing=False, is_deciding=False)]
     """
 
     def without_result(step: Step) -> Step:
-        return step._replace(text=step.text.partition(" -> ")[0])
+        return Step(step.text.partition(" -> ")[0], step.is_failing)
 
     for call, group in groupby(steps, key=without_result):
         repeats = list(group)
@@ -139,7 +184,8 @@ def _collapse_repeats(steps: Sequence[Step]) -> Iterator[Step]:
         first = repeats[0].text.removeprefix(f"{call.text} -> ")
         last = repeats[-1].text.removeprefix(f"{call.text} -> ")
         results = first if first == last else f"{first} ... {last}"
-        yield Step(f"{call.text}, {len(repeats)} times -> {results}")
+        is_deciding = any(step.is_deciding for step in repeats)
+        yield Step(f"{call.text}, {len(repeats)} times -> {results}", is_deciding=is_deciding)
 
 
 def _choose_steps(count: int, failing: int, most: int, opening: int, required: Sequence[int] = ()) -> set[int]:

@@ -113,11 +113,19 @@ def _check_from_cache(
     trace: Sequence[str],
     line: dict[str, Any] | None,
     rows: list[dict[str, Any]],
+    deciding: Sequence[int],
     **others: Any,
 ) -> CheckResult:
     source_line = SourceLine(**line) if line is not None else None
     race_rows = tuple(_row_from_cache(**fields) for fields in rows)
-    return CheckResult(verdict=Verdict(verdict), trace=tuple(trace), line=source_line, rows=race_rows, **others)
+    return CheckResult(
+        verdict=Verdict(verdict),
+        trace=tuple(trace),
+        line=source_line,
+        rows=race_rows,
+        deciding=tuple(deciding),
+        **others,
+    )
 
 
 def _row_from_cache(*, kind: str, call: list[Any] | None, **others: Any) -> RaceRow:

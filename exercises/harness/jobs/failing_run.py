@@ -5,9 +5,10 @@ in order: choose the line to mark, cut the run, and format the rows.
 """
 
 import re
+from collections.abc import Iterator
 
 from exercises.harness.jobs.world import Harm
-from jobqueue.testing.story import COMPLETES, Line
+from jobqueue.testing.story import CHECKPOINT, COMPLETES, Line
 
 # Widths in the report, in characters. The marked step is shorter, to leave room for its mark.
 WIDEST_STEP = 98
@@ -15,6 +16,8 @@ WIDEST_MARKED_STEP = 87
 WIDEST_OUTCOME = 44
 MOST_LINES = 40
 BEFORE_A_FAULT = 3  # how many steps are shown before the first fault
+STEPS_OF_AN_ATTEMPT = 2  # at its start, or before its fault: enough for a read and a write
+MOST_CLUES = 3
 
 
 def until_it_repeats(lines: list[Line], marked: Line | None = None) -> list[Line]:
@@ -44,7 +47,7 @@ def line_to_mark(lines: list[Line], harm: Harm) -> Line:
     Without one, a step is missing: return the line at which the job ended without it.
     """
     suspects = harm.among or until_it_repeats(lines)
-    matching = [line for line in suspects if harm.step and re.search(harm.step, f"{line.words} {line.outcome}")]
+    matching = [line for line in suspects if _matches(harm.step, line)]
     changing = [line for line in matching if line.changed]
     completing = [line for line in harm.among if line.words == COMPLETES]
     candidates = changing or matching or completing or suspects
@@ -56,15 +59,47 @@ def _index_of(marked: Line, lines: list[Line]) -> int:
     return next(index for index, line in enumerate(lines) if line is marked)
 
 
-def report_rows(lines: list[Line], marked: Line) -> tuple[list[str], int]:
-    """Return the report's rows, and the marked row's index. A long start without faults becomes one row."""
+def report_rows(lines: list[Line], marked: Line, harm: Harm) -> tuple[list[str], int, list[int]]:
+    """Return the report's rows, the marked row's index, and the indexes of the rows that decide the failure.
+
+    A long start that decides nothing becomes one row.
+    """
     rows = [_row_text(line, WIDEST_MARKED_STEP if line is marked else WIDEST_STEP) for line in lines]
     here = _index_of(marked, lines)
+    deciding = sorted({_index_of(line, lines) for line in _deciding(lines, marked, harm)})
     first_fault = next((index for index, line in enumerate(lines) if line.fault), 0)
-    skipped = min(first_fault, here) - BEFORE_A_FAULT
+    skipped = min(first_fault - BEFORE_A_FAULT, here - BEFORE_A_FAULT, *deciding)
     if skipped < BEFORE_A_FAULT:  # too few to be worth the row that replaces them
-        return rows, here
-    return [f"... {skipped} steps without a fault", *rows[skipped:]], here - skipped + 1
+        return rows, here, deciding
+    shift = skipped - 1
+    rows = [f"... {skipped} steps without a fault", *rows[skipped:]]
+    return rows, here - shift, [index - shift for index in deciding]
+
+
+def _deciding(lines: list[Line], marked: Line, harm: Harm) -> Iterator[Line]:
+    """Yield the lines without which a reader can't see why the harm came about."""
+    for index, line in enumerate(lines):
+        if line.fault:
+            yield line
+            # What the attempt had just done, and what it leaves to the retry.
+            earlier = [step for step in lines[:index] if step.name and _is_same_attempt(step, line)]
+            yield from earlier[-STEPS_OF_AN_ATTEMPT:]
+            yield from [step for step in earlier if step.name == CHECKPOINT][-1:]
+
+    steps = [line for line in lines[: _index_of(marked, lines)] if line.name]
+    # Where the harmful attempt has started, and what it has found there.
+    yield from [step for step in steps if _is_same_attempt(step, marked)][:STEPS_OF_AN_ATTEMPT]
+    clues = [step for step in steps if _matches(harm.clue, step)]
+    changes_by_others = [step for step in steps if step.changed and not _is_same_attempt(step, marked)]
+    yield from clues[-MOST_CLUES:] or changes_by_others[-1:]
+
+
+def _is_same_attempt(line: Line, other: Line) -> bool:
+    return (line.job, line.attempt) == (other.job, other.attempt)
+
+
+def _matches(pattern: str, line: Line) -> bool:
+    return bool(pattern and re.search(pattern, f"{line.words} {line.outcome}"))
 
 
 def _row_text(line: Line, width: int) -> str:

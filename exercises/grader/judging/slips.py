@@ -1,0 +1,283 @@
+"""Finds a beginner's slip behind an exception, such as a missing `self.`, and its repair in one line.
+
+The exception and the file suggest a repair, and the failed check runs again with it. Unlike in `repairs.py`,
+the check needn't pass then: a first draft has stubs and further slips. It only has to get past that error.
+"""
+
+import ast
+import re
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+from exercises.grader.judging.records import CheckResult, How, RepairedLine, SourceLine, Verdict
+from exercises.grader.judging.syntax import UNREADABLE, last_name, lines_of, parse, spans
+
+MOST_TRIES = 4  # for one exception; each runs the failed check again
+MOST_FURTHER_SLIPS = 2  # that are repaired, too, to get past a line
+STRAIGHT_DOUBLE = str.maketrans(dict.fromkeys("\u201c\u201d\u201e", '"'))
+STRAIGHT_SINGLE = str.maketrans(dict.fromkeys("\u2018\u2019\u201a", "'"))
+CALLED_WITHOUT_ARGUMENTS = {
+    "now",
+    "values",
+    "items",
+    "keys",
+    "strip",
+    "pop",
+    "popleft",
+    "uuid4",
+    "Lock",
+    "RLock",
+}
+ITERATING = {"min", "max", "sorted", "list", "tuple", "iter", "reversed", "enumerate"}
+
+_UNKNOWN_NAME = re.compile(r"(?:NameError: name|UnboundLocalError: cannot access local variable) '(\w+)'")
+_UNKNOWN_ATTRIBUTE = re.compile(r"AttributeError: '(\w+)' object has no attribute '(\w+)'")
+_TOO_MANY_ARGUMENTS = re.compile(r"TypeError: (\w+)\.(\w+)\(\) takes .*positional argument")
+_FUNCTION_AS_VALUE = re.compile(
+    r"('|of type )(builtin_function_or_method|method|function|type)\b|<bound method"
+)
+_KEY_AS_VALUE = re.compile(r"'(str|int|tuple)' object (has no attribute|does not support item)|string indices")
+
+
+class Slip(NamedTuple):
+    """A mistake in one line, and that line's text without it."""
+
+    mistake_id: str  # its table under [repairable] in misconceptions.toml
+    number: int
+    text: str
+
+    def repair(self, source: str) -> str:
+        """Return the source without this slip."""
+        lines = list(lines_of(source))
+        lines[self.number - 1] = self.text
+        return "\n".join(lines)
+
+    def shown_in(self, source: str) -> RepairedLine:
+        """Return the line and its repair, for a report."""
+        line = SourceLine(self.number, "", lines_of(source)[self.number - 1].strip())
+        return RepairedLine(line, self.text.strip())
+
+
+def proved_slip(
+    source: str, failed: CheckResult, rerun: Callable[[str], CheckResult], further: int = MOST_FURTHER_SLIPS
+) -> Slip | None:
+    """Return the slip whose repair gets a check past its error, or None. `rerun` runs the check on a source."""
+    for slip in _suspects(source, failed)[:MOST_TRIES]:
+        repaired = slip.repair(source)
+        again = rerun(repaired)
+        if _is_past(failed, again):
+            return slip
+        has_another_error = again.verdict is Verdict.FAIL and _place(again) != _place(failed)
+        if has_another_error and further and proved_slip(repaired, again, rerun, further - 1):
+            return slip
+    return None
+
+
+def _error(check: CheckResult) -> str:
+    """Return what went wrong in a call, or in loading the file. An object's address differs in each run."""
+    return re.sub(r"0x\w*", "", check.got or check.reason)
+
+
+def _place(check: CheckResult) -> tuple[str, int]:
+    return _error(check), check.line.number if check.line else 0
+
+
+def _is_past(failed: CheckResult, again: CheckResult) -> bool:
+    """Return whether the second run gets further. A wrong repair only trades one error for another."""
+    if again.verdict is not Verdict.FAIL:
+        return again.verdict in {Verdict.PASS, Verdict.NOT_ATTEMPTED}
+    if _place(again) == _place(failed) or len(again.trace) < len(failed.trace):
+        return False
+    if len(again.trace) > len(failed.trace):
+        return True
+    has_crashed = again.how.startswith(How.CRASHED) or not again.expected
+    if not has_crashed or _UNKNOWN_NAME.search(_error(again)):  # no repair here makes a name unknown
+        return True
+    return _crashes_further_on(failed, again)
+
+
+def _crashes_further_on(failed: CheckResult, again: CheckResult) -> bool:
+    """Compare two crashes in the same call. Once an unknown name is found, any other line is further on."""
+    if failed.line is None or again.line is None:
+        return False
+    if _UNKNOWN_NAME.search(_error(failed)):
+        return again.line.number != failed.line.number
+    return again.line.function == failed.line.function and again.line.number > failed.line.number
+
+
+def _suspects(source: str, failed: CheckResult) -> list[Slip]:
+    """Return the slips that would explain a failure, the nearest to its line first."""
+    if failed.line is None:
+        return []
+    error = _error(failed)
+    number = failed.line.number
+    try:
+        code = _Code(source)
+    except UNREADABLE:
+        return list(_curly_quotes(source, number))
+
+    slips: list[Slip] = []
+    if unknown := _UNKNOWN_NAME.search(error):
+        slips += code.without_owner(unknown[1], number)
+    if unknown := _UNKNOWN_ATTRIBUTE.search(error):
+        slips += code.set_without_self(class_name=unknown[1], name=unknown[2])
+    if called := _TOO_MANY_ARGUMENTS.search(error):
+        slips += code.defined_without_self(class_name=called[1], name=called[2])
+    if _FUNCTION_AS_VALUE.search(error):
+        slips += code.not_called()
+    if _KEY_AS_VALUE.search(error):
+        slips += code.loops_over_keys()
+    return sorted(slips, key=lambda slip: abs(slip.number - number))
+
+
+def _curly_quotes(source: str, number: int) -> Iterator[Slip]:
+    text = lines_of(source)[number - 1]
+    # Double quotes alone come first: between them, a single one is an apostrophe.
+    for table in (STRAIGHT_DOUBLE, STRAIGHT_SINGLE, STRAIGHT_DOUBLE | STRAIGHT_SINGLE):
+        if text.translate(table) != text:
+            yield Slip("curly_quotes", number, text.translate(table))
+
+
+class _Code:
+    """An answer's source. Each public method yields the places that could have one kind of slip."""
+
+    def __init__(self, source: str) -> None:
+        self._lines = lines_of(source)
+        self._tree = parse(source)
+        self._nodes = list(ast.walk(self._tree))
+        self._classes = [node for node in self._nodes if isinstance(node, ast.ClassDef)]
+
+    def without_owner(self, name: str, number: int) -> Iterator[Slip]:
+        """`PENDING` for `JobStatus.PENDING`, or `jobs` for `self.jobs`, if only one class has that name."""
+        owners = [owner for owner in self._classes if name in _attributes(owner)]
+        uses = [use for use in _variables(self._tree, name) if use.lineno >= number]
+        if len(owners) != 1 or not uses:
+            return
+        (owner,) = owners
+        first_line = min(use.lineno for use in uses)
+        uses = [use for use in uses if use.lineno == first_line]
+
+        if any(last_name(base).endswith("Enum") for base in owner.bases):
+            yield self._replaced("member_without_its_enum", uses, f"{owner.name}.{name}")
+        for method in _methods(owner):
+            is_local = any(target.lineno != first_line for target in _assignments(method, name))
+            if spans(method, first_line) and _takes_self(method) and not is_local:
+                yield self._replaced("missing_self", uses, f"self.{name}")
+
+    def set_without_self(self, class_name: str, name: str) -> Iterator[Slip]:
+        """`count = 0` for `self.count = 0`, in `__init__`."""
+        for method in self._methods_named(class_name, "__init__"):
+            for target in _assignments(method, name):
+                yield self._replaced("missing_self", [target], f"self.{name}")
+
+    def defined_without_self(self, class_name: str, name: str) -> Iterator[Slip]:
+        """`def expire():` for `def expire(self):`."""
+        for method in self._methods_named(class_name, name):
+            if not _takes_self(method) and not method.decorator_list:
+                opening = "(self, " if method.args.args else "(self"
+                text = self._lines[method.lineno - 1].replace("(", opening, 1)
+                yield Slip("method_without_self", method.lineno, text)
+
+    def not_called(self) -> Iterator[Slip]:
+        """`self.time.now` for `self.time.now()`."""
+        names = set(CALLED_WITHOUT_ARGUMENTS)
+        for owner in self._classes:
+            names |= {method.name for method in _methods(owner) if _needs_only_self(method)}
+        called = {node.func for node in self._nodes if isinstance(node, ast.Call)}
+        for node in self._nodes:
+            match node:
+                case ast.Attribute(_, name, ast.Load()) if name in names and node not in called:
+                    yield self._appended("missing_call", node, "()")
+
+    def loops_over_keys(self) -> Iterator[Slip]:
+        """`for job in self.jobs` for `for job in self.jobs.values()`."""
+        dicts = set(map(_name_of_new_dict, self._nodes))
+        for iterable, target in self._loops():
+            is_pair = isinstance(target, ast.Tuple)
+            mistake_id, method = ("missing_items", "items") if is_pair else ("missing_values", "values")
+            match iterable:
+                case ast.Name() | ast.Attribute() if last_name(iterable) in dicts:
+                    yield self._appended(mistake_id, iterable, f".{method}()")
+                case ast.Call(ast.Attribute(mapping, "keys" | "items")) if (
+                    iterable.lineno == iterable.end_lineno
+                ):
+                    yield self._replaced(mistake_id, [iterable], f"{ast.unparse(mapping)}.{method}()")
+
+    def _loops(self) -> Iterator[tuple[ast.expr, ast.expr | None]]:
+        """Yield what each loop iterates over, and its variable if it has one."""
+        for node in self._nodes:
+            match node:
+                case ast.For() if _uses_its_variable_as_a_key(node):
+                    pass
+                case ast.For() | ast.comprehension():
+                    yield node.iter, node.target
+                case ast.Call(ast.Name(function), [iterable]) if function in ITERATING:
+                    yield iterable, None
+
+    def _methods_named(self, class_name: str, name: str) -> Iterator[ast.FunctionDef]:
+        for owner in self._classes:
+            if owner.name == class_name:
+                yield from (method for method in _methods(owner) if method.name == name)
+
+    def _replaced(self, mistake_id: str, nodes: Sequence[ast.expr], text: str) -> Slip:
+        """Return the slip whose repair puts `text` in place of these expressions, which share a line."""
+        number = nodes[0].lineno
+        line = self._lines[number - 1].encode()  # a node's columns count bytes
+        for node in sorted(nodes, key=lambda node: node.col_offset, reverse=True):
+            line = line[: node.col_offset] + text.encode() + line[node.end_col_offset :]
+        return Slip(mistake_id, number, line.decode())
+
+    def _appended(self, mistake_id: str, node: ast.expr, text: str) -> Slip:
+        number = node.end_lineno or node.lineno
+        line = self._lines[number - 1].encode()
+        line = line[: node.end_col_offset] + text.encode() + line[node.end_col_offset :]
+        return Slip(mistake_id, number, line.decode())
+
+
+def _methods(owner: ast.ClassDef) -> list[ast.FunctionDef]:
+    return [node for node in owner.body if isinstance(node, ast.FunctionDef)]
+
+
+def _takes_self(method: ast.FunctionDef) -> bool:
+    return any(parameter.arg == "self" for parameter in method.args.args)
+
+
+def _needs_only_self(method: ast.FunctionDef) -> bool:
+    return len(method.args.args) - len(method.args.defaults) == 1
+
+
+def _attributes(owner: ast.ClassDef) -> set[str]:
+    """Return the names of a class's methods, fields and members, and of what it assigns to `self`."""
+    names = {method.name for method in _methods(owner)}
+    for statement in owner.body:
+        match statement:
+            case ast.Assign([target]) | ast.AnnAssign(target):
+                names.add(last_name(target))
+    for node in ast.walk(owner):
+        match node:
+            case ast.Attribute(ast.Name("self"), name, ast.Store()):
+                names.add(name)
+    return names
+
+
+def _variables(tree: ast.AST, name: str) -> list[ast.Name]:
+    return [node for node in ast.walk(tree) if isinstance(node, ast.Name) and node.id == name]
+
+
+def _assignments(method: ast.FunctionDef, name: str) -> list[ast.Name]:
+    return [variable for variable in _variables(method, name) if isinstance(variable.ctx, ast.Store)]
+
+
+def _name_of_new_dict(node: ast.AST) -> str:
+    """Return the name to which a statement assigns a new dict; empty if it doesn't."""
+    match node:
+        case ast.Assign([target], value) | ast.AnnAssign(target, _, value):
+            is_call = isinstance(value, ast.Call) and last_name(value.func).lower().endswith("dict")
+            if is_call or isinstance(value, ast.Dict):
+                return last_name(target)
+    return ""
+
+
+def _uses_its_variable_as_a_key(loop: ast.For) -> bool:
+    keys = [ast.unparse(node.slice) for node in ast.walk(loop) if isinstance(node, ast.Subscript)]
+    return ast.unparse(loop.target) in keys

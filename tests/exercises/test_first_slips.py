@@ -1,0 +1,138 @@
+"""A beginner's slip gets its repair, but only where the exception and the file prove it."""
+
+from pathlib import PurePosixPath
+
+import pytest
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.catalogue import find
+from tests.exercises.graded_answers import report_text, up_to
+from tests.exercises.newcomers import changed
+from tests.exercises.own_queue_stages import STARTER, after_task
+
+EXERCISE = up_to(find("ex18"), "zombie_completes")
+RIGHT = after_task(3)
+LOOP = "for job in self.jobs.values():"
+RUNNING = "job.status = JobStatus.RUNNING"
+HOLDER_TEST = "if job.status != JobStatus.RUNNING or token != job.token:"
+IS_DUE = "if job.status == JobStatus.RUNNING and now >= job.lease_until:"
+SUBMIT = 'raise NotImplementedError("ex18, task 1: submit")'
+
+
+def grade(source):
+    return runner.run(EXERCISE, source.encode(), PurePosixPath("answer.py"), seed=1)
+
+
+def repair_of(source):
+    """Return the id of the proved mistake and its repaired line; None if nothing is proved."""
+    diagnosis = grade(source).diagnosis
+    if diagnosis is None or not diagnosis.is_proved:
+        return None
+    return diagnosis.misconception, diagnosis.repaired[0].repaired
+
+
+@pytest.mark.parametrize(
+    ("mistake", "right", "slip"),
+    [
+        ("member_without_its_enum", RUNNING, "job.status = RUNNING"),
+        ("member_without_its_enum", "status: JobStatus = JobStatus.PENDING", "status: JobStatus = PENDING"),
+        ("missing_self", "self.jobs[job.id] = job", "jobs[job.id] = job"),
+        ("missing_self", "self.hand_outs += 1", "hand_outs += 1"),
+        ("missing_self", "self.hand_outs = 0", "hand_outs = 0"),
+        ("missing_self", "job = self._held(job_id, token)", "job = _held(job_id, token)"),
+        ("missing_self", 'job.token = f"T{self.hand_outs}"', 'job.token = f"T{hand_outs}"'),
+        ("method_without_self", "def _expire_due(self) -> int:", "def _expire_due() -> int:"),
+        ("method_without_self", "def _find(self, job_id: str) -> Job:", "def _find(job_id: str) -> Job:"),
+        ("missing_call", "now = self.time.now()", "now = self.time.now"),
+        ("missing_call", "run_at = self.time.now()", "run_at = self.time.now"),
+        ("missing_call", LOOP, "for job in self.jobs.values:"),
+        ("missing_values", LOOP, "for job in self.jobs:"),
+        ("missing_values", LOOP, "for job in self.jobs.items():"),
+        ("curly_quotes", 'token: str = ""', "token: str = “”"),
+        ("curly_quotes", 'token: str = ""', 'token: str = "”'),
+        ("expires_without_a_lease", IS_DUE, "if now >= job.lease_until:"),
+        ("expires_without_a_lease", IS_DUE, IS_DUE.replace("== JobStatus.RUNNING", "!= JobStatus.SUCCEEDED")),
+        ("and_for_or", HOLDER_TEST, HOLDER_TEST.replace(" or ", " and ")),
+    ],
+)
+def test_a_slip_gets_the_right_line_back(mistake, right, slip):
+    assert repair_of(changed(RIGHT, (right, slip))) == (mistake, right)
+
+
+@pytest.mark.parametrize(
+    ("old", "slip", "repaired"),
+    [
+        (LOOP, "for id, job in self.jobs:", "for id, job in self.jobs.items():"),
+        (LOOP, "for job in list(self.jobs):", "for job in list(self.jobs.values()):"),
+        (
+            RUNNING,
+            "_, job.status = 'Zoë', RUNNING  # RUNNING",
+            "_, job.status = 'Zoë', JobStatus.RUNNING  # RUNNING",
+        ),
+        (RUNNING, "job.status = (\n            RUNNING\n        )", "JobStatus.RUNNING"),
+        (RUNNING, "job.status = \u2018RUNNING\u2019", "job.status = 'RUNNING'"),
+        (RUNNING, "print(“it\u2019s”)", 'print("it\u2019s")'),
+        (
+            HOLDER_TEST,
+            "if not (job.status == 'RUNNING' or token == job.token):",
+            "if not (job.status == 'RUNNING' and token == job.token):",
+        ),
+    ],
+)
+def test_a_repair_keeps_the_learners_own_style(old, slip, repaired):
+    assert repair_of(changed(RIGHT, (old, slip)))[1] == repaired
+
+
+@pytest.mark.parametrize(
+    "rest",
+    [
+        "time.now())\n        return 'J1'",
+        "time.now())",
+        "time.now(), PENDING)",
+        "time.now + 0)",
+        "time.now())\n        return self.jobs.last",
+    ],
+    ids=["a stub", "no return", "a name in that line", "a call in that line", "an error in the next line"],
+)
+def test_a_slip_is_named_although_more_is_wrong(rest):
+    mistake, line = repair_of(
+        changed(STARTER, (SUBMIT, f"self.jobs['J1'] = Job('J1', type, payload, 0, {rest}"))
+    )
+    assert mistake == "missing_self"
+    assert "self.time.now" in line
+
+
+NO_REPAIR = {
+    "no such member": [(RUNNING, "job.status = WORKING")],
+    "a module's function": [("now = self.time.now()", "now = time.time()")],
+    "a field of the job": [("job.attempts += 1", "attempts += 1")],
+    "a field of both": [
+        ("self.hand_outs = 0", "self.hand_outs = self.attempts = 0"),
+        ("job.attempts +=", "attempts +="),
+    ],
+    "a local that is set later": [("self.hand_outs += 1", "print(hand_outs)\n        hand_outs = 1")],
+    "an id for a job": [(RUNNING, "for _ in self.jobs:\n            pass\n        job.id.status = 1")],
+    "a loop that needs its keys": [
+        (LOOP, "for id in self.jobs:\n            id.status\n            job = self.jobs[id]")
+    ],
+    "curly quotes in a comment": [(LOOP, "for job in self.jobs.values()  # “all”")],
+    "a reversed comparison": [(IS_DUE, "if now < job.lease_until:")],
+    "another and": [(HOLDER_TEST, "if job.status != JobStatus.RUNNING and job.attempts != 0:")],
+}
+
+
+@pytest.mark.parametrize("name", NO_REPAIR)
+def test_no_repair_is_offered_without_proof(name):
+    source = changed(RIGHT, *NO_REPAIR[name])
+    assert not grade(source).passed
+    assert repair_of(source) is None
+
+
+def test_a_report_shows_the_exception_and_a_repair_at_the_end_of_a_long_line():
+    line = (
+        "self.jobs['J1'] = Job('J1', type, payload, priority=priority, run_at=self.time.now(), status=PENDING)"
+    )
+    report = report_text(grade(changed(STARTER, (SUBMIT, line))), EXERCISE)
+    assert "submit stops with an error. NameError" in report
+    assert "The mistake in your code: The enum's name is missing" in report
+    assert "status=JobStatus.PENDING)" in report
