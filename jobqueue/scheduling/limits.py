@@ -106,9 +106,8 @@ class DispatchLimit:
     something about the job, not the load, and releases say nothing: both are ignored and don't break a streak
     of successes.
 
-    Each queue object has its own limit, and counts the running jobs of all processes against it. Once a job
-    that it handed out has failed, other processes' jobs of that type halve and raise it too. But another
-    process's worker can be broken: after one failure, its failures count again only once it has had a success.
+    Each queue object has its own limit, and counts the running jobs of all processes against it. Other
+    processes' jobs can move it too: see "The dispatch limit" in docs/rules.md.
 
     Source: D. Chiu and R. Jain, "Analysis of the Increase and Decrease Algorithms for Congestion Avoidance in
     Computer Networks", 1989, for additive increase and multiplicative decrease.

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Protocol, TypeGuard
 
 from jobqueue.model import Attempt, Lease
+from jobqueue.scheduling.active_limits import ActiveLimits
 
 
 @dataclass
@@ -124,6 +125,12 @@ def max_attempts_of(queue: object) -> int | None:
 def has_yet_to_learn_max_attempts(queue: object) -> bool:
     """Return whether a queue knows `max_attempts` only after a call of `history`, like an HTTP client."""
     return getattr(queue, "max_attempts", 0) is None
+
+
+def active_limits_of(queue: object) -> ActiveLimits | None:
+    """Return the state of a queue's limits; None if this process has none, as with an HTTP client."""
+    active = getattr(queue, "_active_limits", None)
+    return active if isinstance(active, ActiveLimits) else None
 
 
 def why_writes_wait(queue: object) -> str:

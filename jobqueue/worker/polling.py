@@ -15,6 +15,7 @@ from jobqueue.worker import leasing
 from jobqueue.worker.handler_threads import HandlerThreads, Run
 from jobqueue.worker.heartbeat import LOOK_MILLIS, Heartbeat, Tell
 from jobqueue.worker.leasing import LeasingQueue, PollSettings
+from jobqueue.worker.limit_log import LimitLog
 from jobqueue.worker.poison import Care, PoisonGuard
 from jobqueue.worker.reports import Polled, Reporter
 from jobqueue.worker.timers import StopSignal
@@ -62,6 +63,7 @@ class Poller:
         self._time = time
         self._wait = wait
         self._emit = emit
+        self._limit_log = LimitLog(queue, settings.types, time)
         # With one job at a time, a poison job can't take others with it.
         self._guard = PoisonGuard(queue) if settings.threads > 1 or settings.batch > 1 else None
         self._takes_batches = True  # False while the latest jobs include one that the guard keeps apart
@@ -162,6 +164,7 @@ class Poller:
         self._reporter.release(runs[len(kept) :])
         refused = threads.add(kept, wakes=wakes)
         self._reporter.release(refused)
+        self._limit_log.update()
         return len(kept) - len(refused)
 
     def _runs_to_keep(self, runs: list[Run], free: int) -> list[Run]:

@@ -1,12 +1,13 @@
 """A dispatch limit in several queue objects: each falls in an outage, and rises when jobs succeed anywhere."""
 
 import random
-from collections import Counter
 
 import pytest
 
-from jobqueue import DispatchLimit, JobQueue, ManualClock, RetryPolicy
-from tests.databases import sqlite_place
+from jobqueue import DispatchLimit, JobQueue, Limits, ManualClock, RetryPolicy
+from jobqueue.model import Outcome
+from jobqueue.scheduling.active_limits import KEPT_OUTCOMES, ActiveLimits, Running
+from jobqueue.scheduling.lanes import GroupKey
 from tests.durable.test_statements import statements_of
 
 POLICY = RetryPolicy(99, 0, 0)
@@ -281,33 +282,56 @@ def test_one_queue_object_hands_out_what_the_queue_in_memory_does(place, seed):
     assert trace(place.open) == trace(JobQueue)
 
 
-def overload(place, workers, refusal_ticks):
-    """Return how many calls a service with room for three has served, and has refused."""
-    dice, clock, calls, counts = random.Random(5), ManualClock(), [], Counter()  # noqa: S311 - no secret
-    queues = [place.open(clock, BACKING_OFF, dispatch_limit=DispatchLimit(8)) for _ in range(workers)]
-    queues[0].submit_many(["mail"] * 900)
-    for tick in range(600):
-        clock.advance(50)
-        ending = [call for call in calls if call["ends"] == tick]
-        for call in ending:
-            calls.remove(call)
-            report = call["queue"].complete if call["is_served"] else call["queue"].fail
-            report(*call["job"])
-            if tick > 150:  # the limits have settled
-                counts[call["is_served"]] += 1
-        for queue in dice.sample(queues, workers):
-            for job in take(queue, 4):
-                is_served = sum(call["is_served"] for call in calls) < 3
-                ends = tick + (dice.randint(6, 14) if is_served else refusal_ticks)
-                calls.append({"queue": queue, "job": job, "is_served": is_served, "ends": ends})
-    place.close()
-    return counts[True], counts[False]
+MAIL = GroupKey("N", "mail", is_retry=False)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("refusal_ticks", [1, 10])
-def test_eight_workers_overload_a_service_hardly_more_than_one(tmp_path, refusal_ticks):
-    served_alone, refused_alone = overload(sqlite_place(tmp_path), 1, refusal_ticks)
-    served, refused = overload(sqlite_place(tmp_path), 8, refusal_ticks)
-    assert served >= 0.9 * served_alone
-    assert refused <= 1.5 * refused_alone
+def last_failure_counts(outcomes, shared, ceiling=1000):
+    """Return whether the last of these outcomes lowers a limit.
+
+    The jobs "X" (failed) and "x" (succeeded) have the fields in `shared`. The jobs "O" and "o" share nothing.
+    """
+    active = ActiveLimits(Limits(), dispatch=DispatchLimit(ceiling))
+    active.start(0, MAIL, "t")  # a type of which nothing runs is forgotten at the ceiling
+    for number, letter in enumerate(outcomes):
+        job = Running(MAIL, f"t{number}", active.next_order(), f"w{number}")
+        if letter in "Xx":
+            job = job._replace(**shared)
+        before = active.dispatch_limit("mail")
+        active.learn([(job, Outcome.FAILED if letter.isupper() else Outcome.SUCCEEDED)])
+    return active.dispatch_limit("mail") < before
+
+
+HISTORIES = {
+    "its first failure": ("O" + "o" * 50 + "X", True),
+    "enough successes of the rest": ("Xx" + "o" * 24 + "X", False),
+    "too few of them": ("Xx" + "o" * 23 + "X", True),
+    "the rest fails too": ("XxO" + "o" * 24 + "X", True),
+    "it mostly succeeds": ("Xxxx" + "o" * 24 + "X", True),
+    "the rest succeeded only before": ("O" + "o" * 50 + "XxX", True),
+    "the rest succeeded 16 failures ago": ("Xx" + "o" * 50 + "Xx" * 15 + "X", False),
+    "the rest succeeded 17 failures ago": ("Xx" + "o" * 50 + "Xx" * 16 + "X", True),
+    "its failure is forgotten": ("Xx" + "o" * KEPT_OUTCOMES + "X", True),
+}
+
+
+@pytest.mark.parametrize("source", ["worker", "tenant"])
+@pytest.mark.parametrize(("outcomes", "counts"), HISTORIES.values(), ids=HISTORIES)
+def test_a_failure_counts_unless_its_source_fails_far_more_often_than_the_rest(source, outcomes, counts):
+    assert last_failure_counts(outcomes, {source: "x"}) == counts
+
+
+def test_a_bad_tenants_failure_counts_for_the_queue_that_leased_the_job():
+    assert last_failure_counts("X" + "o" * 50 + "X", {"tenant": "x", "worker": None})
+
+
+def test_a_bad_tenant_is_forgotten_once_the_trouble_is_over():
+    assert last_failure_counts("X" + "o" * 50 + "OX", {"tenant": "x"}, ceiling=4)
+
+
+def test_successes_beside_a_bad_tenant_show_how_many_jobs_can_run():
+    active = ActiveLimits(Limits(), dispatch=DispatchLimit(64))
+    success = Running(MAIL, "good", 1, "a"), Outcome.SUCCEEDED
+    active.learn([(Running(MAIL, "bad", 1, "b"), Outcome.FAILED)])
+    active.learn([success] * 12)
+    active.learn([success] * 50 + [(Running(MAIL, "bad", 1, "c"), Outcome.FAILED)])
+    assert active.dispatch_limit("mail") == 51
