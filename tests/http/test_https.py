@@ -116,6 +116,48 @@ def test_a_certificate_is_trusted_only_while_it_is_in_a_folder(tmp_path, monkeyp
             client.submit("mail")
 
 
+@pytest.mark.parametrize("is_reload", [False, True])
+@pytest.mark.parametrize("is_moved_away", [False, True])
+def test_a_failed_load_is_not_kept(client, loads, tmp_path, monkeypatch, *, is_reload, is_moved_away):
+    def load_nothing(*_):
+        if is_moved_away:
+            (tmp_path / "trusted.pem").rename(tmp_path / "away")
+
+    clock = ManualClock()
+    monkeypatch.setattr(transport._CERTIFICATES, "_clock", clock)
+    if is_reload:
+        client.submit("mail")
+        clock.advance(transport.RELOAD_MILLIS)
+    with monkeypatch.context() as shortage:
+        shortage.setattr(ssl.SSLContext, "load_default_certs", load_nothing)
+        with pytest.raises(StoreError, match="CERTIFICATE_VERIFY_FAILED"):
+            client.submit("mail")
+    if is_moved_away:
+        (tmp_path / "away").rename(tmp_path / "trusted.pem")
+
+    loads.clear()
+    assert [client.submit("mail"), client.submit("mail")] == ["J1", "J1"]
+    assert len(loads) == 1
+
+
+@pytest.mark.parametrize(("text", "count"), [("", 1), ("no certificate", 2)])
+def test_a_folder_is_trusted_beside_a_useless_file(client, loads, tmp_path, monkeypatch, *, text, count):
+    (tmp_path / "trusted.pem").write_text(text)
+    subprocess.run([need_program("openssl"), "rehash", tmp_path], check=True, capture_output=True)
+    monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path))
+    assert [client.submit("mail"), client.submit("mail")] == ["J1", "J1"]
+    assert len(loads) == count
+
+
+def test_a_context_that_cannot_count_its_certificates_is_kept(client, loads, monkeypatch):
+    def refuse(_):
+        raise NotImplementedError
+
+    monkeypatch.setattr(ssl.SSLContext, "cert_store_stats", refuse)
+    assert [client.submit("mail"), client.submit("mail")] == ["J1", "J1"]
+    assert len(loads) == 1
+
+
 def test_a_trusted_certificate_for_another_host_is_refused(tmp_path, monkeypatch):
     path = certificate(tmp_path, "elsewhere", "127.0.0.2")
     monkeypatch.setenv("SSL_CERT_FILE", str(path))
