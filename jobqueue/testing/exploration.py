@@ -30,6 +30,7 @@ from jobqueue.testing.story import (
     Point,
     Story,
     faults_of,
+    plan_text,
 )
 
 __tracebackhide__ = True  # pytest shows the story, not this file's frames
@@ -60,9 +61,8 @@ class Search:
         """
         baseline = play_baseline(self.player)
         plain = baseline.story
-        if plain.harm:  # unsafe even without a fault, so there is nothing to search
-            plain.failure = AssertionError(plain.harm)
-            return Report(self.name, self.bounds, stories=1, plain=plain, story=plain, unsafe_with=((),))
+        if plain.harm:  # so there is nothing to search
+            return self._unsafe_without_a_fault(plain)
 
         failed: dict[frozenset[str], Story] = {}  # the first failing run with each set of faults
         tried = 1
@@ -121,15 +121,40 @@ class Search:
                     )
 
     def replay(self, plan: Plan) -> Report:
-        """Run one given plan instead of searching, and return its report."""
+        """Run one given plan instead of searching, and return its report.
+
+        An error that only an earlier release injected is left out, with a warning.
+        """
         plain = play_baseline(self.player).story
-        story = self.player.play(plan).story
+        run = self.player.play(plan)
+        misfits = run.misfits()
+        # The plan's later moves can belong to the retry that a dropped error caused.
+        if misfits and not (run.changed_moves and self.player.fits_with_dropped_errors(plan)):
+            raise CrashTestError(f"{self.name}: the story doesn't fit the job's steps. Run it without story=.")
+
+        kept: Plan = ()
+        left_out: Plan = ()
         for index, move in plan:
-            if index >= len(story.points) or move not in story.points[index].moves:
-                raise CrashTestError(
-                    f"{self.name}: the story doesn't fit the job's steps. Run it without story=."
-                )
-        return replace(self._report(plain, [story] if story.failure else [], tried=1), replayed=plan)
+            todays_move = run.changed_moves.get(index, move)
+            if todays_move is None or index in misfits:
+                left_out += ((index, move),)
+            else:
+                kept += ((index, todays_move),)
+        if left_out:
+            self.player.findings.warn(
+                f"{plan_text(left_out)} was left out: the crash test no longer injects that error at that "
+                "step. Run the test without story= to try the errors that can happen."
+            )
+        if not kept and plain.harm:
+            return self._unsafe_without_a_fault(plain)
+
+        story = run.story if kept == plan else self.player.play(kept).story
+        report = self._report(plain, [story] if story.failure else [], tried=1)
+        return replace(report, replayed=plan, left_out=left_out)
+
+    def _unsafe_without_a_fault(self, plain: Story) -> Report:
+        plain.failure = AssertionError(plain.harm)
+        return Report(self.name, self.bounds, stories=1, plain=plain, story=plain, unsafe_with=((),))
 
     def _extensions(self, run: Run) -> Iterator[_Candidate]:
         """Return the plans that extend a run's by one move. Each is made when its turn comes."""

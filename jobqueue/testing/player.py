@@ -43,11 +43,22 @@ class Run(NamedTuple):
         story: its steps. Its `failure` is None if it passed.
         outcome: with `auto`, its effects.
         first_steps: the indexes in `story.points` at which an attempt makes its first step.
+        changed_moves: by index, the planned moves that have another name today; None for an error left out.
     """
 
     story: Story
     outcome: Outcome
     first_steps: set[int]
+    changed_moves: dict[int, str | None]
+
+    def misfits(self) -> list[int]:
+        """Return the indexes at which the plan has a move that no release could have made."""
+        points = self.story.points
+        return [
+            index
+            for index, move in self.story.plan
+            if index >= len(points) or (move not in points[index].moves and index not in self.changed_moves)
+        ]
 
 
 class Player:
@@ -84,7 +95,14 @@ class Player:
             outcome = self.runner.run(world)
 
         self._check(world, outcome)
-        return Run(world.story, outcome, world.delivery.first_steps)
+        return Run(world.story, outcome, world.delivery.first_steps, world.delivery.changed_moves)
+
+    def fits_with_dropped_errors(self, plan: Plan) -> bool:
+        """Return whether a plan fits the steps that the job takes if its dropped errors are injected too."""
+        world = self.runner.new_world(plan, RunOptions(), records_details=self.findings.auto)
+        world.delivery.injects_dropped_errors = True
+        outcome = self.runner.run(world)
+        return not Run(world.story, outcome, world.delivery.first_steps, world.delivery.changed_moves).misfits()
 
     def _check(self, world: World, outcome: Outcome) -> None:
         """Set the story's `failure` if the run did harm that the test didn't notice, or else add warnings."""

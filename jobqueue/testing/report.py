@@ -71,6 +71,7 @@ class Report:
         notes: with `auto`, what was compared, and what the verdict assumes.
         counts_unwatched: whether the failing run's plan also counts library calls that aren't watched.
         doubts: why a pass may be wrong. Each names a line, and what to do.
+        left_out: the errors in `replayed` that are no longer injected, and the moves that depended on them.
     """
 
     name: str
@@ -85,6 +86,7 @@ class Report:
     notes: tuple[str, ...] = ()
     counts_unwatched: bool = False
     doubts: tuple[str, ...] = ()
+    left_out: Plan = ()
 
     @property
     def is_unsafe(self) -> bool:
@@ -202,7 +204,8 @@ class Report:
     def _coverage(self) -> str:
         """Describe what the search tried, and what it left out."""
         if self.replayed:
-            return f"Only {plan_text(self.replayed)} was replayed."
+            made = tuple(move for move in self.replayed if move not in self.left_out)
+            return f"Only {plan_text(made)} was replayed." if made else "No fault was injected."
 
         tried = self._faults_tried()
         steps = plural(len(self.plain.steps), "step")

@@ -164,7 +164,9 @@ class Postgres(Engine):
     def errors(self, *, is_commit: bool) -> FaultErrors:
         """Return what faults raise. Without a transaction, a commit sends nothing to the server."""
         if is_commit and not self.in_transaction():
-            return FaultErrors()
+            return FaultErrors(
+                dropped=("error:psycopg.OperationalError", "lost_reply:psycopg.OperationalError")
+            )
         return FaultErrors(before=(self._cancelled,), after=(self._shut_down,))
 
     def after_error(self, error: Exception) -> None:

@@ -60,7 +60,9 @@ def _errors(*, is_first: bool, is_open: bool) -> FaultErrors:
     """Return the errors of one message of a call. A backend connects before the first, unless it's open."""
     errors = FaultErrors.both(smtplib.SMTPServerDisconnected)
     if not is_first:
-        return errors
+        return errors._replace(
+            dropped=("error:TimeoutError", "error:ConnectionRefusedError", "error:smtplib.SMTPConnectError")
+        )
     while_connecting = (
         TimeoutError("timed out"),
         ConnectionRefusedError(errno.ECONNREFUSED, "Connection refused"),

@@ -65,15 +65,18 @@ def _unavailable(request: Any) -> Any:
 def _errors(request: Any) -> FaultErrors:
     timeout = httpx.ReadTimeout("no reply", request=request)
     unsent: list[type[httpx.TransportError]] = [httpx.ConnectTimeout, httpx.PoolTimeout, httpx.WriteTimeout]
+    dropped: tuple[str, ...] = ()
     timeouts = request.extensions.get("timeout")
     if timeouts and timeouts.get("pool") is None:  # the system has timeouts of its own only for sockets
         unsent.remove(httpx.PoolTimeout)
+        dropped = ("error:httpx.PoolTimeout",)
     broken = (httpx.ReadError, httpx.RemoteProtocolError)  # also for a reply that is cut short
     return FaultErrors(
         on_error=httpx.ConnectError("no connection", request=request),
         on_lost_reply=timeout,
         before=tuple(kind("not sent", request=request) for kind in unsent),
         either_way=(timeout, *(kind("no reply", request=request) for kind in broken)),
+        dropped=dropped,
     )
 
 

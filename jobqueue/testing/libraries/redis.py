@@ -46,6 +46,10 @@ _ERRORS = FaultErrors(
     on_lost_reply=redis.TimeoutError,
     either_way=(redis.ConnectionError, redis.TimeoutError),
 )
+# After WATCH, redis-py turns both classes into a `WatchError`, so the job can't be guessing from them.
+_ERRORS_AFTER_WATCH = _ERRORS._replace(
+    either_way=(), dropped=("error:redis.TimeoutError", "lost_reply:redis.ConnectionError")
+)
 _ADDRESS_OPTIONS = ("host", "port", "path", "db", "username", "password", "server")
 # These commands change more than the keys that they name.
 _BEYOND_KEYS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}
@@ -162,8 +166,7 @@ def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[
 
     name = f"redis {' '.join(dict.fromkeys(verbs))}"
     words = f"redis {'; '.join(map(_command_words, commands))}"
-    # After WATCH, redis-py turns both classes into a `WatchError`, so the job can't be guessing from them.
-    errors = _ERRORS._replace(either_way=()) if getattr(client, "watching", False) else _ERRORS
+    errors = _ERRORS_AFTER_WATCH if getattr(client, "watching", False) else _ERRORS
     with world.step(name, words, errors, subject=REDIS) as line:
         entries = [connection.entry(world, key) for key in _possible_keys(commands)] if connection else []
         with world.tracking_changes(line, entries):

@@ -19,7 +19,7 @@ from sqlalchemy.engine.default import DefaultDialect
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.exc import TimeoutError as PoolTimeoutError
 from sqlalchemy.orm import Session
-from sqlalchemy.pool import QueuePool, SingletonThreadPool, StaticPool
+from sqlalchemy.pool import Pool, QueuePool, SingletonThreadPool, StaticPool
 from sqlalchemy.util import greenlet_spawn
 
 from jobqueue.testing.databases import statements
@@ -83,7 +83,7 @@ def _on_execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
         sql = watch_tables(world, tracked.database).with_unusual_id(sql)
     run = partial(getattr(context.dialect, method), cursor, sql, *rest)
     statements.run_statement(tracked, sql, parameters, run, cursor, locks=locks)
-    tracked.errors = _errors(context.dialect, can_wait_for_pool=False)
+    tracked.errors = _errors(context.dialect, pool=None)
     return True
 
 
@@ -180,7 +180,7 @@ def _track(world: World, connection: Connection) -> OrmConnection:
         dbapi=dbapi,
         driver=driver,
         in_transaction=in_transaction,
-        errors=_errors(engine.dialect, can_wait_for_pool=isinstance(engine.pool, QueuePool)),
+        errors=_errors(engine.dialect, pool=engine.pool),
     )
     _tracked_connections(world)[dbapi] = tracked
     return tracked
@@ -189,8 +189,11 @@ def _track(world: World, connection: Connection) -> OrmConnection:
 # -- errors --------------------------------------------------------------------------------------------------
 
 
-def _errors(dialect: Dialect, *, can_wait_for_pool: bool) -> FaultErrors:
-    """Return the errors of a connection's next step. SQLAlchemy wraps those of the driver."""
+def _errors(dialect: Dialect, *, pool: Pool | None) -> FaultErrors:
+    """Return the errors of a connection's next step. SQLAlchemy wraps those of the driver.
+
+    `pool` is where the connection comes from, if that step is its first.
+    """
     driver = dialect.loaded_dbapi
     failed = driver_error(driver, dialect.name)
     if dialect.driver == "asyncpg":
@@ -198,8 +201,10 @@ def _errors(dialect: Dialect, *, can_wait_for_pool: bool) -> FaultErrors:
     errors = FaultErrors.both(failed)
     if hasattr(driver, "InterfaceError"):  # the adapter for aiosqlite has none
         errors = errors._replace(before=(driver.InterfaceError("connection is closed"),))
-    if can_wait_for_pool:  # it's raised at the first statement, but a real pool can raise it at an earlier line
+    if isinstance(pool, QueuePool):  # a real pool can time out at an earlier line than the first statement
         errors = errors._replace(doubtful=(*errors.doubtful, PoolTimeoutError))
+    elif pool is not None:
+        errors = errors._replace(dropped=("error:sqlalchemy.TimeoutError",))
     return errors
 
 

@@ -105,7 +105,8 @@ class _SteppingFile(io.FileIO):
 
         name = Path(os.fsdecode(self.name)).name if isinstance(self.name, str | bytes | Path) else "the file"
         words = f"write {len(data)} bytes to {name}"
-        with file_step(world, "write file", words, FaultErrors(on_error=os_error(errno.EIO))) as line:
+        errors = FaultErrors(on_error=os_error(errno.EIO), dropped=("error:PermissionError",))
+        with file_step(world, "write file", words, errors) as line:
             line.changed = True
             line.content_hash = hash(bytes(data))
             return super().write(data)

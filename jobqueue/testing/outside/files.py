@@ -62,7 +62,10 @@ def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
 
     verb = event.rpartition(".")[2]
     words = f"{verb} {' to '.join(path.name for path in paths)}"  # such as "rename a.tmp to a.csv"
-    errors = None if _ignores_errors(event, frame) else _errors(event, args)
+    if _ignores_errors(event, frame):
+        errors = FaultErrors(on_error=OSError, dropped=(ERROR, "error:PermissionError"))
+    else:
+        errors = _errors(event, args)
     with file_step(world, f"{verb} file", words, errors) as line:
         line.changed = event != "open" or not paths[0].exists()
         _save(world, event, paths)
@@ -80,10 +83,10 @@ def _is_watched(world: World, event: str, args: tuple[Any, ...], frame: FrameTyp
     return event == "shutil.rmtree" or not called_through(frame, ("shutil.rmtree",))
 
 
-def file_step(world: World, name: str, words: str, errors: FaultErrors | None) -> AbstractContextManager[Line]:
-    """Return the step for a file operation; without `errors`, it raises none. A disk loses no reply."""
-    faults = (CRASH, ZOMBIE) if errors is None else (CRASH, ERROR, ZOMBIE)
-    return world.step(name, words, errors or FaultErrors(), subject=saved_files.FILE, faults=faults)
+def file_step(world: World, name: str, words: str, errors: FaultErrors) -> AbstractContextManager[Line]:
+    """Return the step for a file operation. A disk loses no reply, and doesn't time out."""
+    errors = errors._replace(dropped=(*errors.dropped, "error:TimeoutError"))
+    return world.step(name, words, errors, subject=saved_files.FILE, faults=(CRASH, ERROR, ZOMBIE))
 
 
 def os_error(code: int, *details: object) -> OSError:

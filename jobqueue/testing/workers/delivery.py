@@ -57,6 +57,7 @@ class Delivery:
         self.queue = RunQueue(story.log if records_details else None)
         self.live = LiveAttempts()
         self.profile: Profile | None = None  # a function for `sys.setprofile` in the workers' threads
+        self.injects_dropped_errors = False  # whether the step's usual error stands in for a dropped one
         self._planned_moves = dict(story.plan)
         self._usual_calls = usual_calls
 
@@ -68,6 +69,7 @@ class Delivery:
 
         # Its results, beside the story.
         self.first_steps: set[int] = set()  # the indexes in `story.points` of each attempt's first step
+        self.changed_moves: dict[int, str | None] = {}  # by point: what a planned move is today, if anything
         self.failed_attempts: list[Attempt] = []  # those whose failure the queue has accepted
         self.final_errors: list[BaseException] = []  # the errors that ended a job for good
 
@@ -90,7 +92,13 @@ class Delivery:
 
     # -- steps -------------------------------------------------------------------------------------------
 
-    def begin_step(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> None:
+    def begin_step(
+        self,
+        attempt: Attempt,
+        line: Line,
+        faults: tuple[str, ...] = FAULTS,
+        old_moves: dict[str, str | None] | None = None,
+    ) -> None:
         """Before a step, inject the fault or switch workers, if the plan says so for this step.
 
         An error or a lost reply is only stored in `line.fault`, for the caller to raise.
@@ -100,6 +108,7 @@ class Delivery:
             attempt: the attempt that makes the step.
             line: the step.
             faults: the faults that can be injected at a step of this kind.
+            old_moves: what a saved story can also name here: see `FaultErrors.old_moves`.
         """
         if attempt.is_dead:
             attempt.die()
@@ -122,6 +131,7 @@ class Delivery:
             else:
                 break
 
+        move = move or self._in_place_of_old_move(old_moves or {})
         if move is None:
             return
         attempt.got_injected_error = True
@@ -130,6 +140,17 @@ class Delivery:
             line.tags |= {UNAVAILABLE}
         else:
             line.fault, _, line.error_class = move.partition(":")
+
+    def _in_place_of_old_move(self, old_moves: dict[str, str | None]) -> str | None:
+        """If the plan has an earlier release's move at the latest point, return the move to make instead."""
+        point = len(self.story.points) - 1
+        planned = self._planned_moves.get(point, "")
+        if planned not in old_moves:
+            return None
+        move = self.changed_moves[point] = old_moves[planned]
+        if move is None and self.injects_dropped_errors:
+            return planned.partition(":")[0]
+        return move
 
     def _possible_moves(self, attempt: Attempt, faults: tuple[str, ...]) -> tuple[str, ...]:
         """Return the faults and switches that are possible before a step, given those that its kind allows."""

@@ -7,6 +7,7 @@ But a class rarely says whether a call took effect. So the hooks also name the l
 becomes a *variant* of a fault, with a move such as "error:requests.ConnectTimeout".
 
 A hook names only what its library can raise at that call, with the attributes that the real error has.
+Users keep moves in `story=`, so a hook also lists those that only an earlier release made there.
 """
 
 from typing import NamedTuple, Self
@@ -28,6 +29,8 @@ class FaultErrors(NamedTuple):
         either_way: the errors that it raises with or without an effect.
         doubtful: like `before`, but a safe job can fail with them, so they only lead to a warning.
         provoked: like `before`, but the step makes the real call under conditions in which that can raise them.
+        dropped: the moves that only an earlier release made at this call, such as "error:TimeoutError".
+        renamed: pairs of an error's name in an earlier release's moves, and the error that it means here.
     """
 
     on_error: Raises = None
@@ -37,6 +40,8 @@ class FaultErrors(NamedTuple):
     either_way: tuple[Raises, ...] = ()
     doubtful: tuple[Raises, ...] = ()
     provoked: tuple[Raises, ...] = ()
+    dropped: tuple[str, ...] = ()
+    renamed: tuple[tuple[str, Raises], ...] = ()
 
     @classmethod
     def both(cls, raises: Raises) -> Self:
@@ -53,6 +58,13 @@ class FaultErrors(NamedTuple):
             if fault in faults:
                 found |= {f"{fault}:{_name_of(other)}": other for other in others if other is not usual}
         return found
+
+    def old_moves(self, faults: tuple[str, ...]) -> dict[str, str | None]:
+        """Return the moves that earlier releases had for these faults, each with today's move or None."""
+        moves: dict[str, str | None] = dict.fromkeys(self.dropped)
+        for name, error in self.renamed:
+            moves |= {f"{fault}:{name}": f"{fault}:{_name_of(error)}" for fault in (ERROR, LOST_REPLY)}
+        return {old: new for old, new in moves.items() if old.partition(":")[0] in faults}
 
     def is_doubtful(self, step: Line) -> bool:
         """Return whether a step's fault is one of the `doubtful` errors."""

@@ -103,9 +103,10 @@ class Watcher:
             provoked    the block runs, and must provoke the library's own error
             lost reply  the block runs, and the injected error replaces its result or its exception
         """
-        self.delivery.begin_step(
-            attempt, line, (*faults, *self.errors.variants(faults))
-        )  # this sets `line.fault`
+        possible = [fault for fault in faults if fault not in self.errors.dropped]
+        moves = (*possible, *self.errors.variants(faults))
+        self.delivery.begin_step(attempt, line, moves, self.errors.old_moves(faults))  # this sets `line.fault`
+        point = len(self.delivery.story.points) - 1
         line.has_doubtful_error = self.errors.is_doubtful(line)
         is_left_to_block = UNAVAILABLE in line.tags or self.errors.is_provoked(line)
         if line.fault == ERROR and not is_left_to_block:
@@ -128,6 +129,8 @@ class Watcher:
 
         if line.fault == LOST_REPLY:
             raise self._error_to_inject(line)
+        if self.errors.is_provoked(line):  # the library has raised nothing
+            self.delivery.changed_moves[point] = None
 
     def _record_result(self, attempt: Attempt, line: Line, state_before: object) -> None:
         """Finish a step's line, and add it to the story unless the worker has died during the step."""
