@@ -32,6 +32,8 @@ CHECKS = checks(Path(__file__).parent, partial(ServerDriver, overdue_words=", du
 
 
 DEADLOCK = "deadlock"
+DEADLOCK_OF_SOME = "deadlock with some ids"
+NO_FIXED_ORDER = "no fixed lock order"
 NOT_TAKEN = "not all cancelled"
 SKIPPED = "locked row skipped"
 SHORT = "short lease"
@@ -363,24 +365,43 @@ def cancelled_in_every_state(case: Case) -> None:
     needs=(cancelled,),
 )
 def no_circle(case: Case) -> None:
-    """A cancels J1 and J2 while B cancels J2 and J1. B can wait for A, but not while locking a row A needs."""
+    """A and B cancel the same jobs at once. B can wait for A, but not while locking a row A needs."""
+    _cancel_in_both_orders(case, "J1", "J2", DEADLOCK)
+
+    # One statement can lock several rows. The second race is for an order that puts the changed rows first.
+    for ids_a, retried, ids_b in (
+        (["J1", "J2", "J3"], ["J2"], ["J3", "J4", "J2"]),
+        (["J4", "J3", "J2"], ["J1", "J2"], ["J2", "J1", "J3"]),
+    ):
+        case.retell(())
+        queue = ServerDriver(case)
+        queue.submit_up_to(4)
+        if queue.cancels_deadlock(ids_a, retried, ids_b):
+            case.broken("both lock J2 and J3 in the same order", "A and B wait for each other", NO_FIXED_ORDER)
+
+    # A set seems to have a fixed order, until two items want the same slot, as the numbers 1 and 9 do.
+    _cancel_in_both_orders(case, "J1", "J9", DEADLOCK_OF_SOME)
+
+
+def _cancel_in_both_orders(case: Case, first: str, second: str, how: str) -> None:
+    """Let B cancel two jobs in the opposite order, before each statement of A's cancel in turn."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
-        queue.submit(gives="J1")
-        queue.submit(gives="J2")
+        queue.submit_up_to(int(second[1:]))
         got: list[Any] = []
-        call = lambda: got.append(queue.cancelled("A", ["J1", "J2"]))  # noqa: E731  recorded where it happens
-        theirs = queue.cancelling("B", ["J2", "J1"])
+        call = lambda: got.append(queue.cancelled("A", [first, second]))  # noqa: E731  recorded where it happens
+        theirs = queue.cancelling("B", [second, first])
         reached, others = queue.meets("A", place, call, theirs)
         if reached and others[0] == WAITS and (held := queue.held_while_waiting()):
             found = f"B holds {', '.join(held)} and waits for a row of A's, and A needs {', '.join(held)}"
             queue.mark(theirs)
-            case.broken("B waits without holding a row, or doesn't wait", found, DEADLOCK)
+            case.broken("B waits without holding a row, or doesn't wait", found, how)
         if reached:
             both = [*(got[0] or []), *(others[0] if others[0] != WAITS else [])]
-            if sorted(both) != ["J1", "J2"]:
-                case.broken("J1 and J2, each cancelled once", ", ".join(map(str, both)) or "none", NOT_TAKEN)
+            if sorted(both) != sorted([first, second]):
+                found = ", ".join(map(str, both)) or "none"
+                case.broken(f"{first} and {second}, each cancelled once", found, NOT_TAKEN)
         return reached
 
     each_place(case, story)

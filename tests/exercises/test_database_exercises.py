@@ -136,6 +136,55 @@ def test_a_transaction_that_is_left_open_disturbs_no_other_check() -> None:
     assert named(result, "whole_lease").verdict is Verdict.PASS
 
 
+CANCEL = """
+def cancel(self, job_ids):
+    numbers = [int(job_id[1:]) for job_id in job_ids]
+    run = self._connection.execute
+    some = "SELECT number FROM jobs WHERE number = ANY(%s)"
+    one = "SELECT FROM jobs WHERE number = %s FOR UPDATE"
+    with self._connection.transaction():
+        {lock}
+        update = "UPDATE jobs SET status = 'CANCELLED' {where} AND status = 'PENDING' RETURNING number"
+        return [f"J{{number}}" for (number,) in sorted(run(update, [sorted(numbers)]))]
+
+ServerQueue.cancel = cancel
+"""
+LISTED = "WHERE number = ANY(%s)"
+UNORDERED = "locks_in_no_fixed_order"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("lock", "where", "mistake"),
+    [
+        ("", LISTED, UNORDERED),
+        ("", f"WHERE number IN (SELECT number FROM jobs {LISTED} ORDER BY number)", UNORDERED),
+        ("", "FROM unnest(%s::bigint[]) AS listed WHERE number = listed", UNORDERED),
+        ("run(some + ' FOR UPDATE', [numbers])", LISTED, UNORDERED),
+        ("run(some + ' ORDER BY run_at, number FOR UPDATE', [numbers])", LISTED, UNORDERED),
+        ("run(some + ' ORDER BY run_at DESC FOR UPDATE', [numbers])", LISTED, UNORDERED),
+        ("run(some + ' ORDER BY number FOR UPDATE SKIP LOCKED', [numbers])", LISTED, UNORDERED),
+        ("for row in run(some, [numbers]): run(one, row)", LISTED, UNORDERED),
+        ("self._connection.cursor().executemany(one, zip(numbers))", LISTED, UNORDERED),
+        ("for number in set(numbers): run(one, [number])", LISTED, "locks_in_a_sets_order"),
+        ("for job_id in set(job_ids): run(one, [job_id[1:]])", LISTED, "locks_in_the_callers_order"),
+        ("", f"WHERE number IN (SELECT number FROM jobs {LISTED} ORDER BY number FOR UPDATE)", None),
+        ("run(some + ' ORDER BY number DESC FOR NO KEY UPDATE', [numbers])", LISTED, None),
+        ("for job_id in sorted(job_ids): run(one, [job_id[1:]])", LISTED, None),
+        ("run('SELECT FROM jobs ORDER BY number FOR UPDATE')", LISTED, None),
+        ("run('SELECT pg_advisory_xact_lock(11)')", LISTED, None),
+        ("for number in sorted(numbers): run('SELECT pg_advisory_xact_lock(%s)', [number])", LISTED, None),
+        ("run('LOCK TABLE jobs IN SHARE ROW EXCLUSIVE MODE')", LISTED, None),
+    ],
+)
+def test_a_cancel_loses_a_point_only_if_it_can_deadlock(lock: str, where: str, mistake: str | None) -> None:
+    last_line = "return self._connection.execute(update, values)\n"
+    result = grade(POSTGRES, (last_line, last_line + CANCEL.format(lock=lock, where=where)))
+    not_passed = [check.name for check in result.checks if check.verdict is not Verdict.PASS]
+    assert not_passed == (["no_circle"] if mistake else [])
+    assert (result.diagnosis and result.diagnosis.misconception) == mistake
+
+
 def test_without_a_server_nothing_is_red(monkeypatch: pytest.MonkeyPatch) -> None:
     """The report says what to install, and no check has failed."""
     monkeypatch.setattr(postgres_server, "missing", lambda: NONE)

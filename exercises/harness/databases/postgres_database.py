@@ -1,19 +1,22 @@
 """Manages a check's PostgreSQL table in the answer's process: connections, simulated time and row locks.
 
 Other connections can act between two statements of one connection; see `interleaving`. Lock timeouts are short,
-because a lock's holder runs in the same thread and can't release it meanwhile.
+because a lock's holder runs in the same thread and can't release it meanwhile. Only `cancels_deadlock` uses
+threads, to stop two calls in the middle of a statement.
 
 `server_driver` calls the methods of `Database` by name. The table is read and set up over an admin connection,
 whose statements aren't counted. Job "J7" is the row with number 7.
 """
 
 import re
+import time
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import suppress
 from typing import Any
 
 import psycopg
 from psycopg import sql
-from psycopg.errors import LockNotAvailable
+from psycopg.errors import DeadlockDetected, LockNotAvailable
 from psycopg.pq import TransactionStatus
 
 from exercises.harness.databases.failing_statement import FailingStatement
@@ -93,6 +96,19 @@ UPDATE jobs SET status = 'RUNNING', attempts = attempts + 1, generation = genera
     lease_until = clock_timestamp() + interval '1 hour'
 WHERE number = %s
 """
+
+# The planner can choose any plan. With these settings, no index puts the rows in order by luck. A plan that
+# can't avoid them looks so costly that the server would compile it, which takes long.
+NO_INDEXES = ("enable_indexscan", "enable_bitmapscan", "enable_nestloop", "jit")
+RACE_SECONDS = 2  # after this time, `cancels_deadlock` stops waiting for a call to block
+LOCK_IF_FREE = "SELECT number FROM jobs WHERE number = %s FOR UPDATE SKIP LOCKED"
+# What a claim and a failure leave behind. The server stores the new row after all the others.
+RETRY = """
+UPDATE jobs SET attempts = attempts + 1, generation = generation + 1,
+    run_at = clock_timestamp() + interval '1 second'
+WHERE number = %s
+"""
+IN_A_CIRCLE = "SELECT %(a)s = ANY(pg_blocking_pids(%(b)s)) AND %(b)s = ANY(pg_blocking_pids(%(a)s))"
 
 # Connections outlive a `Database`: a check makes a new one for each script, and reuses them.
 _admins: dict[str, psycopg.Connection[Any]] = {}  # by schema
@@ -182,6 +198,53 @@ class Database(FailingStatement):
             continue
         _opened[name].rollback()
         _opened[name].execute(f"SET search_path TO {self._schema}; SET lock_timeout = {LOCK_MILLIS}")
+
+    def cancels_deadlock(
+        self, queue_a: Any, ids_a: list[str], retried: list[str], queue_b: Any, ids_b: list[str]
+    ) -> bool:
+        """Let two cancels overlap, and return whether they end up waiting for each other.
+
+        Each list has one job that the other lacks, and a worker holds that row to stop the call there. The
+        `retried` jobs are locked when A begins, and have changed when B begins.
+        """
+        (only_a,) = set(ids_a) - set(ids_b)
+        (only_b,) = set(ids_b) - set(ids_a)
+        second_holder = self.connection("Y")
+        deadline = time.monotonic() + RACE_SECONDS
+        with ThreadPoolExecutor(2) as threads:
+            self.lock_row(only_a)
+            with second_holder.transaction():
+                for job_id in retried:
+                    second_holder.execute(RETRY, (_number_of(job_id),))
+                call_a = threads.submit(_cancel_without_indexes, "A", queue_a, ids_a)
+                self._wait_until_blocked("A", call_a, deadline)
+            self._wait_until_blocked("A", call_a, deadline)
+
+            second_holder.execute("BEGIN")
+            second_holder.execute(LOCK_IF_FREE, (_number_of(only_b),))
+            call_b = threads.submit(_cancel_without_indexes, "B", queue_b, ids_b)
+            self._wait_until_blocked("B", call_b, deadline)
+
+            self.let_go()
+            self._wait_until_blocked("A", call_a, deadline)
+            second_holder.rollback()
+            return self._end_in_a_deadlock([call_a, call_b])
+
+    def _wait_until_blocked(self, name: str, call: Future[None], deadline: float) -> None:
+        """Wait until a client's call waits for a lock, or has ended."""
+        pid = _opened[name].info.backend_pid
+        while wait([call], timeout=0.001).not_done and time.monotonic() < deadline:
+            if self._run("SELECT unnest(pg_blocking_pids(%s))", (pid,)):
+                return
+
+    def _end_in_a_deadlock(self, calls: list[Future[None]]) -> bool:
+        """Wait for the calls of A and B to end, and return whether they waited for each other."""
+        pids = {"a": _opened["A"].info.backend_pid, "b": _opened["B"].info.backend_pid}
+        while wait(calls, timeout=0.001).not_done:
+            if self._run(IN_A_CIRCLE, pids) == [(True,)]:
+                self._run("SELECT pg_cancel_backend(%(b)s)", pids)  # the server would take a second
+                return True
+        return any(isinstance(call.exception(), DeadlockDetected) for call in calls)
 
     def look(self, job_id: str) -> list[Any]:
         """Return a job's committed row, with the columns of `LOOK`."""
@@ -281,6 +344,19 @@ class Database(FailingStatement):
         opened = kind.connect(self._url, autocommit=True, application_name=self._schema, connect_timeout=5)
         opened.execute(f"SET search_path TO {self._schema}; SET lock_timeout = {lock_millis}")
         return opened
+
+
+def _cancel_without_indexes(name: str, queue: Any, job_ids: list[str]) -> None:
+    """Make a client's cancel, which really waits for locks, and finds rows in the order they are stored in."""
+    connection = _opened[name]
+    connection.execute("SET lock_timeout = 0")
+    connection.execute("; ".join(f"SET {setting} = off" for setting in NO_INDEXES))
+    try:
+        queue.cancel(job_ids)
+    finally:
+        connection.rollback()  # a transaction that is left open would block the other client
+        connection.execute(f"SET lock_timeout = {LOCK_MILLIS}")
+        connection.execute("; ".join(f"RESET {setting}" for setting in NO_INDEXES))
 
 
 def _number_of(job_id: str) -> int:

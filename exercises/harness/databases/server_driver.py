@@ -164,6 +164,33 @@ class ServerDriver(DatabaseDriver):
         wanted = "the cancelled ids"
         return self._call(by, f"{by} cancels {', '.join(job_ids)}", "cancel", job_ids, expected=wanted)
 
+    def submit_up_to(self, last: int) -> None:
+        """Insert the jobs from J1 to this number, as one step of the trace."""
+        trace = self.case.trace
+        self.submit(gives=tuple(f"J{number}" for number in range(1, last + 1)))
+        self.case.retell((*trace, self.words(f"somebody submits J1 to J{last}")))
+
+    def cancels_deadlock(self, ids_a: list[str], retried: list[str], ids_b: list[str]) -> bool:
+        """Let the cancels of A and B overlap while the `retried` jobs change. Return whether they deadlock."""
+        (only_a,) = set(ids_a) - set(ids_b)
+        (only_b,) = set(ids_b) - set(ids_a)
+        args = (self.queue("A"), ids_a, retried, self.queue("B"), ids_b)
+        steps = (
+            f"Z locks {only_a}, and Y locks {', '.join(retried)}",
+            f"A begins to cancel {', '.join(ids_a)}",
+            f"Y reschedules {', '.join(retried)} and commits: an updated row moves to the table's end",
+            f"Y locks {only_b} if it's free, and B begins to cancel {', '.join(ids_b)}",
+        )
+        self.case.retell((*self.case.trace, *map(self.words, steps)))
+        found = self._call_database(
+            "Z gives up, and then Y",
+            "cancels_deadlock",
+            *args,
+            tell=lambda got: "deadlock" if got else "both calls end",
+        )
+        self.case.line = None  # the calls ran in other threads, so the latest line is the constructor's
+        return bool(found)
+
     def _call_database(self, words: str, method: str, *args: Any, tell: Callable[[Any], str] = str) -> Any:
         """Call a method of the kit's database. The report keeps pointing at the answer's last line."""
         line = self.case.line
