@@ -1,4 +1,7 @@
-"""A role's timeouts apply to a queue's ordinary calls, but not to its work on whole tables."""
+"""A role's timeouts apply to a queue's ordinary calls, but not to its work on whole tables.
+
+The queue's own `statement_timeout` ends only a wait for locked jobs.
+"""
 
 from contextlib import ExitStack
 
@@ -7,6 +10,7 @@ import pytest
 
 from jobqueue import Limits, ManualClock, StoreError, WeightedBands, open_queue
 from jobqueue.stores import aging, schema, secondary_indexes
+from jobqueue.stores.postgres import connection, envelope
 from tests.durable.conftest import POLICY
 from tests.durable.test_failing_network import database, pgbouncer, run, url_of  # noqa: F401 - a fixture
 from tests.patience import until
@@ -115,3 +119,91 @@ def test_an_idle_session_timeout_fails_no_call_and_spares_the_listener(database)
         until(lambda: ours not in run(url_of(database), sessions))
         assert queue.submit("mail") == "J2"
         assert run(url_of(database), sessions).count((listener._connection.info.backend_pid,)) == 1
+
+
+# -- the queue's own limit on a query that waits for jobs ----------------------------------------------------
+
+WAITING_CALLS = {
+    "complete": lambda queue, lease: queue.complete(lease.job_id, lease.token),
+    "fail": lambda queue, lease: queue.fail(lease.job_id, lease.token, "disk full"),
+    "cancel": lambda queue, lease: queue.cancel(lease.job_id),
+    "view": lambda queue, lease: queue.view(lease.job_id),
+    "redrive_many": lambda queue, lease: queue.redrive_many([lease.job_id], actor="ada", note="fixed"),
+}
+
+
+def leased(queue):
+    queue.submit("mail")
+    return queue.poll("A", 60_000)
+
+
+@pytest.mark.parametrize("is_expired", [False, True])
+@pytest.mark.parametrize("name", WAITING_CALLS)
+def test_a_wait_for_a_job_ends_without_its_lock_timeout(url, database, monkeypatch, name, is_expired):  # noqa: F811
+    # As when a waiter moves up in the row's line again and again. The sequence counts despite a rollback.
+    endless = "SELECT set_config('lock_timeout', '0', true), nextval('public.limited')"
+    monkeypatch.setattr(connection, "LIMIT_QUERY", f"{endless} FROM ({envelope.LIMIT_QUERY}) AS limited")
+    run(url, "CREATE SEQUENCE public.limited")
+    clock = ManualClock()
+    with (
+        open_queue(url, clock, POLICY, busy_timeout_millis=50) as queue,
+        psycopg.connect(url_of(database)) as frozen,
+    ):
+        lease = leased(queue)
+        frozen.execute("SELECT FROM jobkit.jobs FOR UPDATE")
+        if is_expired or name == "view":  # a view waits only for a job that is due
+            clock.advance(60_000)
+        for _ in range(2):  # the second call finds its statements prepared
+            with pytest.raises(StoreError, match="kept it locked for 50 ms; nothing was changed"):
+                WAITING_CALLS[name](queue, lease)
+    assert run(url, "SELECT last_value FROM public.limited") == [(2,)]
+
+
+@pytest.mark.parametrize("name", ["complete", "fail"])
+def test_a_slow_statement_is_not_cut_off(url, name):
+    with open_queue(url, ManualClock(), POLICY, busy_timeout_millis=50) as queue:
+        leases = [leased(queue), leased(queue)]
+        # Each write outlasts any limit but the role's.
+        run(
+            url,
+            f"""CREATE FUNCTION public.slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+                WHILE current_setting('statement_timeout') <> '10min' LOOP END LOOP; {NOTE}; RETURN NULL;
+            END $$;
+            CREATE TRIGGER slow AFTER UPDATE ON jobkit.jobs FOR EACH ROW EXECUTE FUNCTION public.slow()""",
+        )
+        for lease in leases:
+            WAITING_CALLS[name](queue, lease)
+            assert queue.view(lease.job_id).status != "RUNNING"
+    assert seen(url) == {"600000"}
+
+
+def test_the_limit_is_only_for_an_ordinary_transactions_first_query(url):
+    timeouts = "SELECT current_setting('statement_timeout') FROM totals FOR UPDATE"
+    with open_queue(url) as queue:
+        own = queue._database
+        own.begin()
+        assert [own.read(timeouts, {}), own.read(timeouts, {})] == [[("30100ms",)], [("10min",)]]
+        own.begin()
+        assert own.read(f"{timeouts} SKIP LOCKED", {}) == [("10min",)]
+        own.begin()
+        with own.patiently():
+            assert own.read(timeouts, {}) == [("0",)]
+
+
+def test_the_second_try_hardly_waits_for_a_lock(url):
+    slow_at_first = """
+        SELECT current_setting('lock_timeout') FROM totals,
+        pg_sleep(CASE current_setting('statement_timeout') WHEN '10min' THEN 0 ELSE 600 END) FOR UPDATE
+    """
+    with open_queue(url, busy_timeout_millis=200) as queue:
+        queue._database.begin()
+        assert queue._database.read(slow_at_first, {}) == [("100ms",)]
+
+
+def test_a_shorter_statement_timeout_still_ends_the_wait_for_a_job(database):  # noqa: F811
+    with open_queue(url_of(database)) as queue, psycopg.connect(url_of(database)) as frozen:
+        queue.submit("mail")
+        frozen.execute("SELECT FROM jobkit.jobs FOR UPDATE")
+        queue._database._connection.execute("SET statement_timeout = 500")
+        with pytest.raises(StoreError, match="statement timeout"):
+            queue.cancel("J1")
