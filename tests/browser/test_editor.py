@@ -129,6 +129,13 @@ def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, a
     check_access(tab, ALL_LOOKS)
 
 
+def test_the_repair_of_a_slip_is_in_sight(tab, board, answer):
+    answer.write_text(after_task(3).replace("self.hand_outs = 0", "hand_outs = 0"))
+    tab.goto(with_key(f"{board}build?task=1"))
+    expect(tab.get_by_text("Repaired: self.hand_outs = 0")).to_be_in_viewport(ratio=1)
+    expect(tab.locator(".cm-line.dead")).to_have_text("hand_outs = 0")
+
+
 @pytest.mark.parametrize("text", ["\n        a = 1\n        b = 2", "\n"], ids=["lines", "a line break"])
 @pytest.mark.parametrize("sender", ["dictation", "an input method", "an extension"])
 def test_text_that_is_inserted_without_the_clipboard_changes_nothing_else(tab, board, answer, sender, text):

@@ -178,6 +178,12 @@ def test_a_repair_of_a_changed_line_names_the_cause_with_its_hints():
     assert "Hint for task" not in report
 
 
+def test_a_new_method_without_self_gets_its_repair():
+    report = check(after_task(1), changed(after_task(2), ("def _expire_due(self)", "def _expire_due()")))
+    assert "Task 1 has passed before" in report
+    assert "repaired     def _expire_due(self)" in report
+
+
 def test_an_endless_loop_shows_the_lines_of_that_call():
     loop = "while job.run_at < at + 1:\n            backoff += 0"
     report = check(after_task(3), changed(after_task(4), ("job.run_at = at + min(", f"{loop}\n        min(")))

@@ -76,7 +76,7 @@ def with_closer_look(
         shown_task = current_task if is_own_queue else first_failure.task
         look = replace(look_at(first_failure, kept), setback_in=shown_task)
         diagnosis = result.diagnosis
-        if not _repairs_the_edit(result, look.edit):
+        if not _repairs_the_edit(result, look.edit, kept):
             diagnosis = _mistake_of_task(current_task, diagnosis, first_failure, exercise)
         return replace(result, diagnosis=diagnosis, closer_look=look)
 
@@ -105,11 +105,17 @@ def _mistake_of_task(
     return None
 
 
-def _repairs_the_edit(result: Result, edit: Edit) -> bool:
+def _repairs_the_edit(result: Result, edit: Edit, kept: Kept) -> bool:
     """Return whether a repair of changed lines proves the diagnosis. One elsewhere can just hide a slip."""
-    repaired = {repair.line.number for repair in result.diagnosis.repaired} if result.diagnosis else set()
-    is_first_failure = result.reported_check == replace(result, diagnosis=None).reported_check
-    return is_first_failure and not repaired.isdisjoint(line.number for line in (*edit.changed, *edit.moved))
+    if result.diagnosis is None or result.reported_check != replace(result, diagnosis=None).reported_check:
+        return False
+    edited = {line.number for line in (*edit.changed, *edit.moved)}
+    for repair in result.diagnosis.repaired:
+        # An edit lists only what has run, and a method with a wrong head never starts.
+        is_new_head = repair.repaired.startswith("def ") and repair.line.text not in kept.source
+        if is_new_head or repair.line.number in edited:
+            return True
+    return False
 
 
 class _WatchedSession(AnswerSession):

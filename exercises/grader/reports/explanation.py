@@ -50,6 +50,7 @@ _CLOSED_CONNECTION = (
 _IDS_FROM_ZERO = "The ids begin at J1, and yours at J0. Add one to the number in each id."
 _ANYWHERE = "The fault can be in these lines, in a line that is missing, or in older code."
 _CHECK_AGAIN = "That says nothing about your code, so check again."
+_START_THERE = "Start with that line of your code. If it's right, look where its values come from."
 _NO_INPUT = "Nobody can answer input() during a check, so remove that call."
 
 
@@ -126,7 +127,7 @@ def _task_to_hint_at(result: Result, exercise: Exercise) -> Task | None:
 
 def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: Result) -> Explanation:
     if check.cause:
-        return replace(explanation, lead="Start with that line of your code." if check.line else "")
+        return replace(explanation, lead=_START_THERE if check.line else "")
     if not _breaks_its_promise(check):
         return explanation
     lead = "What the check is about:"
