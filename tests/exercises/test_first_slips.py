@@ -71,6 +71,12 @@ def test_a_slip_gets_the_right_line_back(mistake, right, slip):
         ),
         (RUNNING, "job.status = (\n            RUNNING\n        )", "JobStatus.RUNNING"),
         (RUNNING, "job.status = \u2018RUNNING\u2019", "job.status = 'RUNNING'"),
+        (
+            "in self.jobs.values() if",
+            "in self.jobs if",
+            "ready = [job for job in self.jobs.values() if job.status == JobStatus.PENDING]",
+        ),
+        (RUNNING, "print(\u2018it\u2019s\u2019)", 'print("it\u2019s")'),
         (RUNNING, "print(“it\u2019s”)", 'print("it\u2019s")'),
         (
             HOLDER_TEST,
@@ -117,6 +123,13 @@ NO_REPAIR = {
     ],
     "curly quotes in a comment": [(LOOP, "for job in self.jobs.values()  # “all”")],
     "a reversed comparison": [(IS_DUE, "if now < job.lease_until:")],
+    "a variable with a method's name": [("return job.id", "return submit")],
+    "a loop that compares its keys": [
+        (
+            "return self.jobs[job_id]",
+            "for job in self.jobs:\n            if job == job_id:\n                break\n        return job",
+        )
+    ],
     "another and": [(HOLDER_TEST, "if job.status != JobStatus.RUNNING and job.attempts != 0:")],
 }
 
@@ -136,3 +149,9 @@ def test_a_report_shows_the_exception_and_a_repair_at_the_end_of_a_long_line():
     assert "submit stops with an error. NameError" in report
     assert "The mistake in your code: The enum's name is missing" in report
     assert "status=JobStatus.PENDING)" in report
+
+
+def test_a_condition_of_several_lines_is_shown_whole_above_its_repair():
+    slip = "if (\n            job.status != JobStatus.RUNNING\n            and token != job.token\n        ):"
+    (repair,) = grade(changed(RIGHT, (HOLDER_TEST, slip))).diagnosis.repaired
+    assert (repair.line.text, repair.repaired) == (HOLDER_TEST.replace(" or ", " and "), HOLDER_TEST)

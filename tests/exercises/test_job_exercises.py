@@ -198,6 +198,7 @@ def test_the_marked_step_belongs_to_the_stated_failure(name, old, new, job, step
     ("short", "mistake", "steps"),
     [
         ("ex14", "checks_then_books", ["A  db.execute('SELECT 1", "A  freezes", "B  db.execute('UPDATE"]),
+        ("ex14", "key_too_wide", ["A  takes J2"]),
         ("ex15", "steps_by_three", ["source.read(0)", "source.read(3)"]),
         ("ex15", "checks_then_inserts", ["A  db.execute('SELECT COUNT", "B  db.executemany"]),
         ("ex15", "checkpoint_counts_this_attempt", ["A  context.checkpoint", "B  context.checkpoint"]),

@@ -268,6 +268,9 @@ def test_a_copy_is_as_readable_as_the_answer(editor, mode):
     assert modes_of_copies(editor.answer) == [mode & allowed_by_the_umask] * 3
     assert mode_of(editor.file) == mode
 
+    editor.answer.reset(EXERCISE)
+    assert mode_of(editor.file) == mode & allowed_by_the_umask
+
 
 @pytest.mark.skipif(sys.platform == "win32", reason="modes")
 def test_a_check_makes_the_earlier_copies_of_a_private_answer_private(editor):

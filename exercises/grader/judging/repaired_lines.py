@@ -47,7 +47,11 @@ def repaired_lines(source: str, repaired: str, passes: Callable[[str], bool]) ->
         for unparsed, own in twins:
             if unparsed.lineno <= change.start + 1 and (is_one_line or isinstance(own, FUNCTIONS)):
                 number = max(number, own.lineno)
-        line = SourceLine(number, "", statement_text(own_lines, number))
+        text = statement_text(own_lines, number)
+        is_part_of_a_head = is_one_line and plain[change.start].endswith(":") and ":" not in text
+        if is_part_of_a_head:  # such as `if (`. The repair replaces the whole head
+            text = plain[change.start].strip()
+        line = SourceLine(number, "", text)
         found[number] = RepairedLine(line, change.new[0].strip() if is_one_line else "")
     return tuple(found.values())
 

@@ -24,12 +24,15 @@ CALLED_WITHOUT_ARGUMENTS = {
     "strip",
     "pop",
     "popleft",
+    "fetchone",
+    "fetchall",
     "uuid4",
     "Lock",
     "RLock",
 }
 ITERATING = {"min", "max", "sorted", "list", "tuple", "iter", "reversed", "enumerate"}
 
+_OUTER_CURLY_QUOTES = re.compile("[\u201c\u2018](.*)[\u201d\u2019]")
 _UNKNOWN_NAME = re.compile(r"(?:NameError: name|UnboundLocalError: cannot access local variable) '(\w+)'")
 _UNKNOWN_ATTRIBUTE = re.compile(r"AttributeError: '(\w+)' object has no attribute '(\w+)'")
 _TOO_MANY_ARGUMENTS = re.compile(r"TypeError: (\w+)\.(\w+)\(\) takes .*positional argument")
@@ -136,6 +139,8 @@ def _curly_quotes(source: str, number: int) -> Iterator[Slip]:
     for table in (STRAIGHT_DOUBLE, STRAIGHT_SINGLE, STRAIGHT_DOUBLE | STRAIGHT_SINGLE):
         if text.translate(table) != text:
             yield Slip("curly_quotes", number, text.translate(table))
+    if _OUTER_CURLY_QUOTES.search(text):  # for a text with further quotes inside
+        yield Slip("curly_quotes", number, _OUTER_CURLY_QUOTES.sub(r'"\1"', text))
 
 
 class _Code:
@@ -146,6 +151,7 @@ class _Code:
         self._tree = parse(source)
         self._nodes = list(ast.walk(self._tree))
         self._classes = [node for node in self._nodes if isinstance(node, ast.ClassDef)]
+        self._called = {node.func for node in self._nodes if isinstance(node, ast.Call)}
 
     def without_owner(self, name: str, number: int) -> Iterator[Slip]:
         """`PENDING` for `JobStatus.PENDING`, or `jobs` for `self.jobs`, if only one class has that name."""
@@ -156,6 +162,9 @@ class _Code:
         (owner,) = owners
         first_line = min(use.lineno for use in uses)
         uses = [use for use in uses if use.lineno == first_line]
+        is_method = any(method.name == name for method in _methods(owner))
+        if is_method and self._called.isdisjoint(uses):
+            return  # in `return view`, a variable is missing that only shares the method's name
 
         if any(last_name(base).endswith("Enum") for base in owner.bases):
             yield self._replaced("member_without_its_enum", uses, f"{owner.name}.{name}")
@@ -183,10 +192,9 @@ class _Code:
         names = set(CALLED_WITHOUT_ARGUMENTS)
         for owner in self._classes:
             names |= {method.name for method in _methods(owner) if _needs_only_self(method)}
-        called = {node.func for node in self._nodes if isinstance(node, ast.Call)}
         for node in self._nodes:
             match node:
-                case ast.Attribute(_, name, ast.Load()) if name in names and node not in called:
+                case ast.Attribute(_, name, ast.Load()) if name in names and node not in self._called:
                     yield self._appended("missing_call", node, "()")
 
     def loops_over_keys(self) -> Iterator[Slip]:
@@ -207,10 +215,12 @@ class _Code:
         """Yield what each loop iterates over, and its variable if it has one."""
         for node in self._nodes:
             match node:
-                case ast.For() if _uses_its_variable_as_a_key(node):
-                    pass
-                case ast.For() | ast.comprehension():
-                    yield node.iter, node.target
+                case ast.For(variable, iterable) if not _is_used_as_a_key(variable, node):
+                    yield iterable, variable
+                case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
+                    for loop in node.generators:
+                        if not _is_used_as_a_key(loop.target, node):
+                            yield loop.iter, loop.target
                 case ast.Call(ast.Name(function), [iterable]) if function in ITERATING:
                     yield iterable, None
 
@@ -278,6 +288,13 @@ def _name_of_new_dict(node: ast.AST) -> str:
     return ""
 
 
-def _uses_its_variable_as_a_key(loop: ast.For) -> bool:
-    keys = [ast.unparse(node.slice) for node in ast.walk(loop) if isinstance(node, ast.Subscript)]
-    return ast.unparse(loop.target) in keys
+def _is_used_as_a_key(variable: ast.expr, loop: ast.AST) -> bool:
+    """Return whether a loop looks its variable up, or compares it. With values, that could fail silently."""
+    keys: list[ast.expr] = []
+    for node in ast.walk(loop):
+        match node:
+            case ast.Subscript(slice=key) | ast.Call(ast.Attribute(attr="get"), [key, *_]):
+                keys.append(key)
+            case ast.Compare(left, _, others):
+                keys += [left, *others]
+    return ast.unparse(variable) in map(ast.unparse, keys)

@@ -87,7 +87,8 @@ def _deciding(lines: list[Line], marked: Line, harm: Harm) -> Iterator[Line]:
             yield from [step for step in earlier if step.name == CHECKPOINT][-1:]
 
     steps = [line for line in lines[: _index_of(marked, lines)] if line.name]
-    # Where the harmful attempt has started, and what it has found there.
+    # Which job the harmful attempt has taken, where it has started, and what it has found there.
+    yield next(line for line in lines if _is_same_attempt(line, marked))
     yield from [step for step in steps if _is_same_attempt(step, marked)][:STEPS_OF_AN_ATTEMPT]
     clues = [step for step in steps if _matches(harm.clue, step)]
     changes_by_others = [step for step in steps if step.changed and not _is_same_attempt(step, marked)]
