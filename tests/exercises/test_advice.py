@@ -347,7 +347,6 @@ def test_the_repair_of_whole_seconds_gives_whole_milliseconds_and_changes_nothin
     ("ending", "can_be_a_sleep"),
     [
         ({"verdict": Verdict.INCONCLUSIVE, "how": How.OUT_OF_TIME}, True),
-        ({"verdict": Verdict.STOPPED, "how": How.NO_ANSWER}, True),
         ({"verdict": Verdict.INCONCLUSIVE, "how": "", "reason": f"{TOO_BUSY}: 0 of 9 checks were run."}, False),
     ],
 )
@@ -356,6 +355,12 @@ def test_a_report_on_a_time_limit_says_to_check_again(wrong_id, ending, can_be_a
     assert "check again" in said
     assert ("sleep" in said) == can_be_a_sleep
     assert "check again" not in report_on(wrong_id)
+
+
+@pytest.mark.parametrize(("short", "has_database"), [("ex03", False), ("ex10", True), ("ex11", True)])
+def test_a_stopped_call_is_worth_another_check_only_with_a_database(wrong_id, short, has_database):
+    stopped = with_check(wrong_id, verdict=Verdict.STOPPED, how=How.NO_ANSWER)
+    assert ("check again" in way_on(stopped, find(short))[0]) == has_database
 
 
 def test_a_long_script_keeps_the_calls_for_the_job_that_fails(wrong_id):

@@ -108,7 +108,19 @@ def test_a_slip_is_named_although_more_is_wrong(rest):
     assert "self.time.now" in line
 
 
+@pytest.mark.parametrize(
+    "other",
+    [("now >= job.lease_until:", "now >= job.lease_until or job.nothing:"), (RUNNING, "job.status = BUSY")],
+)
+def test_a_slip_in_a_loop_is_named_although_the_same_call_then_raises_another_error(other):
+    assert repair_of(changed(RIGHT, (LOOP, "for job in self.jobs.values:"), other)) == ("missing_call", LOOP)
+
+
 NO_REPAIR = {
+    "a repair that breaks an earlier call": [
+        ("return job.id", "return list(self.jobs)[-1]"),
+        (RUNNING, "job.id.status = 1"),
+    ],
     "no such member": [(RUNNING, "job.status = WORKING")],
     "a module's function": [("now = self.time.now()", "now = time.time()")],
     "a field of the job": [("job.attempts += 1", "attempts += 1")],

@@ -11,6 +11,9 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import report
 from exercises.grader.reports.problem import problem_lines
+from exercises.harness.jobs.failing_run import report_rows
+from exercises.harness.jobs.world import Harm
+from jobqueue.testing.story import CHECKPOINT, Line
 from tests.cases import one_in
 from tests.exercises.classes import jobkit, table_in
 from tests.exercises.graded_answers import report_text
@@ -198,6 +201,7 @@ def test_the_marked_step_belongs_to_the_stated_failure(name, old, new, job, step
     ("short", "mistake", "steps"),
     [
         ("ex14", "checks_then_books", ["A  db.execute('SELECT 1", "A  freezes", "B  db.execute('UPDATE"]),
+        ("ex14", "receipt_only_when_new", ["A  db.commit", "B  db.execute('SELECT 1"]),
         ("ex14", "key_too_wide", ["A  takes J2"]),
         ("ex15", "steps_by_three", ["source.read(0)", "source.read(3)"]),
         ("ex15", "checks_then_inserts", ["A  db.execute('SELECT COUNT", "B  db.executemany"]),
@@ -211,3 +215,12 @@ def test_the_shortest_report_keeps_the_steps_that_decide(short, mistake, steps):
     said = "\n".join(line.text for line in problem_lines(result, exercise, room=0, hints=True))
     assert [step for step in steps if step not in said] == []
     assert "more step" in said
+
+
+def test_a_long_start_is_cut_only_up_to_the_last_checkpoint():
+    names = [*["db.execute"] * 5, CHECKPOINT, *["db.execute"] * 5]
+    lines = [Line(name, name, worker="A", attempt=1) for name in names]
+    lines += [Line("crashes", worker="A", attempt=1, fault="crash"), Line("completes", worker="B", attempt=2)]
+    rows, here, deciding = report_rows(lines, lines[-1], Harm("skipped", "5 rows", "2 rows"))
+    assert rows[:2] == ["... 5 steps without a fault", f"A  {CHECKPOINT}"]
+    assert (here, deciding) == (8, [1, 5, 6, 7, 8])

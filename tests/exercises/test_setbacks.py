@@ -78,6 +78,12 @@ def test_a_known_mistake_of_the_current_task_is_offered_beside_the_changed_lines
     assert "Hint 2 of 3" in jobkit("hint")
 
 
+def test_a_known_mistake_belongs_to_the_task_of_its_key_check():
+    report = check(after_task(1), changed(after_task(2), ("job.attempts += 1", "pass")))
+    assert "Task 1 has passed before" in report
+    assert EXERCISE.mistake("attempt_miscounted").title in report
+
+
 def test_a_known_mistake_of_an_earlier_task_is_not_offered():
     report = check(after_task(3), changed(after_task(4), ("now >= job.lease_until", "now > job.lease_until")))
     assert [guess for guess in GUESSES if guess in report] == []

@@ -281,6 +281,13 @@ def test_a_check_makes_the_earlier_copies_of_a_private_answer_private(editor):
     assert modes_of_copies(editor.answer) == [0o600, 0o600]
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="links and modes")
+def test_the_copies_of_a_linked_answer_are_private(editor, tmp_path):
+    editor.open(b"mine\n")
+    editor.file.symlink_to(editor.file.rename(tmp_path / "mine.py"))
+    assert mode_of(editor.answer.back_up(b"mine\n")) == 0o600
+
+
 def test_a_read_only_file_is_not_replaced(editor, monkeypatch):
     editor.open(b"first\n")
     monkeypatch.setattr(os, "access", lambda *_: False)  # root can write to any file

@@ -31,8 +31,7 @@ _ADVICE: dict[str, str] = {
     How.NO_ANSWER: (
         "Look for a loop that never ends: does each round change what its condition asks? "
         "Don't sleep or wait for the clock, which stands still during a call. "
-        "If the arguments are huge, compute the result instead of counting up to it. "
-        "If you find nothing, check again: a very busy machine can stop right code too."
+        "If the arguments are huge, compute the result instead of counting up to it."
     ),
     How.OUT_OF_TIME: (
         "A very busy machine can cause this, so check again. "
@@ -51,6 +50,7 @@ _IDS_FROM_ZERO = "The ids begin at J1, and yours at J0. Add one to the number in
 _ANYWHERE = "The fault can be in these lines, in a line that is missing, or in older code."
 _CHECK_AGAIN = "That says nothing about your code, so check again."
 _START_THERE = "Start with that line of your code. If it's right, look where its values come from."
+_SLOW_DATABASE = "A very busy machine can stall a database, so check again first."
 _NO_INPUT = "Nobody can answer input() during a check, so remove that call."
 
 
@@ -111,7 +111,7 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
         explanation = replace(explanation, since="", caveat="")
     if result.diagnosis:
         return _with_diagnosis(explanation, result.diagnosis)
-    advice = _advice_on(check)
+    advice = _advice_on(check, exercise)
     if advice or result.setback_in:
         return replace(explanation, lead=advice)
     return _without_a_diagnosis(explanation, check, result)
@@ -127,7 +127,7 @@ def _task_to_hint_at(result: Result, exercise: Exercise) -> Task | None:
 
 def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: Result) -> Explanation:
     if check.cause:
-        return replace(explanation, lead=_START_THERE if check.line else "")
+        return replace(explanation, lead=_START_THERE if check.line and not check.has_returned else "")
     if not _breaks_its_promise(check):
         return explanation
     lead = "What the check is about:"
@@ -147,7 +147,7 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
         task = next(task for task in exercise.tasks if task.number == check.task)
         return [f"Task {task.number}. {task.first_step}", if_already_written(check, result, exercise)]
     explanation = explain(check, result, exercise)
-    return list(filter(None, [_advice_on(check), explanation.task_hint, explanation.debugging]))
+    return list(filter(None, [_advice_on(check, exercise), explanation.task_hint, explanation.debugging]))
 
 
 def if_already_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
@@ -235,7 +235,7 @@ def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanati
     return replace(explanation, details=tuple(details))
 
 
-def _advice_on(check: CheckResult) -> str:
+def _advice_on(check: CheckResult, exercise: Exercise) -> str:
     if check.reason.startswith(TOO_BUSY):
         return _CHECK_AGAIN
     if EOFError.__name__ in check.got + check.reason:
@@ -247,7 +247,15 @@ def _advice_on(check: CheckResult) -> str:
     if check.has_returned and check.line and re.match(r"return \w+Error\b", check.line.text):
         return _RETURNED_ERROR
     kind, _, _circumstance = check.how.partition(", ")
-    return _ADVICE.get(kind, "")
+    advice = _ADVICE.get(kind, "")
+    if kind == How.NO_ANSWER and _uses_a_database(exercise):
+        # A wait for a processor doesn't count as the answer's time, but one for the disk or a server does.
+        advice = f"{_SLOW_DATABASE} {advice}"
+    return advice
+
+
+def _uses_a_database(exercise: Exercise) -> bool:
+    return exercise.server or "sqlite" in exercise.text("task.md").lower()
 
 
 def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:

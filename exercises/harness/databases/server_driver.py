@@ -12,6 +12,7 @@ from typing import Any
 
 from exercises import postgres_server
 from exercises.grader.judging.case import Broken, Case, Hole
+from exercises.grader.judging.records import SourceLine
 from exercises.harness.databases import database_driver
 from exercises.harness.databases.database_driver import LOCKED, LOST, DatabaseDriver, closed_after_errors
 from exercises.harness.databases.database_steps import Action
@@ -188,7 +189,12 @@ class ServerDriver(DatabaseDriver):
             *args,
             tell=lambda got: "deadlock" if got else "both calls end",
         )
-        self.case.line = None  # the calls ran in other threads, so the latest line is the constructor's
+        # The calls ran in other threads, so the latest line is the constructor's.
+        self.case.line = None
+        for number, text in enumerate(self.case.source, start=1):
+            if "def cancel(" in text:
+                self.case.line = SourceLine(number, "cancel", text.strip())
+        self.case.here = len(self.case.trace) - 1 if found else None  # no call has returned at that line
         return bool(found)
 
     def _call_database(self, words: str, method: str, *args: Any, tell: Callable[[Any], str] = str) -> Any:
