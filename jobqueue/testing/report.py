@@ -71,7 +71,7 @@ class Report:
         notes: with `auto`, what was compared, and what the verdict assumes.
         counts_unwatched: whether the failing run's plan also counts library calls that aren't watched.
         doubts: why a pass may be wrong. Each names a line, and what to do.
-        left_out: the errors in `replayed` that are no longer injected, and the moves that depended on them.
+        left_out: the errors in `replayed` that this release doesn't inject, and the moves that need them.
     """
 
     name: str

@@ -217,10 +217,10 @@ def test_the_shortest_report_keeps_the_steps_that_decide(short, mistake, steps):
     assert "more step" in said
 
 
-def test_a_long_start_is_cut_only_up_to_the_last_checkpoint():
-    names = [*["db.execute"] * 5, CHECKPOINT, *["db.execute"] * 5]
+def test_a_long_start_is_cut_as_teachers_have_recorded_it():
+    names = [*["db.execute"] * 5, CHECKPOINT, *["db.execute"] * 2]
     lines = [Line(name, name, worker="A", attempt=1) for name in names]
     lines += [Line("crashes", worker="A", attempt=1, fault="crash"), Line("completes", worker="B", attempt=2)]
-    rows, here, deciding = report_rows(lines, lines[-1], Harm("skipped", "5 rows", "2 rows"))
+    rows, here, deciding = report_rows(lines, lines[-1], Harm("skipped", "5 rows", "2 rows", clue="db"))
     assert rows[:2] == ["... 5 steps without a fault", f"A  {CHECKPOINT}"]
-    assert (here, deciding) == (8, [1, 5, 6, 7, 8])
+    assert (here, deciding) == (5, [1, 2, 3, 4, 5])

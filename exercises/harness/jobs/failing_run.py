@@ -62,18 +62,18 @@ def _index_of(marked: Line, lines: list[Line]) -> int:
 def report_rows(lines: list[Line], marked: Line, harm: Harm) -> tuple[list[str], int, list[int]]:
     """Return the report's rows, the marked row's index, and the indexes of the rows that decide the failure.
 
-    A long start that decides nothing becomes one row.
+    A long start without faults becomes one row. Teachers have recorded that row in verdicts.toml.
     """
     rows = [_row_text(line, WIDEST_MARKED_STEP if line is marked else WIDEST_STEP) for line in lines]
     here = _index_of(marked, lines)
     deciding = sorted({_index_of(line, lines) for line in _deciding(lines, marked, harm)})
     first_fault = next((index for index, line in enumerate(lines) if line.fault), 0)
-    skipped = min(first_fault - BEFORE_A_FAULT, here - BEFORE_A_FAULT, *deciding)
+    skipped = min(first_fault, here) - BEFORE_A_FAULT
     if skipped < BEFORE_A_FAULT:  # too few to be worth the row that replaces them
         return rows, here, deciding
     shift = skipped - 1
     rows = [f"... {skipped} steps without a fault", *rows[skipped:]]
-    return rows, here - shift, [index - shift for index in deciding]
+    return rows, here - shift, [index - shift for index in deciding if index >= skipped]
 
 
 def _deciding(lines: list[Line], marked: Line, harm: Harm) -> Iterator[Line]:
