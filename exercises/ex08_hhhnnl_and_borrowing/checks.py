@@ -51,19 +51,20 @@ def fill(queue: Driver, **jobs: int) -> None:
 
 def poll(queue: Driver, *, gives: str) -> None:
     """Poll once for each band letter in `gives`, and require that band's first job, or None for "-"."""
-    for band in gives:
-        wanted = "None" if band == "-" else f"a job of band {band}"
-        got = queue.ask("poll", expected=wanted, tell=partial(_described, queue))
-        found = "-" if got is None else _band(queue, got)
-        if not found:
-            queue.case.broken(wanted, f"{got!r}, which does not wait", "no job that waits")
-        if found != band:
-            how = "nothing" if found == "-" else "a job" if band == "-" else f"{found} for {band}"
-            queue.case.broken(wanted, _described(queue, got), how)
-        if band != "-":
-            with broken_as("the lowest priority" if _is_least_urgent(queue, band, got) else ""):
-                queue.case.same("job", waiting(queue, band)[0], got)
-            queue.taken.append(got)
+    with queue.polling_on(gives):
+        for band in gives:
+            wanted = "None" if band == "-" else f"a job of band {band}"
+            got = queue.ask("poll", expected=wanted, tell=partial(_described, queue), due=[band])
+            found = "-" if got is None else _band(queue, got)
+            if not found:
+                queue.case.broken(wanted, f"{got!r}, which does not wait", "no job that waits")
+            if found != band:
+                how = "nothing" if found == "-" else "a job" if band == "-" else f"{found} for {band}"
+                queue.case.broken(wanted, _described(queue, got), how)
+            if band != "-":
+                with broken_as("the lowest priority" if _is_least_urgent(queue, band, got) else ""):
+                    queue.case.same("job", waiting(queue, band)[0], got)
+                queue.taken.append(got)
 
 
 def _is_least_urgent(queue: Driver, band: str, got: str) -> bool:
@@ -100,7 +101,7 @@ def nobody_starves(case: Case) -> None:
     queue = Driver(QUEUE, case)
     queue.fill(N=20, L=20)
     before = case.trace
-    served = [_band(queue, queue.ask("poll", expected="a job")) or "-" for _ in range(12)]
+    served = [_band(queue, queue.ask("poll", expected="a job", due=[""])) or "-" for _ in range(12)]
     case.retell((*before, f"12 polls -> {' '.join(served)}"))
     if "L" not in served:
         case.broken("some jobs of band L", "none of band L", "L starves")

@@ -31,22 +31,23 @@ def fill(queue: Driver, band: str = "N", cost: int = 1, **jobs: int) -> None:
 def poll(queue: Driver, band: str = "N", *, gives: Sequence[str]) -> None:
     """Poll once for each tenant in `gives`, and require that tenant's first job, or None for "-"."""
     bands, tell = () if band == "N" else (band,), partial(_described, queue)
-    for tenant in gives:
-        expected = "None" if tenant == "-" else f"a job of {tenant}"
-        got = queue.ask("poll", *bands, expected=expected, tell=tell)
-        found = "-" if got is None else _waiting(queue, band).get(str(got))
-        if found != tenant:
-            how = "nothing" if found == "-" else "a job" if tenant == "-" else "another tenant"
-            queue.case.broken(expected, tell(got), how if found else "no job that waits")
-        if tenant != "-":
-            _hand_out(queue, tenant, band, got)
+    with queue.polling_on(gives, *bands):
+        for tenant in gives:
+            expected = "None" if tenant == "-" else f"a job of {tenant}"
+            got = queue.ask("poll", *bands, expected=expected, tell=tell, due=[tenant])
+            found = "-" if got is None else _waiting(queue, band).get(str(got))
+            if found != tenant:
+                how = "nothing" if found == "-" else "a job" if tenant == "-" else "another tenant"
+                queue.case.broken(expected, tell(got), how if found else "no job that waits")
+            if tenant != "-":
+                _hand_out(queue, tenant, band, got)
 
 
 def poll_many(queue: Driver, limit: int, band: str = "N", *, gives: Sequence[str]) -> None:
     """Call the answer's `poll_many`, and require jobs of the tenants in `gives`, in that order."""
     bands, tell = () if band == "N" else (band,), partial(_described_many, queue)
     expected = f"jobs of {' '.join(gives)}" if gives else "no jobs"
-    got = queue.ask("poll_many", limit, *bands, expected=expected, tell=tell)
+    got = queue.ask("poll_many", limit, *bands, expected=expected, tell=tell, due=gives)
     if not isinstance(got, list):
         queue.case.broken("a list of ids", repr(got), "no list")
     if [*map(_waiting(queue, band).get, map(str, got))] != [*gives]:

@@ -8,7 +8,7 @@ from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import check
 from exercises.harness.databases.database_driver import sqlite_queue
 from exercises.harness.databases.database_steps import Action, each_place
-from exercises.harness.driver import HeldLease
+from exercises.harness.driver import HeldLease, by_worker
 from exercises.harness.interleaving import WAITS
 from exercises.harness.oracle import Oracle
 from exercises.harness.queues.queue_driver import TOO_LATE
@@ -95,7 +95,7 @@ def _meet(case: Case, begin: str, mine: str, theirs: tuple[str, ...], place: int
         "claim": queue.claiming("B"),
         "claim and fail": queue.failing_at_once("B", TOO_LATE),
         "submit": queue.submitting("B"),
-        "fail": Action("B fails J1", queue.queue("B"), "fail", failing, lambda got: got or ""),
+        "fail": Action(by_worker("B", "B fails J1"), queue.queue("B"), "fail", failing, lambda got: got or ""),
     }
     got: list[Any] = []
     meeting = [actions[act] for act in theirs]

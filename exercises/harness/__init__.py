@@ -6,6 +6,7 @@ random_scripts.py  scripts drawn from a seed, and cut to the shortest that still
 shared_checks.py   checks that several exercises bind to their own drivers
 oracle.py          a simple, correct queue that answers are compared with
 interleaving.py    runs other clients' calls between two SQL statements of one client
+statement_log.py   SQL statements with their results, for a picture
 new_process.py     what a restart changes, such as `hash`
 queues/            for answers that are a queue in memory
 databases/         for answers that are a queue in a database

@@ -11,6 +11,7 @@ answer_session.py     keeps the answer loaded in its process, within its time li
 in_browser.py         which exercises a browser can check, and what a site publishes of a teacher's own
 check.py              a check: a named promise with points
 case.py               what a check sees: passes calls on to the answer, and writes the trace
+acts.py               the fields of a trace's steps, which pictures read
 replies.py            interprets what comes back; shown_lines.py chooses the learner's line to show
 endings.py            the exceptions that end a check
 race_checks.py        checks with threads; race_search.py searches, and race_failures.py explains a failure

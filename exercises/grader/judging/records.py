@@ -5,6 +5,8 @@ from dataclasses import asdict, dataclass, field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
+from exercises.grader.judging.acts import Act, act_of
+
 JOB_ID = re.compile(r"\bJ\d+\b")
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
 CHANGES_A_GIVEN = "Your code changes what it was given: "  # how a cause begins that leaves nothing to guess
@@ -154,6 +156,11 @@ class CheckResult:
     hidden: bool = False
     rows: tuple[RaceRow, ...] = ()
     deciding: tuple[int, ...] = ()
+
+    @property
+    def acts(self) -> tuple[Act, ...]:
+        """Who acted in each step of `trace`, and what happened. A race has `rows` instead."""
+        return tuple(act_of(step) for step in self.trace)
 
     @property
     def hides_its_script(self) -> bool:

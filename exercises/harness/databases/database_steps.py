@@ -6,14 +6,15 @@ actions. A place is the number of one SQL statement within the call, from 1. The
 statement.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import count
+from itertools import count, takewhile
 from typing import Any, Protocol
 
+from exercises.grader.judging.acts import Act, ActKind, act_of, with_act
 from exercises.grader.judging.case import Case
 from exercises.grader.wire import Handle
-from exercises.harness.driver import HeldLease
+from exercises.harness.driver import HeldLease, seconds
 from exercises.harness.interleaving import WAITS
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN
 
@@ -109,6 +110,40 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], ClaimDriver]) -> Non
         return is_reached
 
     each_place(case, script)
+
+
+def with_actions(
+    log: Iterable[Act], actions: Sequence[Action], outcomes: Sequence[Any], by: str
+) -> Iterator[Act]:
+    """Yield what happened in a call of the client `by`. The log only marks where actions begin and end."""
+    entries = iter(log)
+    for action, outcome in zip(actions, outcomes, strict=True):
+        yield from takewhile(lambda entry: entry.kind != ActKind.BEGIN, entries)
+        statements = []
+        while (entry := next(entries)).kind != ActKind.END:
+            statements.append(entry)
+        act = act_of(action.words)._replace(result=entry.result or action.tell(outcome))
+
+        if act.who:
+            yield Act(act.what, act.who, kind=ActKind.BEGIN)
+            yield from statements
+            if outcome == WAITS:
+                yield Act(f"waits for {by}'s lock", act.who, kind=ActKind.WAIT)
+            else:
+                yield act._replace(kind=ActKind.END, result=act.result or "accepted")
+        elif outcome == WAITS:
+            continue  # the call's lock has kept it from happening
+        elif action.method == "write":
+            yield Act("has waited until now for another program's write lock", by, kind=ActKind.WAIT)
+        else:
+            yield act
+    yield from entries
+
+
+def time_words(instant: int) -> str:
+    """Return the words of an action in which time passes until `instant`."""
+    words = f"it is {seconds(instant)} s"
+    return with_act(words, Act(words, kind=ActKind.TIME))
 
 
 def complete_words(held: HeldLease) -> str:

@@ -2,7 +2,9 @@
 
 import re
 
+from exercises.grader.judging.acts import ActKind
 from exercises.harness.interleaving import Interleaving
+from exercises.harness.statement_log import Logged
 
 # A statement that begins or ends a transaction never fails, so a rollback always works.
 READS_OR_WRITES = re.compile(r"\b(select|insert|update|delete|replace)\b", re.IGNORECASE)
@@ -20,12 +22,13 @@ class FailingStatement(Interleaving):
         self._statements_left = place
         self._error = self.error_class("disk I/O error") if source == "database" else TimeoutError("timed out")
 
-    def raise_if_due(self, statement: object) -> None:
+    def raise_if_due(self, statement: object, client: str = "") -> None:
         """Count a statement, and raise if it's the chosen one."""
         if self._error is None or not READS_OR_WRITES.search(str(statement)):
             return
         self._statements_left -= 1
         if self._statements_left == 0:
+            self.note(Logged(str(statement), client, f"raises {type(self._error).__name__}", ActKind.FAULT))
             raise self._error
 
     def stop_failing(self) -> bool:

@@ -19,8 +19,10 @@ from psycopg import sql
 from psycopg.errors import DeadlockDetected, LockNotAvailable
 from psycopg.pq import TransactionStatus
 
+from exercises.grader.judging.acts import ActKind
 from exercises.harness.databases.failing_statement import FailingStatement
 from exercises.harness.databases.watched_connection import Watched, WatchedCursor
+from exercises.harness.statement_log import Logged
 
 # Matches `UPDATE jobs`, also with a schema, as in `update app.jobs`.
 WRITES = re.compile(r"\bupdate\s+\S*jobs\b", re.IGNORECASE)
@@ -134,6 +136,7 @@ class Database(FailingStatement):
         self._locked_by_others: list[str] = []  # the jobs that those clients have locked since
         self._has_waited = False  # whether a lock has timed out; `_locked_by_others` then stays as it is
         self._has_updated_since = False  # whether the watched client has sent an UPDATE after the actions
+        self._coming_wait: Logged | None = None  # see `begin_wait`
         self._run(EMPTY)
 
     def connection(self, name: str) -> Watched:
@@ -190,9 +193,20 @@ class Database(FailingStatement):
             _opened[HOLDER].execute(TAKE, (_number_of(job_id),))
         # Sent without waiting for the result, so the server runs it during the client's call.
         _opened[HOLDER].pgconn.send_query(HOLD_UNTIL_AWAITED.format(pid=client.info.backend_pid).encode())
+        self._coming_wait = Logged(
+            f"that statement has waited {millis / 1_000} s for Z's lock", name, kind=ActKind.WAIT
+        )
+
+    def note(self, entry: Logged) -> None:
+        """Log a statement, and its wait if the clocks have jumped while it ran."""
+        super().note(entry)
+        if self.log and self._coming_wait and self._run("SELECT last_value FROM jumped_at") != [(0,)]:
+            super().note(self._coming_wait)
+            self._coming_wait = None
 
     def end_wait(self, name: str) -> None:
         """Undo `begin_wait`, even if the client never waited."""
+        self._coming_wait = None
         self._run("SELECT jump()")
         while _opened[HOLDER].pgconn.get_result() is not None:
             continue
@@ -292,7 +306,7 @@ class Database(FailingStatement):
 
     def statement(self, caller: str, text: str) -> None:
         """Record a statement and the row locks around it, and run the actions if it is the chosen statement."""
-        self.raise_if_due(text)
+        self.raise_if_due(text, caller)
         # While the actions run, any statement may be the one that times out, so note the locks before each.
         if self.are_actions_running and not self._has_waited:
             self._locked_by_others = [f"J{number}" for number in sorted(self._locked() - self._locked_before)]

@@ -15,8 +15,8 @@ from exercises.grader.judging.case import Broken, Case, Hole
 from exercises.grader.judging.records import SourceLine
 from exercises.harness.databases import database_driver
 from exercises.harness.databases.database_driver import LOCKED, LOST, DatabaseDriver, closed_after_errors
-from exercises.harness.databases.database_steps import Action
-from exercises.harness.driver import AnswerClass, seconds
+from exercises.harness.databases.database_steps import Action, time_words
+from exercises.harness.driver import AnswerClass, as_fault, by_worker, seconds
 from exercises.harness.queues.queue_words import several
 
 WAITS_FOR_A_ROW = "waits for a row"
@@ -40,9 +40,7 @@ class ServerDriver(DatabaseDriver):
     def at(self, instant: int) -> None:
         """Let time pass until `instant`."""
         self._call_database("time passes", "let_pass", instant - self.now)
-        self.now = instant
-        # Write the step again, now with the new time and without a result.
-        self.case.replace_last(self.words("time passes"))
+        self._set_time(instant)
 
     def submit(
         self, type: str = "mail", payload: str = "", *, due: int = 0, gives: Any, by: str = "somebody"
@@ -77,7 +75,7 @@ class ServerDriver(DatabaseDriver):
         """Cut a worker's connection, and require that the job's row still has this status."""
         was_open = self.case.glance(self.object, "is_open", worker_id)
         self._call_database(
-            f"the connection of {worker_id} is cut", "lose", worker_id, tell=lambda _: "it is gone"
+            as_fault(f"the connection of {worker_id} is cut"), "lose", worker_id, tell=lambda _: "it is gone"
         )
         del self._queues[worker_id]
         found = self.row(job_id)["status"]
@@ -93,7 +91,10 @@ class ServerDriver(DatabaseDriver):
     def somebody_locks(self, job_id: str) -> None:
         """Lock a job's row from another connection, as a worker does in the middle of a claim."""
         self._call_database(
-            f"Z, in the middle of its claim, has locked {job_id}", "lock_row", job_id, tell=lambda _: "locked"
+            as_fault(f"Z, in the middle of its claim, has locked {job_id}"),
+            "lock_row",
+            job_id,
+            tell=lambda _: "locked",
         )
 
     @contextmanager
@@ -101,7 +102,7 @@ class ServerDriver(DatabaseDriver):
         """Make the client's call in the `with` block wait `millis` for a row. With `takes`, Z claims it."""
         self.queue(by)
         words = f"Z locks {job_id} for {seconds(millis)} s, and {'claims it' if takes else 'changes nothing'}"
-        self.call(words, "begin_wait", by, job_id, millis, takes=takes, tell=lambda _: "locked")
+        self.call(as_fault(words), "begin_wait", by, job_id, millis, takes=takes, tell=lambda _: "locked")
         # No `finally`: after any other exception the answer's process is gone, and so are its connections.
         try:
             yield
@@ -148,17 +149,16 @@ class ServerDriver(DatabaseDriver):
     def passing(self, instant: int) -> Action:
         """Return an `Action` that advances the time to `instant`, unless a row is locked."""
         passed = (instant - self.now,)
-        return Action(
-            f"it is {seconds(instant)} s", self.object, "let_pass_meanwhile", args=passed, tell=lambda _: ""
-        )
+        return Action(time_words(instant), self.object, "let_pass_meanwhile", args=passed, tell=lambda _: "")
 
     def lingering(self) -> Action:
         """Return an `Action` that sleeps for a moment of real time between two statements of a call."""
-        return Action("a moment passes", self.object, "linger", args=(), tell=lambda _: "")
+        return Action(as_fault("a moment passes"), self.object, "linger", args=(), tell=lambda _: "")
 
     def cancelling(self, by: str, job_ids: list[str]) -> Action:
         """Return an `Action` in which a client cancels these jobs between two statements of another call."""
-        return Action(f"{by} cancels {', '.join(job_ids)}", self.queue(by), "cancel", args=(job_ids,), tell=str)
+        words = by_worker(by, f"{by} cancels {', '.join(job_ids)}")
+        return Action(words, self.queue(by), "cancel", args=(job_ids,), tell=str)
 
     def cancelled(self, by: str, job_ids: list[str]) -> Any:
         """Cancel these jobs as the client `by`, and return the result unchecked."""
@@ -177,7 +177,7 @@ class ServerDriver(DatabaseDriver):
         (only_b,) = set(ids_b) - set(ids_a)
         args = (self.queue("A"), ids_a, retried, self.queue("B"), ids_b)
         steps = (
-            f"Z locks {only_a}, and Y locks {', '.join(retried)}",
+            as_fault(f"Z locks {only_a}, and Y locks {', '.join(retried)}"),
             f"A begins to cancel {', '.join(ids_a)}",
             f"Y reschedules {', '.join(retried)} and commits: an updated row moves to the table's end",
             f"Y locks {only_b} if it's free, and B begins to cancel {', '.join(ids_b)}",

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, Self
 
 from exercises.harness.databases.failing_statement import FailingStatement
+from exercises.harness.statement_log import Logged
 
 FILE = "queue.db"
 COPY = "left_by_the_power_cut.db"
@@ -40,14 +41,29 @@ class _WouldWait(BaseException):
 class _Cursor(sqlite3.Cursor):
     def execute(self, sql: str, parameters: Any = (), /) -> Self:
         connection: Any = self.connection
-        connection.database.raise_if_due(sql)
+        connection.database.raise_if_due(sql, connection.client)
         try:
-            return super().execute(sql, parameters)
+            if connection.database.log is None:
+                return super().execute(sql, parameters)
+            return self._execute_logged(connection, sql, parameters)
         except sqlite3.OperationalError as error:
             if LOCKED in str(error) and connection.database.are_actions_running:
                 connection.database.waiting.add(connection)
                 raise _WouldWait from None
             raise
+
+    def _execute_logged(self, connection: "_Connection", sql: str, parameters: Any) -> Self:
+        """Run a statement, and add its result to the entry that the trace callback makes."""
+        untraced = connection.latest = Logged(sql, connection.client)
+        try:
+            super().execute(sql, parameters)
+        except Exception as error:
+            if connection.latest is untraced:  # SQLite has refused to start it
+                connection.database.note(untraced)
+            connection.latest.raised(error)
+            raise
+        connection.latest.follow(self)
+        return self
 
 
 class _Connection(sqlite3.Connection):
@@ -55,6 +71,7 @@ class _Connection(sqlite3.Connection):
 
     database: "Database"
     client: str
+    latest: Logged  # its latest statement
 
     def cursor(self, factory: Any = _Cursor) -> Any:
         return super().cursor(factory)
@@ -87,14 +104,16 @@ class Database(FailingStatement):
         opened.database = self
         opened.client = name
         opened.set_authorizer(_ignore_busy_timeout)
-        opened.set_trace_callback(partial(self._traced, name))
+        opened.set_trace_callback(partial(self._traced, opened))
         _opened.append(opened)
         return opened
 
-    def _traced(self, name: str, text: str) -> None:
+    def _traced(self, connection: _Connection, text: str) -> None:
         if CARELESS.search(text):
             self._careless.append(text)
-        self.statement(name, text)
+        self.statement(connection.client, text)
+        connection.latest = Logged(text, connection.client)
+        self.note(connection.latest)
 
     def end_waiting_call(self) -> bool:
         """Roll back what a call had begun before it had to wait. The check makes that call again later."""

@@ -4,15 +4,22 @@
 """
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Any, Protocol
 
 import psycopg
 from psycopg.errors import LockNotAvailable
 
+from exercises.harness.statement_log import Logged
+
 
 class Watcher(Protocol):
     """What a `Watched` connection reports to."""
+
+    log: list[Logged] | None
+
+    def note(self, entry: Logged) -> None:
+        """Called when a statement has ended, if there is a log."""
 
     def statement(self, caller: str, text: str) -> None:
         """Called before the named client sends a statement."""
@@ -30,10 +37,48 @@ class WatchedCursor(psycopg.Cursor[Any]):
         text = query if isinstance(query, str) else str(query)
         connection.report_statement(text)
         try:
-            return super().execute(query, *args, **options)
+            with self._logged(query, args[0] if args else options.get("params")):
+                return super().execute(query, *args, **options)
         except LockNotAvailable:
             connection.report_lock_timeout()
             raise
+
+    def executemany(self, query: Any, *args: Any, **options: Any) -> None:
+        """Run a statement for each set of values. It's logged, but never interrupted."""
+        with self._logged(query, None):
+            super().executemany(query, *args, **options)
+
+    @contextmanager
+    def _logged(self, query: Any, values: Any) -> Iterator[None]:
+        """If there is a log, add the block's statement with its values and its result."""
+        connection: Any = self.connection
+        if connection.watcher is None or connection.watcher.log is None:
+            yield
+            return
+        statement = Logged(str(query), connection.name)
+        with suppress(psycopg.Error, TypeError):  # the block raises it again
+            statement.what = psycopg.ClientCursor(connection).mogrify(query, values)
+        try:
+            yield
+            self._add_result(statement)
+        except Exception as error:
+            statement.raised(error)
+            raise
+        finally:
+            connection.watcher.note(statement)
+
+    def _add_result(self, statement: Logged) -> None:
+        """Copy the rows without fetching them, which is left to the answer."""
+        result = self.pgresult
+        if result is None or not result.nfields:
+            statement.wrote(self.rowcount)
+            return
+        statement.result = "no row"
+        for row in range(result.ntuples):
+            values = [result.get_value(row, column) for column in range(result.nfields)]
+            statement.read(
+                ["NULL" if value is None else value.decode(errors="replace") or "''" for value in values]
+            )
 
 
 class Watched(psycopg.Connection[Any]):
@@ -55,12 +100,29 @@ class Watched(psycopg.Connection[Any]):
     def commit(self) -> None:
         """Report a COMMIT statement, then commit."""
         self.report_statement("COMMIT")
+        self._note("COMMIT")
         super().commit()
+
+    def rollback(self) -> None:
+        """Roll back. It's logged, but never interrupted."""
+        self._note("ROLLBACK")
+        super().rollback()
+
+    def _note(self, statement: str) -> None:
+        if self.watcher is not None:
+            self.watcher.note(Logged(statement, self.name))
 
     @contextmanager
     def transaction(self, *args: Any, **options: Any) -> Iterator[psycopg.Transaction]:
         """Run a transaction block, and report its BEGIN and COMMIT as statements."""
         self.report_statement("BEGIN")
         with super().transaction(*args, **options) as begun:
-            yield begun
+            is_nested = bool(begun.savepoint_name)
+            self._note("SAVEPOINT" if is_nested else "BEGIN")
+            try:
+                yield begun
+            except BaseException:
+                self._note("ROLLBACK TO SAVEPOINT" if is_nested else "ROLLBACK")
+                raise
             self.report_statement("COMMIT")
+            self._note("RELEASE SAVEPOINT" if is_nested else "COMMIT")

@@ -1,12 +1,14 @@
 """Turns the lines of a failing crash-test run into the rows of a report, and marks the step that did harm.
 
-A `Line` is one step of a worker, as `jobqueue.testing` records it. `search.py` calls the three public functions
-in order: choose the line to mark, cut the run, and format the rows.
+A `Line` is one step of a worker, as `jobqueue.testing` records it. `search.py` calls the functions
+in this order: choose the line to mark, cut the run, and format the rows.
 """
 
 import re
 from collections.abc import Iterator
 
+from exercises.grader.judging.acts import with_act
+from exercises.harness.jobs.run_log import act_of_line
 from exercises.harness.jobs.world import Harm
 from jobqueue.testing.story import CHECKPOINT, COMPLETES, Line
 
@@ -66,7 +68,7 @@ def report_rows(lines: list[Line], marked: Line, harm: Harm) -> tuple[list[str],
     """
     rows = [_row_text(line, WIDEST_MARKED_STEP if line is marked else WIDEST_STEP) for line in lines]
     here = _index_of(marked, lines)
-    deciding = sorted({_index_of(line, lines) for line in _deciding(lines, marked, harm)})
+    deciding = sorted({_index_of(line, lines) for line in deciding_lines(lines, marked, harm)})
     first_fault = next((index for index, line in enumerate(lines) if line.fault), 0)
     skipped = min(first_fault, here) - BEFORE_A_FAULT
     if skipped < BEFORE_A_FAULT:  # too few to be worth the row that replaces them
@@ -76,7 +78,7 @@ def report_rows(lines: list[Line], marked: Line, harm: Harm) -> tuple[list[str],
     return rows, here - shift, [index - shift for index in deciding if index >= skipped]
 
 
-def _deciding(lines: list[Line], marked: Line, harm: Harm) -> Iterator[Line]:
+def deciding_lines(lines: list[Line], marked: Line, harm: Harm) -> Iterator[Line]:
     """Yield the lines without which a reader can't see why the harm came about."""
     for index, line in enumerate(lines):
         if line.fault:
@@ -118,4 +120,4 @@ def _row_text(line: Line, width: int) -> str:
         tail = room // 3
         head = room - tail - len("...")
         words = f"{words[:head]}...{words[-tail:]}"
-    return f"{worker}{words} {outcome}".rstrip()
+    return with_act(f"{worker}{words} {outcome}".rstrip(), act_of_line(line, words, outcome))

@@ -1,0 +1,95 @@
+"""Records what a picture shows beside a run's lines: statements' values and results, rollbacks, and rivals.
+
+The log is no attribute of a world. The crash test compares a world's state to see whether a step has changed
+something, and would take each entry for a change.
+"""
+
+from collections import defaultdict
+from contextvars import ContextVar
+from typing import Any
+
+from exercises.grader.judging.acts import Act, ActKind
+from exercises.harness.statement_log import LONGEST_TEXT, Logged
+from jobqueue.testing.story import ZOMBIE, Line, Story
+from jobqueue.testing.workers.attempt import running_attempt
+
+current_log: ContextVar["RunLog | None"] = ContextVar("current_log", default=None)
+"""The log of a watched run. The workers' threads inherit it."""
+
+
+class RunLog:
+    """The log of one run.
+
+    Args:
+        story: the run's lines.
+        sql: each statement by its line's words. All runs share it: a call that is made to fail sends nothing.
+    """
+
+    def __init__(self, story: Story, sql: dict[str, str]) -> None:
+        self.story = story
+        self.sql = sql
+        self.statements: dict[Line, Logged] = {}
+        self.notes: dict[int, list[Act]] = defaultdict(list)  # by the index of the line that follows
+
+    def acts(self, last: Line, waking: str, labels: dict[int, str]) -> list[tuple[Act, Line | None]]:
+        """Return the run's acts up to the `last` line, each with its line if it has one."""
+        acts: list[tuple[Act, Line | None]] = []
+        frozen = set[str]()
+        begun = set[tuple[int, int]]()
+        for index, line in enumerate(self.story.lines[: self.story.lines.index(last) + 1]):
+            if line.worker in frozen:
+                frozen.remove(line.worker)
+                acts.append((Act(waking, line.worker, kind=ActKind.TIME), None))
+            if line.fault == ZOMBIE:
+                frozen.add(line.worker)
+            acts += [(act, None) for act in self.notes[index]]
+            act = self._act(line)
+            takes_the_job = act.kind == ActKind.PLAIN and (line.job, line.attempt) not in begun
+            begun.add((line.job, line.attempt))
+            if takes_the_job and line.job in labels:
+                act = act._replace(what=f"{act.what} ({labels[line.job]})")
+            acts.append((act, line))
+        if last is self.story.lines[-1]:
+            acts += [(act, None) for act in self.notes[len(self.story.lines)]]
+        return acts
+
+    def _act(self, line: Line) -> Act:
+        act = act_of_line(line, line.words[:LONGEST_TEXT], line.outcome[:LONGEST_TEXT])
+        if line.words in self.sql:
+            kind = ActKind.FAULT if line.fault else ActKind.SQL
+            act = act._replace(what=self.sql[line.words], kind=kind, in_full=act.what)
+        if line in self.statements and not line.fault:
+            act = act._replace(result=self.statements[line].act().result)
+        return act
+
+
+def act_of_line(line: Line, words: str, outcome: str) -> Act:
+    """Return the fields of a line, whose words and outcome have been cut to fit."""
+    kind = ActKind.CODE if line.name else ActKind.PLAIN
+    return Act(words, line.worker, outcome.removeprefix("-> "), ActKind.FAULT if line.fault else kind)
+
+
+def note(act: Act, *, after_this_step: bool = False) -> None:
+    """In a watched run, record something that has no line of its own."""
+    if log := current_log.get():
+        index = len(log.story.lines)
+        log.notes[index + 1 if after_this_step else index].append(act)
+
+
+def note_rollback() -> None:
+    """Record that the running attempt's transaction is rolled back, unless a step does that."""
+    attempt = running_attempt.get()
+    if attempt and not attempt.open_step:
+        note(Act("its open transaction is rolled back", attempt.lease.worker_id, kind=ActKind.ROLLBACK))
+
+
+def note_statement(sql: str, cursor: Any = None) -> None:
+    """In a watched run, record the running step's statement. It has no cursor if it has raised."""
+    log = current_log.get()
+    attempt = running_attempt.get()
+    if log and attempt and attempt.open_step:
+        statement = Logged(sql)
+        log.sql[attempt.open_step.words] = statement.act().what
+        if cursor is not None:
+            statement.follow(cursor)
+            log.statements[attempt.open_step] = statement

@@ -1,0 +1,71 @@
+"""Records SQL statements with their results, for a picture. This runs in the answer's process."""
+
+from dataclasses import dataclass
+from typing import Any
+
+from exercises.grader.judging.acts import Act, ActKind
+from jobqueue.wording import plural
+
+LONGEST_TEXT = 600
+MOST_ROWS = 3  # of a result
+
+
+@dataclass
+class Logged:
+    """A statement, or something else that happens in a call. Its result is filled in later."""
+
+    what: str
+    who: str = ""
+    result: str = ""
+    kind: str = ActKind.SQL
+    rows: int = 0
+    has_raised: bool = False
+
+    def raised(self, error: BaseException) -> None:
+        """Record the statement's error."""
+        self.result = f"raises {type(error).__name__}"
+        self.has_raised = True
+
+    def wrote(self, rows: int) -> None:
+        """Record a cursor's `rowcount`, which is -1 for a statement like BEGIN."""
+        if rows >= 0:
+            self.rows = rows
+            self.result = plural(rows, "row")
+
+    def read(self, values: list[str]) -> None:
+        """Record one more row of the result."""
+        self.rows += 1
+        row = values[0] if len(values) == 1 else f"({', '.join(values)})"
+        if self.rows == 1:
+            self.result = row
+        elif self.rows <= MOST_ROWS:
+            self.result += f", {row}"
+        elif self.rows == MOST_ROWS + 1:
+            self.result += ", …"
+
+    def follow(self, cursor: Any) -> None:
+        """Record the result of a SQLite cursor's statement: now, or as the answer fetches its rows."""
+        if cursor.description is None:
+            self.wrote(cursor.rowcount)
+            return
+        self.result = "no row"
+        factory = cursor.row_factory
+        cursor.row_factory = _RowReader(self, factory.inner if isinstance(factory, _RowReader) else factory)
+
+    def act(self) -> Act:
+        """Return the fields of its step."""
+        what = " ".join(self.what.split())[:LONGEST_TEXT]
+        kind = ActKind.ROLLBACK if what.upper() == "ROLLBACK" else self.kind
+        return Act(what, self.who, self.result[:LONGEST_TEXT], kind, self.rows)
+
+
+@dataclass
+class _RowReader:
+    """A row factory that records each row, and passes it on to the answer's own factory."""
+
+    statement: Logged
+    inner: Any
+
+    def __call__(self, cursor: Any, row: tuple[Any, ...]) -> Any:
+        self.statement.read([repr(value) for value in row])
+        return self.inner(cursor, row) if self.inner else row

@@ -1,0 +1,207 @@
+"""Who got each hand-out in ex08 and ex09: a lane for each band or tenant, and a column for each poll.
+
+A check passes `due` with each poll: the owner of each job that it expects, "-" for no job, or "" for any.
+"""
+
+from collections import Counter
+from dataclasses import dataclass, field
+from itertools import groupby, zip_longest
+from typing import Any, NamedTuple
+
+from exercises.grader.judging.acts import Script
+from jobqueue.wording import plural
+
+MOST_COLUMNS = 14
+MOST_LANES = 8
+NOBODY = "-"
+LONGEST_CREDIT = 9_999  # a longer number doesn't fit into a column
+
+
+class Job(NamedTuple):
+    """A submitted job. Its owner is its band in ex08, and its tenant in ex09."""
+
+    owner: str
+    band: str  # that a poll has to ask for; empty in ex08
+    cost: int
+    priority: int
+
+
+@dataclass
+class Column:
+    """One poll, or with `number` 0, the completion of a job."""
+
+    number: int
+    job: str  # empty if the poll got nothing
+    owner: str  # empty unless it's a job that was submitted
+    band: str = ""
+    cost: int = 0
+    due: str = ""
+    next_job: str = ""  # of the owner who is due
+    waiting: set[str] = field(default_factory=set)  # the owners with a job in the polled band
+    at_limit: set[str] = field(default_factory=set)
+    credit: dict[str, int] = field(default_factory=dict)
+    is_wrong: bool = False  # only the first wrong poll is, since the later ones follow from it
+
+
+class Lanes:
+    """The hand-outs of one script. `mistake` says what went wrong; it's empty if no poll did."""
+
+    def __init__(self, script: Script) -> None:
+        self.has_tenants = script.class_name == "TenantQueue"
+        self.has_batches = any(call.method == "poll_many" for call in script.calls)
+        self.cycle = ""
+        self.quantum = 0
+        self.limit = 0
+        if self.has_tenants:
+            self.quantum, self.limit, *_ = *script.args, 0, 0
+        else:
+            self.cycle, *_ = *script.args, "HHHNNL"
+        self.jobs: dict[str, Job] = {}
+        self.columns: list[Column] = []
+        self.mistake = ""
+        self._waiting: dict[str, Job] = {}
+        self._running = Counter[str]()
+        self._credit: dict[str, Counter[str]] = {}  # by band
+        self._served_last: dict[str, str] = {}  # by band
+
+        for method, arguments, value in script.calls:
+            if method == "submit":
+                self._submit(arguments)
+            elif method == "complete":
+                owner = self.jobs[arguments["job_id"]].owner
+                self._running[owner] -= 1
+                self.columns.append(Column(0, arguments["job_id"], owner))
+            elif "due" in arguments:
+                is_batch = method == "poll_many" and isinstance(value, list)
+                for got, due in zip_longest(value if is_batch else [value], arguments["due"]):
+                    self._poll(arguments.get("band", ""), got, NOBODY if due is None else due)
+
+    @property
+    def polls(self) -> list[Column]:
+        """The columns that are polls."""
+        return [column for column in self.columns if column.number]
+
+    @property
+    def shown(self) -> list[Column]:
+        """The columns that fit, with the wrong poll among them."""
+        wrong = next((index for index, column in enumerate(self.columns) if column.is_wrong), 0)
+        return self.columns[: max(wrong + 3, MOST_COLUMNS)][-MOST_COLUMNS:]
+
+    @property
+    def owners(self) -> list[str]:
+        """The lanes' names, from the top."""
+        return sorted({job.owner for job in self.jobs.values()}) if self.has_tenants else list("HNL")
+
+    @property
+    def has_bands(self) -> bool:
+        """Whether it matters which band a poll asks for."""
+        return len({job.band for job in self.jobs.values()} | {poll.band for poll in self.polls}) > 1
+
+    @property
+    def submitted(self) -> list[str]:
+        """The jobs in words, such as "J1 to J6 for A, cost 10"."""
+        has_priorities = any(abs(job.priority) > 1 for job in self.jobs.values())
+        groups = []
+        for job, ids in groupby(self.jobs, key=self.jobs.__getitem__):
+            first, *others = ids
+            words = f"{first} to {others[-1]} for {job.owner}" if others else f"{first} for {job.owner}"
+            if self.has_bands:
+                words += f" in band {job.band}"
+            if self.quantum:
+                words += f", cost {job.cost:,}"
+            if has_priorities:
+                words += f", priority {job.priority}"
+            groups.append(words)
+        return groups
+
+    @property
+    def starved(self) -> str:
+        """An owner who waits through all polls in vain, although several should or could serve it."""
+        polls = self.polls
+        if not all(poll.owner for poll in polls) or len({poll.job for poll in polls}) < len(polls):
+            return ""  # something more basic is wrong
+        for owner in self.owners:
+            waits = all(owner in poll.waiting and owner != poll.owner for poll in polls)
+            if waits and sum(poll.due in {owner, ""} for poll in polls) > 1:
+                return owner
+        return ""
+
+    @property
+    def headline(self) -> str:
+        """What went wrong; empty if the lanes show nothing wrong."""
+        if self.starved:
+            return f"{self.starved} waits, and gets none of {len(self.polls)} hand-outs"
+        return self.mistake
+
+    def _submit(self, arguments: dict[str, Any]) -> None:
+        if self.has_tenants:
+            job = Job(arguments["tenant"], arguments["band"], arguments["cost"], priority=0)
+        else:
+            job = Job(arguments.get("band", "N"), band="", cost=1, priority=arguments["priority"])
+        job_id = f"J{len(self.jobs) + 1}"
+        self.jobs[job_id] = self._waiting[job_id] = job
+
+    def _poll(self, band: str, got: object, due: str) -> None:
+        job = self.jobs.get(got) if isinstance(got, str) else None
+        poll = Column(len(self.polls) + 1, "" if got is None else repr(got), "", band, due=due)
+        if job:
+            poll.job = str(got)
+            poll.owner = job.owner
+            poll.cost = job.cost
+        poll.waiting = {other.owner for other in self._waiting.values() if other.band == band}
+        poll.at_limit = {owner for owner in poll.waiting if 0 < self.limit <= self._running[owner]}
+        if due and not self.mistake:
+            ready = [name for name, other in self._waiting.items() if (other.owner, other.band) == (due, band)]
+            poll.next_job = max(ready, key=lambda name: self.jobs[name].priority, default="")
+            self.mistake = self._mistake_in(poll)
+            poll.is_wrong = bool(self.mistake)
+            if self.quantum and poll.next_job:
+                self._pay(poll, self.jobs[poll.next_job].cost, is_last_job=len(ready) == 1)
+        if self._waiting.pop(poll.job, None):
+            self._running[poll.owner] += 1
+        self.columns.append(poll)
+
+    def _mistake_in(self, poll: Column) -> str:
+        next_job = poll.next_job
+        if poll.job == next_job:
+            return ""
+        if not poll.job:
+            what = f"gets nothing, although {next_job} is waiting"
+        elif not poll.owner:
+            what = "returns something that is no job's id"
+        elif poll.job not in self._waiting:
+            what = f"hands out {poll.job} a second time"
+        elif self.jobs[poll.job].band != poll.band:
+            what = f"asks for band {poll.band}, and gets a job of band {self.jobs[poll.job].band}"
+        elif poll.owner in poll.at_limit:
+            what = f"serves {poll.owner}, which is at its limit of {plural(self.limit, 'running job')}"
+        elif poll.owner == poll.due:
+            what = f"hands out {poll.job} before {next_job}"
+        elif next_job:
+            what = f"serves {poll.owner}, but it's {poll.due}'s turn"
+        else:
+            what = "is one more than the batch asks for"
+        return f"Poll {poll.number} {what}"
+
+    def _pay(self, poll: Column, cost: int, *, is_last_job: bool) -> None:
+        """Note the credits that the task's rules give at a poll. The answer's own can't be seen."""
+        credit = self._credit.setdefault(poll.band, Counter())
+        last = self._served_last.get(poll.band, "")
+        if poll.due != last or credit[last] < cost:
+            rounds = max(1, (cost - credit[poll.due] + self.quantum - 1) // self.quantum)
+            for tenant in sorted(poll.waiting - poll.at_limit, key=lambda name: (name <= last, name)):
+                credit[tenant] += rounds * self.quantum
+                if tenant == poll.due:
+                    rounds -= 1  # the last round ends here
+        if max(job.cost for job in self.jobs.values()) <= LONGEST_CREDIT:
+            poll.credit = {tenant: credit[tenant] for tenant in poll.waiting}
+        credit[poll.due] = 0 if is_last_job else credit[poll.due] - cost
+        self._served_last[poll.band] = poll.due
+
+
+def lanes_of(script: Script) -> Lanes | None:
+    """Return a script's lanes; None if it has no hand-outs to draw."""
+    if script.class_name not in {"BandedQueue", "TenantQueue"}:
+        return None
+    lanes = Lanes(script)
+    return lanes if lanes.polls and lanes.jobs and len(lanes.owners) <= MOST_LANES else None

@@ -1,0 +1,193 @@
+"""Lays out a run's steps with a column for each worker, and folds the routine ones until the table fits."""
+
+import math
+import re
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+from enum import IntEnum
+from itertools import groupby
+from typing import NamedTuple
+
+from exercises.grader.judging.acts import Act, ActKind
+from exercises.grader.judging.records import CheckResult
+
+FAULT = "ghost"
+DAMAGE = "dead"
+MOST_LINES = 18
+# In characters, on a laptop's screen.
+FIRST_COLUMN = 82
+OTHER_COLUMNS = 56
+LONGEST_RESULT = 60
+LONGEST_CALL = 120
+
+# What a long statement loses, in this order, until it fits. Its conditions and its locking clause always stay.
+_NO_CLAUSE = r"(?:(?!\b(?:SELECT|FROM|WHERE|FOR)\b).)"
+_CUTS = (
+    (r"\bRETURNING [\w\s,.*]{12,}", "RETURNING …"),
+    (rf"\bSELECT {_NO_CLAUSE}{{16,}} FROM\b", "SELECT … FROM"),
+    (r"\b(INTO \w+) ?\([\w\s,]+\)", r"\1 …"),
+)
+_CUT_IN_A_RACE = (rf"\b(SET [^,()]+),{_NO_CLAUSE}+ (WHERE|FROM)\b", r"\1, … \2")
+
+
+class Weight(IntEnum):
+    """How much a step explains. The lightest are folded first."""
+
+    ROUTINE = 0
+    USEFUL = 1
+    DECIDING = 2
+
+
+@dataclass(frozen=True)
+class Turn:
+    """One row of the table. A click shows its `details`: the whole statement, or a call's statements."""
+
+    text: str
+    who: str = ""
+    result: str = ""
+    mark: str = ""  # `FAULT`, `DAMAGE` or none
+    is_code: bool = False
+    line: int = 0  # in the learner's file
+    is_after_gap: bool = False
+    details: tuple[str, ...] = ()
+    weight: Weight = Weight.ROUTINE
+
+
+class Stretch(NamedTuple):
+    """Consecutive rows that are all shown, or all folded."""
+
+    turns: list[Turn]
+    is_folded: bool = False
+
+    @property
+    def workers(self) -> list[str]:
+        """Those who act in it."""
+        return sorted({turn.who for turn in self.turns} - {""})
+
+
+class StepTable(NamedTuple):
+    """A table of steps. Without workers, it's a plain list."""
+
+    workers: Sequence[str]
+    stretches: list[Stretch]
+    title: str = "Worker"
+
+
+def failing_step(check: CheckResult) -> int:
+    """Return the index of the step at which a check has failed."""
+    return len(check.rows or check.trace) - 1 if check.here is None else check.here
+
+
+def turns_of(acts: Sequence[Act], damage: int | None, deciding: Collection[int] = ()) -> list[Turn]:
+    """Return the rows for a run's acts. `damage` and `deciding` are indexes of acts."""
+    opened = _calls_to_open(acts, damage)
+    rivals = [index for index, act in enumerate(acts) if act.kind == ActKind.BEGIN][1:]
+    # What the interrupted worker has just seen, and the first rows that its rival finds.
+    deciding = list(deciding)
+    for begin in rivals[:1]:
+        deciding += [index for index in range(begin) if acts[index].kind == ActKind.SQL][-1:]
+        deciding += [index for index in range(begin, len(acts)) if acts[index].rows][:1]
+
+    turns = []
+    for index, act in enumerate(acts):
+        turns += [_turn(part, is_race=bool(rivals)) for part in (act.opened() if index in opened else [act])]
+        if index in deciding:
+            turns[-1] = replace(turns[-1], weight=Weight.DECIDING)
+        if index == damage:
+            turns[-1] = replace(turns[-1], mark=DAMAGE)
+    return turns
+
+
+def _calls_to_open(acts: Sequence[Act], damage: int | None) -> set[int]:
+    """Return the calls whose statements get rows: none beside an interrupted call, which has its own."""
+    if any(act.kind == ActKind.BEGIN for act in acts):
+        return set()
+    calls = [index for index, act in enumerate(acts) if act.inside]
+    troubled = {ActKind.FAULT, ActKind.WAIT, ActKind.ROLLBACK}
+    opened = [index for index in calls if any(part.kind in troubled for part in acts[index].inside)][-1:]
+    # What a power cut leaves depends on the call before it, and a locked row hinders the call after it.
+    faults = {index for index, act in enumerate(acts) if act.kind == ActKind.FAULT}
+    opened = opened or [index for index in calls if {index - 1, index + 1} & faults][:1]
+    if damage is None:
+        stale = [index for index in calls if acts[index].kind == ActKind.STALE]
+        return set(stale[:1] or opened or calls[-1:])
+    return {*opened, *(calls[-1:] if opened else calls[-2:])}
+
+
+def _turn(act: Act, *, is_race: bool) -> Turn:
+    is_sql = act.kind == ActKind.SQL or bool(act.in_full)
+    text = short_sql(act.what, is_race=is_race) if is_sql else _cut(act.what, LONGEST_CALL)
+    result = _cut(act.result, LONGEST_RESULT)
+    details = [_in_one_line(part) for part in act.inside]
+    if (text, result) != (act.what, act.result):
+        details.append(_in_one_line(act))
+    if act.in_full and "?" in text:
+        details = [act.in_full]
+
+    weight = Weight.USEFUL
+    if act.kind in {ActKind.BEGIN, ActKind.END, ActKind.TIME, ActKind.ROLLBACK}:
+        weight = Weight.DECIDING
+    return Turn(
+        "" if act.kind == ActKind.END else text,
+        act.who,
+        result,
+        mark=FAULT if act.kind in {ActKind.FAULT, ActKind.WAIT} else "",
+        is_code=is_sql or act.kind == ActKind.CODE,
+        details=tuple(details),
+        weight=weight,
+    )
+
+
+def _in_one_line(act: Act) -> str:
+    return f"{act.what} → {act.result}" if act.result else act.what
+
+
+def _cut(text: str, longest: int) -> str:
+    return text if len(text) <= longest else f"{text[: longest - 1]}…"
+
+
+def short_sql(statement: str, *, is_race: bool = False) -> str:
+    """Return a statement without its long lists of columns. In a race, what it sets matters less too.
+
+    >>> short_sql("SELECT number, type, payload FROM jobs WHERE status = 'PENDING' FOR UPDATE")
+    "SELECT … FROM jobs WHERE status = 'PENDING' FOR UPDATE"
+    """
+    for pattern, replacement in (*_CUTS, _CUT_IN_A_RACE) if is_race else _CUTS:
+        if len(statement) > OTHER_COLUMNS:
+            statement = re.sub(pattern, replacement, statement, flags=re.IGNORECASE)
+    return statement
+
+
+def step_table(turns: list[Turn], most_lines: int = MOST_LINES) -> StepTable:
+    """Return the table, with steps folded until it has about `most_lines`. A marked step is never folded."""
+    workers = Stretch(turns).workers
+    marked = [index for index, turn in enumerate(turns) if turn.mark]
+    heights = [_height(turn, workers) for turn in turns]
+    if workers:
+        most_lines -= 1  # for their names
+
+    def importance(index: int) -> tuple[int, int]:
+        return turns[index].weight, -min(abs(index - other) for other in marked or [len(turns)])
+
+    def runs(shown: set[int]) -> list[tuple[list[int], bool]]:
+        found = []
+        for is_shown, group in groupby(range(len(turns)), key=lambda index: index in shown):
+            run = list(group)
+            saves_room = sum(heights[index] for index in run) > 1
+            found.append((run, not is_shown and saves_room))
+        return found
+
+    def height(shown: set[int]) -> int:
+        return sum(1 if is_folded else sum(heights[index] for index in run) for run, is_folded in runs(shown))
+
+    shown = set(marked)
+    for index in sorted(range(len(turns)), key=importance, reverse=True)[: 3 * most_lines]:
+        if height(shown | {index}) <= most_lines:
+            shown.add(index)
+    stretches = [Stretch([turns[index] for index in run], is_folded) for run, is_folded in runs(shown)]
+    return StepTable(workers, stretches)
+
+
+def _height(turn: Turn, workers: list[str]) -> int:
+    width = OTHER_COLUMNS if turn.who in workers[1:] else FIRST_COLUMN
+    return math.ceil(len(f"{turn.text} → {turn.result}") / width)
