@@ -90,6 +90,8 @@ def note_statement(sql: str, cursor: Any = None) -> None:
     if log and attempt and attempt.open_step:
         statement = Logged(sql)
         log.sql[attempt.open_step.words] = statement.act().what
-        if cursor is not None:
+        if cursor is None:
+            log.statements.pop(attempt.open_step, None)  # the PRAGMA that the crash test sends before each
+        else:
             statement.follow(cursor)
             log.statements[attempt.open_step] = statement

@@ -1,0 +1,270 @@
+"""An exercise's picture shows the learner's own run, and says only what is true of it."""
+
+from dataclasses import replace
+from pathlib import PurePath
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import pytest
+from flask import render_template
+
+from exercises.grader.checking import check_answer
+from exercises.grader.judging import runner
+from exercises.grader.judging.answer_session import Answer
+from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.records import Result
+from jobqueue.display.markup import excerpt
+from tests.exercises.graded_answers import built, need_server_for, patient
+from webui import create_app
+from webui.workbench.figures import record_figure
+from webui.workbench.step_table import DAMAGE, FAULT, MOST_LINES, Turn, short_sql, step_table
+
+PATH = PurePath("answer.py")
+DRAWN = ["ex06", "ex07", "ex08", "ex09", "ex10", "ex11", "ex14", "ex15", "ex16", "ex17"]
+COUNTS_THE_ROWS = """def import_sales(context, source, db):
+    start = db.execute("SELECT count(*) FROM sales").fetchone()[0]
+    while page := source.read(start):
+        db.executemany("INSERT INTO sales (product, cents) VALUES (?, ?)", page)
+        db.commit()
+        start += len(page)
+"""
+
+
+def drawn(exercise, source, *names, task=None):
+    """Grade only the named checks, and return the picture of their task."""
+    need_server_for(exercise)
+    checks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in names)
+    exercise = replace(patient(exercise), checks=checks)
+    with runner.host() as host:
+        result = Result(exercise.id, str(PATH), runner.up_to_a_failure(exercise, source, PATH, host))
+    checked = SimpleNamespace(result=result, progress=Mock())
+    return record_figure(exercise, Answer(source, PATH), checked, task or checks[0].task)
+
+
+def of_mistake(short, name, check=""):
+    exercise = find(short)
+    return drawn(exercise, built(exercise, name), check or exercise.mistake(name).killed_by)
+
+
+def of_pass(short, number, file="solution.py"):
+    exercise = find(short)
+    task = exercise.tasks[number - 1]
+    return drawn(exercise, (exercise.folder / file).read_text(encoding="utf-8"), task.shows, task.or_shows)
+
+
+def of_file(short, source, task, folder):
+    exercise = find(short)
+    need_server_for(exercise)
+    file = AnswerFile.of(exercise, folder)
+    file.start(exercise)
+    return record_figure(
+        exercise, Answer(source, file.path), check_answer(exercise, file, source.encode()), task
+    )
+
+
+def in_view(figure):
+    """Return the steps that aren't folded, with "!" before a fault and "x" before the damage."""
+    marks = {FAULT: "! ", DAMAGE: "x ", "": ""}
+    lines = []
+    for turns, is_folded in figure.steps.stretches:
+        if not is_folded:
+            lines += [f"{marks[turn.mark]}{turn.who}: {turn.text} > {turn.result}" for turn in turns]
+    return "\n".join(lines)
+
+
+def assert_in_order(figure, parts):
+    rest = in_view(figure)
+    for part in parts.split(" | "):
+        assert part in rest, in_view(figure)
+        rest = rest.partition(part)[2]
+
+
+def html_of(figure):
+    with create_app().test_request_context():
+        return render_template("workbench/figure.html", figure=figure, excerpt=excerpt)
+
+
+@pytest.fixture(autouse=True)
+def no_swallowed_error(caplog):
+    yield
+    assert not [record for record in caplog.get_records("call") if record.exc_info]
+
+
+@pytest.mark.parametrize("short", DRAWN)
+def test_a_starter_has_no_picture(short, tmp_path):
+    assert of_file(short, find(short).text("starter.py"), 1, tmp_path) is None
+
+
+MISTAKES = {
+    "ex06 no_lock_anywhere": ("Two workers get the same job", "! A: A is interrupted | B:  > J1 | x A:  > J1"),
+    "ex10 claim_without_transaction": (
+        "the same job",
+        "A: SELECT | > 1 | B: SELECT | > 1 | B:  > J1 | x A:  > J1",
+    ),
+    "ex10 submit_with_an_old_clock": (
+        "",
+        "A: reads the clock > 0.0 s | it is 5.0 s | ! A: has waited | INSERT | x A: view",
+    ),
+    "ex10 by_id_and_running": ("is accepted", "WHERE number = 1 | > 1 row | COMMIT > \nx A:  > accepted"),
+    "ex10 taken_in_two_commits": ("Half of", "! : the power fails > \n: the power comes back | x A: view"),
+    "ex10 error_leaves_it_open": ("stays open", "BEGIN | ! A: INSERT | raises | x A"),
+    "ex10 text_in_the_statement": ("", "raises OperationalError | ROLLBACK | x A"),
+    "ex11 no_row_lock": ("the same job", "A: SELECT | WHERE | LIMIT 1 > 1 | B: SELECT | LIMIT 1 > 1 | x A"),
+    "ex11 waits_for_others": ("waits", "FOR UPDATE > 1 | B: SELECT | FOR UPDATE > \nx B: waits for A's lock"),
+    "ex11 clock_before_the_row": (
+        "is accepted",
+        "! : Z locks | UPDATE | ! A: that statement has waited 60 | x A",
+    ),
+    "ex11 dated_from_the_beginning": ("", "! : a moment passes | now()"),
+    "ex14 no_key": ("After a crash, the bank has 2 charges for 1 order", "A: bank | ! A: crashes | x B: bank"),
+    "ex14 no_commit": ("No payment is committed", "INSERT | rolled back | x A: completes"),
+    "ex14 swallows_the_database_error": ("no payment", "! A: INSERT | raises; no effect"),
+    "ex14 fails_on_its_own_row": ("never completes", "! A | B: INSERT | raises | rolled back | x B: fails"),
+    "ex15 never_stops": ("keeps reading", "read(0) | ! A: is asked to stop: context.cancelled | x A: source"),
+    "ex16 checks_then_writes": (
+        "version 9 overwrites",
+        "A: crm.get | ! A: freezes | (version 12 | A: wakes | x A: crm.put",
+    ),
+    "ex16 gives_up": ("is lost", "another worker writes | x A"),
+}
+
+
+@pytest.mark.parametrize("mistake", MISTAKES)
+def test_a_mistake_shows_its_cause_and_its_damage(mistake):
+    headline, steps = MISTAKES[mistake]
+    figure = of_mistake(*mistake.split())
+    assert headline in figure.headline
+    assert_in_order(figure, steps)
+    assert 'data-mark="dead"' in html_of(figure)
+
+
+DANGERS = {
+    "ex06 2": "! A: A is interrupted | ! B: B waits",
+    "ex06 3": "! A: A is interrupted | refused",
+    "ex06 4": "! A: A is interrupted | B: view",
+    "ex07 3": "! A: A is interrupted | ! B: B waits",
+    "ex10 1": "> J1 | claims again | > nothing",
+    "ex10 2": "A:  > J1 | ! : the power fails | B: claims",
+    "ex10 3": "B: claims | A: completes | WHERE | A:  > refused",
+    "ex10 4": "A: BEGIN | B: claims | ! B: waits for A's lock | A:  > J1 | > nothing",
+    "ex11 1": "A: claims | it is 11.0 s | B:  > J1",
+    "ex11 2": "SKIP LOCKED | > J2",
+    "ex11 3": "B: claims | A: completes | WHERE | A:  > refused",
+    "ex11 4": "A: cancels | wait | A:  > ['J1', 'J2']",
+    "ex14 1": "A: bank.charge | ! A: crashes | B: bank.charge",
+    "ex14 2": "A: db.commit | ! A: crashes | B: completes",
+    "ex14 3": "A: db.commit | ! A: crashes | B: mail.send",
+    "ex15 1": "read(2) | A: completes",
+    "ex15 2": "INTO sales | ! A: crashes before | B: source.read",
+    "ex15 3": "INTO sales | ! A: crashes | B: source.read",
+    "ex15 4": "! A: is asked to stop | attempt 2",
+    "ex16 1": "(version 12 | (version 9",
+    "ex16 2": "A: crm.get | ! A: freezes | B: crm.put | A: crm.put | > False",
+    "ex16 3": "A: crm.get | ! A: freezes | deleted | B: crm.put | A: crm.put | > False",
+    "ex17 3": "! A: A is interrupted | ! B: B waits",
+}
+
+
+@pytest.mark.parametrize("task", DANGERS)
+def test_each_right_answer_meets_the_danger(task):
+    short, number = task.split()
+    for file in ["solution.py", *sorted(find(short).folder.glob("alternatives/*.py"))]:
+        figure = of_pass(short, int(number), file)
+        assert figure.headline
+        assert_in_order(figure, DANGERS[task])
+        assert 'data-mark="dead"' not in html_of(figure)
+
+
+def test_a_zombie_doubles_the_rows_that_it_had_counted():
+    figure = drawn(find("ex15"), COUNTS_THE_ROWS, "with_a_zombie")
+    assert figure.headline == "After a freeze, the table has 8 rows, not 4"
+    assert [held.flaw for held in figure.holdings] == [""] * 4 + ["extra"] * 4
+    assert_in_order(figure, "A: SELECT count(*) FROM sales > 0 | ! A: freezes | B: INSERT | x A: INSERT")
+
+
+def test_a_passing_import_crashes_after_a_commit():
+    assert_in_order(of_pass("ex15", 2), "A: db.commit | ! A: crashes | B: source.read(0) | > 0 rows")
+    assert_in_order(of_pass("ex15", 3), "A: context.checkpoint | ! A: crashes | B: source.read(3)")
+
+
+def test_the_books_mark_only_what_is_wrong():
+    holdings = of_mistake("ex14", "counts_again").holdings
+    assert [held.text for held in holdings if held.flaw] == ["ada has spent 2400, not 1200"]
+
+
+@pytest.mark.parametrize(
+    ("mistake", "headline", "wrong"),
+    [
+        ("ex08 strict_priority", "L waits, and gets none of 12 hand-outs", [4]),
+        ("ex08 borrowing_is_free", "L waits, and gets none of 12 hand-outs", []),
+        ("ex08 all_alike_within", "Poll 1 hands out J1 before J2", [1]),
+        ("ex08 slot_is_lost", "Poll 1 gets nothing, although J1 is waiting", [1]),
+        ("ex09 limit_once_per_batch", "Poll 3 serves A, which is at its limit of 1 running job", [3]),
+        ("ex09 dear_jobs_starve forty_turns", "Poll 41 serves A, but it's B's turn", [41]),
+    ],
+)
+def test_lanes_mark_the_first_wrong_poll(mistake, headline, wrong):
+    figure = of_mistake(*mistake.split())
+    assert figure.headline == headline
+    assert [poll.number for poll in figure.lanes.shown if poll.is_wrong] == wrong
+    assert 'data-mark="dead"' in html_of(figure)
+
+
+@pytest.mark.parametrize("short", ["ex08", "ex09"])
+@pytest.mark.parametrize("number", [1, 2, 3, 4])
+def test_lanes_find_no_mistake_in_a_right_answer(short, number):
+    for file in ["solution.py", *sorted(find(short).folder.glob("alternatives/*.py"))]:
+        assert "data-mark" not in html_of(of_pass(short, number, file))
+
+
+def test_lanes_show_bands_limits_and_credit():
+    assert [bool(poll.waiting) for poll in of_pass("ex09", 1).lanes.polls[:3]] == [False, True, False]
+    assert [poll.at_limit for poll in of_pass("ex09", 3).lanes.polls[3:5]] == [{"A", "B"}, {"A"}]
+    assert [poll.credit["B"] for poll in of_pass("ex09", 4).lanes.polls[:5]] == [0, 10, 20, 30, 0]
+
+
+def test_a_task_that_is_not_begun_has_nothing_red(tmp_path):
+    source = built(find("ex08"), "strict_priority").replace("cycle_from_weights", "not_yet")
+    html = html_of(of_file("ex08", source, 2, tmp_path))
+    assert 'data-mark="to-do"' in html
+    assert 'data-mark="dead"' not in html
+
+
+def teachers_figure(*, hides=False, task=None):
+    def run(case):
+        if hides:
+            case.hide("secret")
+            case.shows_hidden = True
+        case.retell(("A new job arrives", "B: <b>crashes before</b> lunch"))
+        case.broken("this", "that", "wrong")
+
+    exercise = find("ex01")
+    check = replace(exercise.checks[0], run=run, task=2)
+    return drawn(replace(exercise, checks=(check,)), "", check.name, task=task)
+
+
+def test_plain_steps_make_a_plain_list():
+    figure = teachers_figure()
+    assert figure.steps.workers == []
+    assert "<b>" not in html_of(figure)
+    assert FAULT not in html_of(figure)
+
+
+def test_neither_a_hidden_check_nor_a_later_task_is_drawn():
+    assert teachers_figure(hides=True) is None
+    assert teachers_figure(task=1) is None
+
+
+def test_folding_keeps_the_fault_and_the_damage():
+    turns = [Turn(f"step {index}", "A", mark={3: FAULT, 70: DAMAGE}.get(index, "")) for index in range(90)]
+    stretches = step_table(turns).stretches
+    assert sum(len(stretch.turns) for stretch in stretches) == len(turns)
+    assert sum(1 if is_folded else len(part) for part, is_folded in stretches) < MOST_LINES
+    assert not any(any(turn.mark for turn in part) for part, is_folded in stretches if is_folded)
+
+
+def test_shortening_keeps_a_subquerys_conditions_and_lock():
+    inner = "WHERE number = (SELECT number FROM jobs WHERE status = 'PENDING' FOR UPDATE SKIP LOCKED)"
+    statement = f"UPDATE jobs SET a = 1, b = 2 {inner} RETURNING number, generation"
+    assert short_sql(statement, is_race=True) == f"UPDATE jobs SET a = 1, … {inner} RETURNING …"
