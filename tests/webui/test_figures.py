@@ -155,7 +155,7 @@ DANGERS = {
     "ex14 1": "A: bank.charge | ! A: crashes | B: bank.charge",
     "ex14 2": "A: db.commit | ! A: crashes | B: completes",
     "ex14 3": "A: db.commit | ! A: crashes | B: mail.send",
-    "ex15 1": "read(2) | A: completes",
+    "ex15 1": "read(0) | A: completes",
     "ex15 2": "INTO sales | ! A: crashes before | B: source.read",
     "ex15 3": "INTO sales | ! A: crashes | B: source.read",
     "ex15 4": "! A: is asked to stop | attempt 2",

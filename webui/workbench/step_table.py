@@ -167,7 +167,7 @@ def step_table(turns: list[Turn], most_lines: int = MOST_LINES) -> StepTable:
         most_lines -= 1  # for their names
 
     def importance(index: int) -> tuple[int, int]:
-        return turns[index].weight, -min(abs(index - other) for other in marked or [len(turns)])
+        return turns[index].weight, -min(abs(index - other) for other in marked or [0, len(turns)])
 
     def runs(shown: set[int]) -> list[tuple[list[int], bool]]:
         found = []
