@@ -13,7 +13,7 @@ from exercises.grader.judging.records import CheckResult
 
 FAULT = "ghost"
 DAMAGE = "dead"
-MOST_LINES = 18
+MOST_LINES = 21
 # In characters, on a laptop's screen.
 FIRST_COLUMN = 82
 OTHER_COLUMNS = 56
@@ -35,7 +35,8 @@ class Weight(IntEnum):
 
     ROUTINE = 0
     USEFUL = 1
-    DECIDING = 2
+    FINDS_ROWS = 2
+    DECIDING = 3
 
 
 @dataclass(frozen=True)
@@ -124,7 +125,7 @@ def _turn(act: Act, *, is_race: bool) -> Turn:
     if act.in_full and "?" in text:
         details = [act.in_full]
 
-    weight = Weight.USEFUL
+    weight = Weight.FINDS_ROWS if act.rows else Weight.USEFUL
     if act.kind in {ActKind.BEGIN, ActKind.END, ActKind.TIME, ActKind.ROLLBACK}:
         weight = Weight.DECIDING
     return Turn(
