@@ -251,6 +251,19 @@ def test_plain_steps_make_a_plain_list():
     assert FAULT not in html_of(figure)
 
 
+def test_a_plain_list_has_the_time_of_each_step():
+    figure = of_mistake("ex02", "late_by_one")
+    assert_in_order(figure, "0.0 s  A polls | x : | 10.0 s  view J1")
+    assert "time passes" not in in_view(figure)
+
+
+def test_an_answer_that_exits_only_after_the_failing_poll_still_gets_its_calls():
+    exercise = find("ex08")
+    source = built(exercise, "strict_priority")
+    source = source.replace("first = min(", "if band == 'N': raise SystemExit\n        first = min(")
+    assert_in_order(drawn(exercise, source, "full_cycle"), "x : poll -> 'J4'")
+
+
 def test_neither_a_hidden_check_nor_a_later_task_is_drawn():
     assert teachers_figure(hides=True) is None
     assert teachers_figure(task=1) is None

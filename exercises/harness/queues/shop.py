@@ -22,7 +22,7 @@ from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import PAID_TWICE, How
-from exercises.harness.driver import AnswerClass, Driver, Method
+from exercises.harness.driver import AnswerClass, Driver, Method, as_fault
 from exercises.harness.queues.queue_words import several
 
 CONFLICT = "RequestKeyConflictError"
@@ -128,7 +128,7 @@ class Shop:
     def restart(self) -> None:
         """Simulate a process restart: create a new receiver on the same store."""
         # This read changes nothing. It only puts the restart into the trace.
-        self._store.call("the receiver is restarted", "get", "anything", tell=lambda _: "it is back")
+        self._store.call(as_fault("the receiver is restarted"), "get", "anything", tell=lambda _: "it is back")
         self.case.make(_RESTART, library=True)
         self._receiver = Driver(RECEIVER, self.case, self._store.object)
 
@@ -137,7 +137,7 @@ class Shop:
         written = {"before": "nothing of it is written", "after": "all of it is written"}[when]
         words = f"the power will fail in the next commit; {written}"
         assert self._receiver  # noqa: S101  creates the receiver, so that this happens before the power cut
-        self._store.call(words, "cut_power", when, tell=lambda _: "nobody knows yet")
+        self._store.call(as_fault(words), "cut_power", when, tell=lambda _: "nobody knows yet")
 
     def tries(self, token: str, account: str, amount: int, when: str) -> None:
         """Deliver a job that should change no balance, with a power cut set. Ignore the result."""
