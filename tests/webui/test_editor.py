@@ -20,7 +20,8 @@ from webui import create_app, running_boards
 from webui.cli import main
 from webui.cli.serve import own_link
 from webui.running_boards import editor_key, with_key
-from webui.workbench import editing, editor_routes
+from webui.workbench import editing
+from webui.workbench.bench import Workbench
 
 EXERCISE = find("ex18")
 KEY = "the-learners-key"
@@ -62,7 +63,7 @@ class Editor:
 @pytest.fixture
 def editor(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(editor_routes, "current_revision", lambda again: again)  # these tests need no verdict
+    monkeypatch.setattr(Workbench, "revision", lambda *_, **__: None)  # these tests need no verdict
     return Editor(tmp_path)
 
 

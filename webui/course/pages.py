@@ -29,6 +29,7 @@ from webui.course.map import (
     DONE,
     beyond_path,
     can_build,
+    exercise_address,
     exercise_item,
     exercises,
     lesson_item,
@@ -44,6 +45,7 @@ course = Blueprint("course", __name__)
 course.add_app_template_global(task_words)
 course.add_app_template_global(can_build)
 course.add_app_template_global(own_queue_address)
+course.add_app_template_global(exercise_address)
 course.add_app_template_global(where_to_build)
 
 

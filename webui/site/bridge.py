@@ -6,13 +6,14 @@ are translated back (`addresses.py`).
 """
 
 from functools import cache
+from typing import Any
 from urllib.parse import urlsplit
 
 from flask import Flask
 from werkzeug.test import EnvironBuilder
 from werkzeug.wrappers import Response
 
-from webui.site.addresses import address_of, relocated
+from webui.site.addresses import ROOT, address_of, relocated
 from webui.site.pages import Site, static_board
 
 
@@ -23,6 +24,18 @@ def application() -> Flask:
     # The site can be on any host, and an error should become an error page.
     app.config.update(ALLOWED_HOSTS=None, PROPAGATE_EXCEPTIONS=False)
     return app
+
+
+def rendered(top: str, template: str, variables: dict[str, Any]) -> str:
+    """Render a template that needs no request, with links to the files of the site at `top`."""
+    app = application()
+    addresses = app.url_map.bind("", ROOT)
+
+    def url_for(endpoint: str, **values: object) -> str:
+        return addresses.build(endpoint, values)
+
+    html = app.jinja_env.get_template(template).render(variables, url_for=url_for)
+    return relocated(html, lambda file: urlsplit(top).path + file)
 
 
 def answer(

@@ -11,24 +11,24 @@ import json
 import os
 from collections import deque
 from collections.abc import Callable
+from http import HTTPStatus
 from importlib import import_module
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Any, Protocol, TypedDict
+from urllib.parse import parse_qsl, urlsplit
 
 from exercises.course import IDEAS, OWN_QUEUE, PATHS, PAY_ONCE
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import save
-from exercises.grader.judging.answers import AnswerFile
-from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.browser_answer import CALL_SLOWDOWN, PAGE, BrowserAnswer
 from exercises.grader.process.watchdog import awake_seconds
-from exercises.grader.progress.progress_file import Progress
 from webui.site import bridge
-from webui.workbench.revisions import Revision, Revisions
-from webui.workbench.routes import current_step, earned_tasks, own_queue, start_answer
+from webui.workbench.bench import Workbench, own_queue
+from webui.workbench.editor_requests import reply_to
+from webui.workbench.revisions import Revision
+from webui.workbench.tab import Tab
 
-_KEY = "none needed"  # only the page that has started this worker can reach it
 _OTHER_WAYS = "Download your file, and load it into this page in a recent Chrome, Edge or Firefox."
 _NO_JSPI = f"This browser can't run two threads on your code, because it lacks JSPI. {_OTHER_WAYS}"
 _HAS_CRASHED = (
@@ -76,20 +76,20 @@ class Worker(Protocol):
         """Tell the page to expect no signs of life."""
 
 
-class _Revisions(Revisions):
+class _CautiousWorkbench(Workbench):
     """Runs no answer that has ended the last Python, until the learner changes it or presses Run."""
 
     trouble = ""
     _troubled_text: bytes | None = None
 
-    def current(self, exercise: Exercise, file: AnswerFile, *, in_cell: bool, again: bool = False) -> Revision:
+    def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
         if self.trouble and not again:
-            text = file.read(exercise)
+            text = self.file.read(self.exercise)
             if self._troubled_text in {None, text}:
                 self._troubled_text = text
                 raise ExerciseError(self.trouble)
         self.trouble = ""
-        return super().current(exercise, file, in_cell=in_cell, again=again)
+        return super().revision(in_cell=in_cell, again=again)
 
 
 class Board:
@@ -112,11 +112,8 @@ class Board:
         self._is_answering = False
         self._has_shown_revision = False
 
-        revisions = _Revisions(self._start)
-        revisions.trouble = TROUBLES.get(trouble, "")
-        self._app = bridge.application()
-        self._app.config.update(WORK_FOLDER=str(folder), EDITOR_KEY=_KEY)
-        self._app.extensions["revisions"] = revisions
+        self._bench = _CautiousWorkbench(own_queue(), folder, self._start)
+        self._bench.trouble = TROUBLES.get(trouble, "")
 
         awake_seconds.longest_gap = 1.0
         PAGE.can_race = worker.has_jspi and trouble != "crash"  # stacks are the likeliest cause
@@ -163,15 +160,17 @@ class Board:
     def _answer(self, request: dict[str, Any]) -> dict[str, Any]:
         if "files" in request:
             self._copy_in(request["files"])
-        with self._app.test_request_context():
-            start_answer()
+        self._bench.create_files()
         self._note_course(request["course"])
 
-        if "move=check" in request["body"].split("&"):  # "Check again"
-            PAGE.can_race = self._worker.has_jspi
-        status, body = self._post(request["url"], request["type"], request["body"])
-        if "/build/moves" in request["url"]:
-            self._has_shown_revision = True
+        address = urlsplit(request["url"])
+        action = PurePosixPath(address.path).stem
+        if action == "moves":
+            step = dict(parse_qsl(address.query))["task"]
+            status, body = self._move(step, dict(parse_qsl(request["body"])))
+        else:
+            file, status = reply_to(self._bench, action, json.loads(request["body"]))
+            body = json.dumps(file)
 
         reply: dict[str, Any] = {"status": status, "body": body, "canRace": PAGE.can_race}
         if (files := self._read_files()) != self._files:
@@ -179,10 +178,14 @@ class Board:
             reply["changed"] = {"files": files, **self._standing()}
         return reply
 
-    def _post(self, url: str, content_type: str, body: str) -> tuple[int, str]:
-        headers = {"Content-Type": content_type, "Editor-Key": _KEY}
-        status, _, reply = bridge.answer(self._top, "POST", url, headers, body.encode())
-        return status, reply.decode()
+    def _move(self, step: str, form: dict[str, str]) -> tuple[int, str]:
+        if form.get("move") == "check":  # "Check again"
+            PAGE.can_race = self._worker.has_jspi
+        view = Tab(self._bench, step, form).move()
+        self._has_shown_revision = True
+        if view is None:
+            return HTTPStatus.NO_CONTENT, ""
+        return HTTPStatus.OK, bridge.rendered(self._top, "workbench/world.html", view)
 
     def _copy_in(self, files: dict[str, StoredFile]) -> None:
         """Make the changes that the page has seen. A check can have written other files meanwhile."""
@@ -207,7 +210,7 @@ class Board:
 
     def _note_course(self, course: dict[str, Any]) -> None:
         """Copy the visitor's path and lessons from the site's own progress. They decide where a task leads."""
-        progress = Progress.read(self._folder)
+        progress = self._bench.progress()
         finished = [idea.number for idea in IDEAS.values() if f"lessons/{idea.lesson}" in course["done"]]
         path = course["path"] if course["path"] in PATHS else progress.course.path
         if (finished, path) != (progress.course.finished, progress.course.path):
@@ -217,15 +220,13 @@ class Board:
 
     def _standing(self) -> dict[str, Any]:
         """Return what the page shows before Python has started, and what the site's map counts as done."""
-        progress = Progress.read(self._folder)
-        state = progress.of(own_queue().id)
-        with self._app.test_request_context():
-            step = current_step()
-            ticks = [str(task) for task in sorted(earned_tasks(progress))]
+        bench = self._bench
+        state = bench.progress().of(bench.exercise.id)
+        ticks = [str(task) for task in sorted(bench.earned_tasks())]
         if state.has_paid_once:
             ticks.append(PAY_ONCE)
         done = [f"exercises/{OWN_QUEUE}#task-{tick}" for tick in ticks]
         if state.has_passed:
             done.append(f"exercises/{OWN_QUEUE}")
-        _, opened = self._post(f"{self._top}build/open.html", "application/json", "{}")
-        return {"opened": json.loads(opened), "step": step, "ticks": ticks, "done": done}
+        opened, _status = reply_to(bench, "open", {})
+        return {"opened": opened, "step": bench.current_step(), "ticks": ticks, "done": done}

@@ -7,15 +7,13 @@ visitor's browser, so the interactive pages keep their own views.
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 from flask import Blueprint, Flask, render_template, request, url_for
 
-from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, PAY_ONCE, CoursePath, Idea
-from exercises.grader.judging.answers import AnswerFile
+from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, CoursePath, Idea
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.progress.progress_file import Progress
@@ -31,8 +29,9 @@ from webui.course.pages import render_map
 from webui.jupyter.lite import NEEDS
 from webui.reading.outputs import Outputs
 from webui.site.addresses import ROOT
-from webui.workbench import routes as workbench
+from webui.workbench.bench import Workbench, own_queue
 from webui.workbench.editing import version_of
+from webui.workbench.tab import Tab
 
 LITE_FOLDER = "lite"
 
@@ -163,7 +162,7 @@ def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
         app.view_functions |= dict.fromkeys(("front.page", "front.bare_page"), _front_page)
         app.view_functions |= dict.fromkeys(_NEED_PYTHON, _needs_python_page)
     if site.can_build:
-        app.view_functions["workbench.page"] = partial(_build_page, site)
+        app.view_functions["workbench.page"] = _build_page
     app.jinja_env.globals["site"] = site
     app.jinja_env.globals["missing_feature"] = missing_feature
     return app
@@ -197,24 +196,18 @@ def _front_page() -> str:
     )
 
 
-def _build_page(site: Site) -> str:
+def _build_page() -> str:
     """Render "Build your own queue" with every step's first picture, which needs no Python in the browser."""
-    board = static_board(site, outputs={})
-    exercise = workbench.own_queue()
-    steps = [*(str(task.number) for task in exercise.tasks), PAY_ONCE, workbench.FREE_PLAY]
-    starter = exercise.text("starter.py")
-
-    def rendered(template: str, step: str) -> str:
-        with board.test_request_context(f"/build?task={step}", base_url=request.root_url):
-            return workbench.render(template, None)
-
     with TemporaryDirectory() as folder:
-        board.config["WORK_FOLDER"] = folder
-        AnswerFile.of(exercise, Path(folder)).start(exercise)
-        pictures = {step: rendered("workbench/world.html", step) for step in steps}
-        file = {"text": starter, "version": version_of(starter.encode()), "earlier": []}
-        board.context_processor(lambda: {"beginning": {"pictures": pictures, "file": file}})
-        return rendered("site/build.html", steps[0])
+        bench = Workbench(own_queue(), Path(folder))
+        bench.create_files()
+        views = {step: Tab(bench, step).first_view() for step in bench.steps}
+
+    pictures = {step: render_template("workbench/world.html", **view) for step, view in views.items()}
+    starter = bench.exercise.text("starter.py")
+    file = {"text": starter, "version": version_of(starter.encode()), "earlier": []}
+    beginning = {"pictures": pictures, "file": file}
+    return render_template("site/build.html", beginning=beginning, **views[bench.steps[0]])
 
 
 def _needs_python_page() -> str:

@@ -10,10 +10,14 @@ from exercises.playback.payers import Fate
 from jobqueue import JobStatus
 from webui.front.workers import PAYS_AFTER, TICK, WORK
 from webui.workbench.answer_calls import CallError
+from webui.workbench.given_types import GivenType
 from webui.workbench.paying import AMOUNT, PayingWorld, key_words, other_key_words
 from webui.workbench.scenes import NEVER, STUCK_AFTER, give_a_an_invoice, unfinished, wait_for_rival
 from webui.workbench.world import Caption
 
+TOKENS_TASK = 3
+"""The last task that this step needs."""
+LEASE = GivenType("lease", ["job_id", "token", "type", "payload (the amount)", "attempt", "lease_until"])
 STUB = '''def pay(bank, lease):
     """Pay the lease's invoice."""
     bank.pay(lease)
@@ -155,6 +159,7 @@ def pay_once(world: PayingWorld) -> Caption:
         raise
     if luck:
         return Caption("That worked only by luck.", luck, "dead")
+    world.has_paid_once = True
     ran = f"Four invoices took {len(world.queue.hand_outs)} attempts, and the bank paid each one once."
     return Caption("0 paid twice, 0 unpaid.", ran, "ok")
 

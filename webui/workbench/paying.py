@@ -158,6 +158,7 @@ class PayingWorld(World):
         queue.load_pay()
         super().__init__(queue, clock, KeyedBank(), PayingWorker)
         self.held = 0  # how many of a scene's parts have ended well
+        self.has_paid_once = False
 
     def look(self) -> None:
         """Ask the learner's view about each job that can still change, and list the unpaid invoices."""
@@ -175,7 +176,7 @@ class PayingWorld(World):
     def add_frame(self, button: str = "") -> None:
         """Record how things stand."""
         super().add_frame(button)
-        self.frames[-1] = replace(self.frames[-1], held=self.held)
+        self.frames[-1] = replace(self.frames[-1], held=self.held, has_paid_once=self.has_paid_once)
 
     def harm(self, job_id: str) -> Caption | None:
         """Say why an invoice is paid twice or lost, if it is."""

@@ -4,7 +4,6 @@ import json
 import tomllib
 from typing import Any
 
-from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging.catalogue import Exercise, check_files
 
 _NO_SOLUTION = "# Your teacher's solution isn't published on this site.\n"
@@ -22,7 +21,7 @@ def missing_feature(exercise: Exercise) -> str:
     """Return what an exercise needs and a browser lacks; empty if it can be done there."""
     if exercise.server:
         return "a PostgreSQL server"
-    if exercise.id == OWN_QUEUE_ID:  # only its last task has races
+    if exercise.races_last:
         return ""
     checks = "".join(exercise.text(path.name) for path in check_files(exercise.folder))
     uses_crash_test = "exercises.harness.jobs" in checks  # which runs each attempt in a thread

@@ -22,9 +22,9 @@ addEventListener("click", ({ detail, target }) => {
 // After its kernel has ended, another program can get the port. So the page stops asking, until the next click.
 let failures = 0;
 document.addEventListener("htmx:finally:request", ({ detail: { ctx } }) => {
-  if (ctx.response?.status === 200) failures = 0;
+  if (ctx.response?.status < 300) failures = 0;
   else if (!document.querySelector(".out-of-sight")) failures += 1;
 });
 document.addEventListener("htmx:config:request", (event) => {
-  if (failures >= MOST_FAILURES && event.target.id === "ticker") event.preventDefault();
+  if (failures >= MOST_FAILURES && event.target.matches("#ticker, #watcher")) event.preventDefault();
 });

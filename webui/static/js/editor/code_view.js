@@ -1,4 +1,4 @@
-// CodeMirror, set up for a learner's queue. It shows and edits a text, and knows nothing about files.
+// CodeMirror, set up for a learner's answer. It shows and edits a text, and knows nothing about files.
 
 import * as cm from "../../vendor/codemirror.min.js";
 
@@ -97,7 +97,7 @@ export class CodeView {
       [cm.EditorView.lineWrapping, hangingIndents, marks, cm.syntaxHighlighting(colours), theme, scrollsByItself],
       cm.keymap.of([{ key: "Mod-Enter", run: () => true }, parsesBeforeEnter, cm.indentWithTab]), // the page runs on Mod-Enter
       cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.foldKeymap]),
-      cm.EditorView.contentAttributes.of({ "aria-label": "Your queue's code. To leave, press Escape and then Tab.", tabindex: 0 }),
+      cm.EditorView.contentAttributes.of({ "aria-label": "Your code. To leave, press Escape and then Tab.", tabindex: 0 }),
       cm.EditorView.updateListener.of(({ transactions, startState }) => {
         const isEdit = transactions.some((change) => change.docChanged && !change.annotation(fromOutside));
         if (isEdit) onEdit(this.text, startState.doc.toString());
@@ -132,7 +132,7 @@ export class CodeView {
     this.#view.dispatch({ effects: undoHistory.reconfigure(cm.history()) });
   }
 
-  /** Fold the given types, but not Job, which gets more fields. Then go to a method of JobQueue. */
+  /** Fold the given types, but not Job, which gets more fields. Then go to a function, in JobQueue if there is one. */
   openAt(method) {
     parseAll(this.#view);
     const { state } = this.#view;

@@ -1,4 +1,4 @@
-// The editor of "Build your own queue". The board's side is workbench/editor_routes.py.
+// The editor of an exercise's page. The board's side is workbench/editor_requests.py.
 //
 // It shows the draft if there is one, and else the file. Only the learner's own edits and presses change either.
 
@@ -14,6 +14,7 @@ const MOST_LENGTH = Number(pane.dataset.mostBytes);
 const TOO_LONG = `That wasn't inserted: an answer can't be larger than ${MOST_LENGTH / 1000} KB.`;
 
 let file = null; // as the board last sent it: { text, version, earlier }
+let hasHadFile = false; // an answer that isn't begun has no file either
 let view = null;
 let problem = ""; // why the latest request has failed
 let saves = 0; // that wait, or are on their way
@@ -32,6 +33,8 @@ async function ask(action, fields = {}) {
   const { status, reply } = await board.send(pane.dataset[action], { path, ...fields });
   if (status !== OK) throw new Refusal(reply.problem, status);
   file = reply;
+  hasHadFile ||= Boolean(file.version || file.earlier.length);
+  if (action !== "open") byId("watcher")?.dispatchEvent(new Event("saved")); // a still page would notice only within a second
 }
 
 /** Do one step at a time, so that each builds on the last one's version. */
@@ -159,7 +162,7 @@ function addPay() {
 let shownVersion; // of the file, when the editor last showed it without a draft
 function onEdit(text, textBefore) {
   const draft = draftOf(path) ?? { base: shownVersion, earlier: textBefore };
-  const isAsSaved = file?.version && text === file.text && !saves && !isBeingSaved(draft);
+  const isAsSaved = file && (file.version || !hasHadFile) && text === file.text && !saves && !isBeingSaved(draft);
   if (isAsSaved) dropDraft();
   else keepDraft(path, { ...draft, text });
   if (isAsSaved || problem === TOO_LONG) problem = "";
@@ -193,8 +196,9 @@ async function render() {
 
 function stateOf(draft) {
   if (saves) return "Saving…";
-  if (file && !file.version) return "The file is gone. Run writes this text to it.";
+  if (file && !file.version && (hasHadFile || draft?.base)) return "The file is gone. Run writes this text to it.";
   if (draft) return "Not saved yet";
+  if (file && !file.version) return "Not begun";
   return board.warning() ? "Not kept" : "Saved";
 }
 
@@ -234,7 +238,7 @@ function follow() {
   seenRevision = revision;
   if (!view || draftOf(path) || version !== file?.version) return; // the lines are those of the checked text
 
-  const named = [".report > :is(p, .changed)", "#news"].map((place) => [...world.querySelectorAll(`${place} [data-line]`)]);
+  const named = [":is(.report > p, .report .changed)", "#news"].map((place) => [...world.querySelectorAll(`${place} [data-line]`)]);
   const lines = (named.find((buttons) => buttons.length) ?? []).map((button) => ({
     number: Number(button.dataset.line),
     hue: button.closest("#caption.run, .report.to-write, .changed") ? "run" : "dead",

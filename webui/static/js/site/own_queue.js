@@ -83,7 +83,7 @@ world.addEventListener("htmx:config:request", ({ detail: { ctx } }) => {
       const worker = await python.started();
       return asking === visit && post(worker, url, "application/x-www-form-urlencoded", String(body));
     }).catch(() => null); // the bar says why Python hasn't started
-    if (!reply || asking !== visit) return new Response(null, { status: NOTHING_TO_SWAP });
+    if (!reply?.body || asking !== visit) return new Response(null, { status: NOTHING_TO_SWAP });
     return new Response(reply.body, { status: reply.status });
   };
 });
@@ -100,7 +100,7 @@ function firstPicture(step) {
   for (const tick of files.read().ticks) {
     const link = picture.querySelector(`#step-${tick}`);
     link.className = tick === "pay" || world.querySelector(`#step-${tick}.ok`) ? "ok" : "earlier";
-    link.querySelector("b").textContent = "✓";
+    link.querySelector("b").prepend("✓ ");
   }
   return picture.innerHTML;
 }

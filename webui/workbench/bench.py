@@ -1,0 +1,161 @@
+"""One exercise in one work folder: its answer, revisions and progress. A board and a site both use it."""
+
+import os
+import threading
+from functools import cache
+from pathlib import Path
+
+from exercises.course import OWN_QUEUE_ID, PAY_ONCE
+from exercises.grader.checking import is_rehearsed, save
+from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
+from exercises.grader.progress.progress_file import Progress
+from webui.cli.pytest_setup import write_conftest
+from webui.workbench import pay_once
+from webui.workbench.editing import OpenAnswer
+from webui.workbench.plays import Plays
+from webui.workbench.revisions import Content, Revision, Starter, in_a_thread
+from webui.workbench.world import Frame
+
+FREE_PLAY = "play"
+
+
+@cache
+def own_queue() -> Exercise:
+    """Return the kit's ex18, even if a teacher's exercise has taken its number."""
+    return load(EXERCISES / OWN_QUEUE_ID)
+
+
+class Workbench:
+    """What the pages of one exercise share. `start` begins each check and each picture.
+
+    Attributes:
+        has_scenes: Whether workers run on the answer. Any other exercise has still figures.
+        editing: Held during one request of an editor.
+    """
+
+    def __init__(self, exercise: Exercise, folder: Path, start: Starter = in_a_thread) -> None:
+        self.exercise = exercise
+        self.folder = folder
+        self.file = AnswerFile.of(exercise, folder)
+        self.has_scenes = exercise.folder == EXERCISES / OWN_QUEUE_ID
+        self.plays = Plays()
+        self.editing = threading.Lock()
+        self._start = start
+        self._latest: dict[bool, Revision] = {}  # for each way to number the lines
+        self._lock = threading.Lock()
+
+    # -- the answer ---------------------------------------------------------------------------------------
+
+    def open(self) -> OpenAnswer:
+        """Return the answer as it is now, to show or to change."""
+        return OpenAnswer(self.exercise, self.file)
+
+    def is_unbegun(self) -> bool:
+        """Return whether there is no answer, and no first pass to go back to."""
+        return not os.path.lexists(self.file.path) and not self.file.first_passes()
+
+    def create_files(self) -> bool:
+        """Write the starter, the text and pytest's set-up, where missing. Return whether the answer is new."""
+        is_new = self.file.start(self.exercise)
+        write_conftest(self.file.path.parent)
+        return is_new
+
+    def begin(self) -> None:
+        """Begin with the starter and fresh progress, unless there is an answer."""
+        if self.create_files():
+            progress = self.progress()
+            progress.note_reset(self.exercise.id)
+            save(progress)
+
+    def add_pay(self, answer: OpenAnswer) -> None:
+        """Add the stub of `pay` to the learner's own queue, unless that has a `pay`."""
+        if self.has_scenes:
+            answer.save(pay_once.with_stub(answer.text), answer.version)
+
+    def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
+        """Return the revision of what is in the file now; None if there is nothing to run.
+
+        `again` stands for a press of Run: even an unchanged file is checked, and the result counts as work.
+
+        Raises:
+            ExerciseError: The file can't be read.
+        """
+        with self._lock:
+            content = self._content()
+            for revision in self._latest.values():
+                if again or revision.content != content:
+                    revision.is_outdated = True
+            if content is None:
+                return None
+            if in_cell not in self._latest or self._latest[in_cell].is_outdated:
+                self._latest[in_cell] = Revision(
+                    self.exercise, self.file, content, in_cell=in_cell, is_a_look=not again, start=self._start
+                )
+            return self._latest[in_cell]
+
+    def _content(self) -> Content | None:
+        has_hints = not is_rehearsed(self.progress(), self.exercise)
+        if self.file.path.exists():
+            text = self.file.read(self.exercise)
+            return Content(text, self.file.helpers(text), has_hints)
+        if self.is_unbegun() and not self.has_scenes:  # a look leaves no file for pytest or a teacher to find
+            return Content(self.exercise.text("starter.py").encode(), {}, has_hints, is_saved=False)
+        return None
+
+    # -- the progress -------------------------------------------------------------------------------------
+
+    def progress(self) -> Progress:
+        """Read the learner's progress."""
+        return Progress.read(self.folder)
+
+    @property
+    def steps(self) -> list[str]:
+        """What an address can name: the tasks' numbers, and the steps after them."""
+        numbers = [str(task.number) for task in self.exercise.tasks]
+        return [*numbers, PAY_ONCE, FREE_PLAY] if self.has_scenes else numbers
+
+    def current_step(self) -> str:
+        """Return the furthest step so far."""
+        state = self.progress().of(self.exercise.id)
+        if state.passed:
+            return PAY_ONCE if self.has_scenes else self.steps[-1]
+        furthest = max(state.task_shown, state.open_task)
+        reached = [str(task.number) for task in self.exercise.tasks if task.number <= furthest]
+        return reached[-1] if reached else self.steps[0]
+
+    def earned_tasks(self) -> set[int]:
+        """Return the tasks that any version has passed since the last reset."""
+        state = self.progress().of(self.exercise.id)
+        # An answer that an earlier release has checked has no first passes yet.
+        in_last_check = {
+            task.number for task in self.exercise.tasks if state.passed or task.number < state.open_task
+        }
+        return in_last_check | set(self.file.first_passes())
+
+    def note_played(self, revision: Revision, frame: Frame) -> None:
+        """Record "Pay once" if the learner has played it to a good end, on a queue that has tokens."""
+        if not frame.has_paid_once or any(task <= pay_once.TOKENS_TASK for task in revision.open_tasks()):
+            return
+        progress = self.progress()
+        state = progress.of(self.exercise.id)
+        if not state.has_paid_once:
+            state.has_paid_once = True
+            save(progress)
+
+
+class Workbenches:
+    """A board's workbenches, each made when a page first asks for it."""
+
+    def __init__(self) -> None:
+        self._benches: dict[Path, Workbench] = {}  # by the exercise's folder
+        self._lock = threading.Lock()
+
+    def of(self, exercise: Exercise, folder: Path) -> Workbench:
+        """Return an exercise's workbench. An exercise that a teacher has edited gets a new one."""
+        with self._lock:
+            bench = self._benches.get(exercise.folder)
+            if bench is None or bench.exercise is not exercise or bench.folder != folder:
+                bench = Workbench(exercise, folder)
+                self._benches[exercise.folder] = bench
+            return bench

@@ -1,0 +1,114 @@
+"""Answers the editor's requests: open, save, add `pay`, go back and load. Each returns the file."""
+
+from collections.abc import Callable
+from http import HTTPStatus
+from typing import Any
+
+from exercises.grader import ExerciseError
+from webui.workbench.bench import Workbench
+from webui.workbench.editing import LARGEST_ANSWER, ChangedElsewhereError, OpenAnswer, TooLargeError
+
+Reply = tuple[dict[str, Any], int]
+Fields = dict[str, str]
+
+TOO_LARGE: Reply = (
+    {"problem": f"This text is larger than {LARGEST_ANSWER}, the limit for an answer."},
+    HTTPStatus.REQUEST_ENTITY_TOO_LARGE,
+)
+
+
+class _IncompleteError(Exception):
+    """A request lacks a field."""
+
+
+def reply_to(bench: Workbench, action: str, body: object) -> Reply:
+    """Do one of the `ACTIONS`, with a request's JSON. Return the file or a problem, and a status."""
+    sent = body if isinstance(body, dict) else {}
+    fields = {name: value for name, value in sent.items() if isinstance(value, str)}
+    try:
+        with bench.editing:
+            _require_same_file(bench, fields)
+            return _described(bench, ACTIONS[action](bench, fields)), HTTPStatus.OK
+    except _IncompleteError as error:
+        return {"problem": str(error)}, HTTPStatus.BAD_REQUEST
+    except ChangedElsewhereError:
+        return {"problem": "Something else has changed your file."}, HTTPStatus.CONFLICT
+    except TooLargeError:
+        return TOO_LARGE
+    except ExerciseError as error:
+        return {"problem": str(error)}, HTTPStatus.UNPROCESSABLE_ENTITY
+    except OSError as error:
+        problem = f"{error.strerror or error}, in the folder {bench.file.path.parent}."
+        return {"problem": problem}, HTTPStatus.UNPROCESSABLE_ENTITY
+
+
+def _described(bench: Workbench, answer: OpenAnswer) -> dict[str, Any]:
+    """Return an answer as the editor gets it, with the texts to go back to."""
+    earlier = [
+        {"name": text.name, "title": text.title, "seconds": text.path.lstat().st_mtime}
+        for text in answer.earlier_texts()
+    ]
+    return {"path": bench.file.whole_path, "text": answer.text, "version": answer.version, "earlier": earlier}
+
+
+def _require_same_file(bench: Workbench, fields: Fields) -> None:
+    # After a restart, the same address can serve another work folder.
+    if (path := fields.get("path")) not in {None, bench.file.whole_path}:
+        raise ExerciseError(f"This tab edits {path}, but the board now serves another folder. Reload the page.")
+
+
+def _open(bench: Workbench, fields: Fields) -> OpenAnswer:
+    """A page's first request `creates` the learner's own queue. Any other answer begins with its first save."""
+    if fields.get("creates") and bench.has_scenes and bench.is_unbegun():
+        bench.create_files()
+    return bench.open()
+
+
+def _save(bench: Workbench, fields: Fields) -> OpenAnswer:
+    """Save `text`, and check it. `base` is its version; with `replace`, it replaces whatever the file has."""
+    if "text" not in fields:
+        raise _IncompleteError("The request has no text.")
+    is_first_save = bench.is_unbegun()
+    answer = bench.open()
+    if "base" in fields:
+        answer.save(fields["text"], fields["base"])
+    elif fields.get("replace"):
+        answer.replace(fields["text"])
+    else:
+        raise _IncompleteError("The request doesn't say which version its text was made from.")
+    if is_first_save:
+        bench.create_files()
+    bench.revision(again=True)
+    return answer
+
+
+def _add_pay(bench: Workbench, _fields: Fields) -> OpenAnswer:
+    answer = bench.open()
+    bench.add_pay(answer)
+    return answer
+
+
+def _go_back(bench: Workbench, fields: Fields) -> OpenAnswer:
+    """Go back to the text of this `name`, and back up the editor's unsaved `draft`."""
+    answer = bench.open()
+    version = answer.version
+    answer.go_back(fields.get("name", ""), fields.get("draft"))
+    if answer.version != version:  # a mere look at the starter wouldn't reach the progress
+        bench.revision(again=True)
+    return answer
+
+
+def _load(bench: Workbench, fields: Fields) -> OpenAnswer:
+    """Replace the file with `content`, which has a character for each byte, and back up the unsaved `draft`."""
+    answer = bench.open()
+    answer.load(fields.get("content", "").encode("latin-1", "replace"), fields.get("draft"))
+    return answer
+
+
+ACTIONS: dict[str, Callable[[Workbench, Fields], OpenAnswer]] = {
+    "open": _open,
+    "save": _save,
+    "add-pay": _add_pay,
+    "go-back": _go_back,
+    "load": _load,
+}

@@ -1,0 +1,59 @@
+"""An exercise's text and a report's sentences, as the page shows them."""
+
+import re
+from functools import lru_cache
+
+from markupsafe import Markup, escape
+
+from exercises.grader.checking import Checked
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.reports import tasks
+from jobqueue.display.markup import excerpt
+from webui.reading.prose import prose
+
+_BACKTICKS = re.compile(r"`([^`\n]+)`")
+_RECORD = re.compile(r"(\bJob\(id='\w+'), [^()]*\)")
+_html = lru_cache(maxsize=64)(prose)  # a scene shows its text five times a second
+
+
+def rules(exercise: Exercise, task: int, checked: Checked | None) -> Markup:
+    """Return a task's text without its example. If a check has stopped at a stub, that one's rule is marked."""
+    html = _html(tasks.rules(exercise, task))
+    check = checked.result.reported_check if checked else None
+    if check is None or check.line is None or check.verdict is not Verdict.NOT_ATTEMPTED:
+        return html
+    name = Markup("<code>{}</code>").format(check.line.function)
+    return html.replace(Markup("<li>") + name, Markup('<li class="run">') + name)
+
+
+def rules_of_last_step(exercise: Exercise) -> Markup:
+    """Return the step's text without its last paragraph, which says where to find this page."""
+    text, _, _where = tasks.section(exercise, "## Last step: ").rpartition("\n\n")
+    return _html(text)
+
+
+def reference(exercise: Exercise) -> Markup:
+    """Return what holds for all tasks; nothing if the page shows the whole text anyway."""
+    return _html(tasks.for_all_tasks(exercise) if exercise.task_by_task else "")
+
+
+def what_happened(check: CheckResult) -> str:
+    """Return the headline for a check that didn't pass. Unlike its promise, that describes this run."""
+    if check.cause:
+        return check.cause
+    if check.expected:
+        return f"Expected: {check.expected.removesuffix('.')}. Got: {check.got.removesuffix('.')}."
+    if check.reason:
+        return check.reason
+    return "A check with hidden inputs fails." if check.hidden else "A check fails."
+
+
+def sentence(text: str, longest: int = 600) -> Markup:
+    """Return a report's words as HTML: code between backticks as code, and a job's record by its id alone.
+
+    >>> print(sentence("Job(id='J1', type='mail', status=<PENDING: 1>) is not in `line`"))
+    Job(id=&#39;J1&#39;, ...) is not in <code>line</code>
+    """
+    text = excerpt(_RECORD.sub(r"\1, ...)", text), longest)
+    return Markup(_BACKTICKS.sub(r"<code>\1</code>", str(escape(text))))  # noqa: S704 - it's escaped
