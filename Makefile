@@ -108,6 +108,7 @@ bench: $(READY) ## measure what is promised about cost, as ratios
 	@$(BIN)/python tests/benchmarks/crash_test_cost.py
 	@$(BIN)/python tests/benchmarks/front_page.py
 	@$(BIN)/python tests/benchmarks/own_board.py
+	@$(BIN)/python tests/benchmarks/exercise_page.py
 	@$(BIN)/python tests/benchmarks/https_cost.py
 
 constraints: $(READY) ## choose new versions for constraints.txt

@@ -1,10 +1,11 @@
-"""The editor of "Build your own queue", with real keys; and the way to JupyterLab and back."""
+"""The editor of an exercise's page, with real keys; and the way to JupyterLab and back."""
 
 from contextlib import closing, contextmanager
 
 import pytest
 from playwright.sync_api import expect
 
+from exercises.grader.judging.catalogue import catalogue
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.patience import PATIENCE, until
@@ -95,6 +96,7 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
     expect(tab.locator("#verdict")).to_contain_text("Task 1 passes")
     assert "key" not in tab.url
     passed = answer.read_text()
+    tab.get_by_role("tab", name="Example").click()
     tab.get_by_role("button", name="Run example").click()
     expect(tab.locator("#example-output pre")).to_have_text("J1 1\nSUCCEEDED")
 
@@ -120,6 +122,8 @@ def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, a
     expect(tab.locator("#verdict")).to_have_text("A check of task 2 fails now")
     expect(tab.locator("#failing-step")).to_contain_text("next_run_at 65.0 s")
     listed = tab.locator(".changed li", has_text="at + max(")
+    expect(tab.locator(".hint")).to_be_in_viewport(ratio=1)
+    tab.get_by_text("Changed lines that ran").click()
     expect(listed).to_be_in_viewport(ratio=1)
     expect(tab.locator(".cm-line.run", has_text="ready = ")).to_be_in_viewport()
     expect(tab.locator(".cm-line.dead")).to_have_count(0)
@@ -164,7 +168,7 @@ def test_one_screen_holds_each_tasks_rules_the_editor_the_picture_and_the_verdic
     for task, method in enumerate(methods, start=1):
         tab.goto(with_key(f"{board}build?task={task}"))
         expect(tab.locator(".cm-line", has_text=f"def {method}(")).to_be_in_viewport()
-        for part in "#task-rules", "#code", "#frame", "#checks", "#example", "#types":
+        for part in "#task-rules", "#code", "#frame", "#checks", "#tab-example", "#types":
             expect(tab.locator(part)).to_be_in_viewport(ratio=1)
             assert is_uncovered(tab, part)
         assert tab.locator("#task-rules").evaluate("rules => rules.scrollHeight <= rules.clientHeight")
@@ -465,3 +469,65 @@ def test_pay_is_not_added_while_a_draft_cannot_be_saved(tab, board, answer):
     expect(tab.locator("#code-problem")).to_contain_text("Save your text first")
     expect(tab.locator(".cm-content")).to_contain_text("MINE = True")
     assert answer.read_text(encoding="utf-8") == after_task(4)
+
+
+COUNTS_THEN_APPENDS = """def import_sales(context, source, db):
+    start = db.execute("SELECT count(*) FROM sales").fetchone()[0]
+    while page := source.read(start):
+        db.executemany("INSERT INTO sales (product, cents) VALUES (?, ?)", page)
+        db.commit()
+        start += len(page)
+"""
+
+
+@pytest.mark.pages("workbench/page.html")
+@pytest.mark.parametrize("window", [LAPTOP, {"width": 390, "height": 844}], ids=["laptop", "phone"])
+def test_the_list_opens_an_exercise_and_run_shows_the_fault_and_the_damage(tab, board, window):
+    tab.set_viewport_size(window)
+    tab.goto(with_key(f"{board}exercises"))
+    tab.get_by_role("link", name="A resumable import").click()
+    expect(tab.locator("#code-state")).to_have_text("Not begun")
+    tab.locator(".cm-content").press("Control+a")
+    tab.keyboard.insert_text(COUNTS_THEN_APPENDS)
+    tab.locator("#run").click()
+    tab.get_by_role("link", name="Next task").click()
+    tab.locator("#figure").wait_for()
+    type_at_the_end(tab, "# again")
+    tab.locator("#run").click()
+    for part in "#caption.dead #headline", "[data-mark=ghost]", "[data-mark=dead]":
+        expect(tab.locator(part).first).to_be_in_viewport(ratio=1)
+
+    tab.get_by_role("tab", name="Task").press("ArrowLeft")
+    expect(tab.get_by_role("tabpanel")).to_contain_text("Out of scope")
+    check_access(tab, ALL_LOOKS)
+
+
+def test_the_rules_of_each_task_fit_a_laptops_screen(tab, board):
+    tab.route("**/build/moves*", lambda route: route.fulfill(status=204))  # the rules need no check
+    for exercise in catalogue():
+        for task in exercise.tasks if exercise.task_by_task else ():
+            tab.goto(with_key(f"{board}build?exercise={exercise.short}&task={task.number}"))
+            tab.locator(".cm-content").wait_for()
+            assert tab.locator("#task-rules").evaluate("rules => rules.scrollHeight <= rules.clientHeight"), (
+                tab.url
+            )
+
+
+def test_a_still_page_asks_once_a_second_and_a_hidden_one_never(tab, board):
+    tab.clock.install()
+    tab.goto(with_key(f"{board}build?exercise=ex08"))
+    tab.locator("#watcher").wait_for(state="attached")
+    with tab.expect_response(lambda response: response.status == 204):
+        pass
+    tab.clock.pause_at(tab.evaluate("Date.now() / 1000 + 60"))
+    tab.wait_for_load_state("networkidle")
+    tab.evaluate(
+        "() => { window.asked = 0; window.fetch = async () => (asked++, new Response(null, { status: 204 })) }"
+    )
+    tab.clock.run_for(10_000)
+    assert 0 < tab.evaluate("asked") <= 10
+
+    tab.evaluate("Object.defineProperty(document, 'hidden', { value: true })")
+    tab.evaluate("document.dispatchEvent(new Event('visibilitychange')); asked = 0")
+    tab.clock.run_for(10_000)
+    assert tab.evaluate("asked") == 0

@@ -1,0 +1,86 @@
+"""An exercise's page: how long after Run does a task have its verdict, and what does a still page cost?
+
+python tests/benchmarks/exercise_page.py [ex08 ...]
+"""
+
+import re
+import sys
+import time
+from pathlib import Path
+from statistics import median
+from tempfile import TemporaryDirectory
+
+from exercises.grader.judging.catalogue import catalogue, find
+from webui import create_app
+from webui.front.workers import TICK
+
+
+def new_board(folder):
+    return create_app({"WORK_FOLDER": folder, "EDITOR_KEY": "key"}).test_client()
+
+
+def wait_for(client, query, words):
+    """Ask as often as the page does."""
+    while words not in (html := client.post(f"/build/moves?{query}", data={"move": "tick"}).text):
+        time.sleep(TICK / 1000)
+    return html
+
+
+def seconds_to_verdict(exercise, task, source):
+    query = f"exercise={exercise.short}&task={task}"
+    with TemporaryDirectory() as folder:
+        client = new_board(folder)
+        wait_for(client, query, 'id="watcher"')  # the learner reads the task first
+        began = time.monotonic()
+        client.post(f"/build/save?{query}", json={"text": source, "base": ""}, headers={"Editor-Key": "key"})
+        wait_for(client, query, 'data-judged="yes"')
+        seconds = time.monotonic() - began
+        bench = client.application.extensions["workbenches"].of(exercise, Path(folder))
+        revision = bench.revision()
+        revision.is_outdated = True  # which ends the later tasks' checks
+        while revision.is_working:
+            time.sleep(0.05)
+    return seconds
+
+
+def still_page():
+    with TemporaryDirectory() as folder:
+        client = new_board(folder)
+        stamp = re.search(r'name="stamp" value="(\w+)"', wait_for(client, "exercise=ex08", 'id="watcher"'))[1]
+        costs = {}
+        for move in "tick", "watch":
+            began = time.process_time()
+            for _ in range(200):
+                client.post("/build/moves?exercise=ex08&task=1", data={"move": move, "stamp": stamp})
+            costs[move] = time.process_time() - began
+    print(f"A still page's request costs {costs['watch'] / costs['tick']:.2f} of one that gets the content.")
+
+
+def main():
+    still_page()
+    passes = []
+    failures = []
+    for exercise in [find(name) for name in sys.argv[1:]] or catalogue():
+        right = exercise.text("solution.py") + "\nMINE = True\n"
+        task_of = {check.name: check.task for check in exercise.checks}
+        for task in exercise.tasks if exercise.task_by_task else exercise.tasks[-1:]:
+            passes.append(seconds_to_verdict(exercise, task.number, right))
+            line = f"{exercise.short}, task {task.number}: right {passes[-1]:.1f} s"
+            mistakes = [
+                known
+                for known in exercise.misconceptions
+                if known.forms and task_of[known.killed_by] == task.number
+            ]
+            if mistakes:
+                failures.append(seconds_to_verdict(exercise, task.number, mistakes[0].applied_to(right)))
+                line += f", wrong {failures[-1]:.1f} s"
+            print(line, flush=True)
+    for name, times in ("Right", passes), ("Wrong", failures):
+        quick = [seconds for seconds in times if seconds <= 1]
+        print(
+            f"{name}: {len(quick)} of {len(times)} within 1 s; median {median(times):.1f} s, most {max(times):.1f} s"
+        )
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,299 @@
+"""The page of any exercise: its verdicts, its examples, the ways to it, and what a look leaves alone."""
+
+import re
+import shutil
+import subprocess
+import sys
+from threading import Event
+
+import pytest
+from click.testing import CliRunner
+
+from exercises import OWN_EXERCISES
+from exercises.grader.judging.answer_session import Answer
+from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.catalogue import catalogue, find, load
+from exercises.grader.judging.stubs import first_method
+from exercises.grader.progress.progress_file import Progress
+from exercises.grader.reports import tasks
+from tests.exercises.graded_answers import need_server_for
+from tests.patience import PATIENCE, until
+from tests.webui.pages import words
+from webui import create_app
+from webui.cli import main
+from webui.workbench import revisions
+from webui.workbench.given_types import types_of
+from webui.workbench.trials import run_example
+
+WITHOUT_SCENES = [exercise.short for exercise in catalogue() if exercise.short != "ex18"]
+
+
+@pytest.fixture(autouse=True)
+def work(tmp_path, monkeypatch):
+    folder = tmp_path / "work"
+    folder.mkdir()
+    monkeypatch.chdir(folder)
+    return folder
+
+
+class Page:
+    """A tab of a new board, with the editor's key."""
+
+    def __init__(self, work, name, task=None):
+        self.exercise = find(name)
+        self.file = AnswerFile.of(self.exercise, work).path
+        self.client = create_app({"WORK_FOLDER": str(work), "EDITOR_KEY": "key"}).test_client()
+        self.visit(task)
+        self.edit("open", creates="yes")
+
+    def visit(self, task=None):
+        self.html = self.client.get("/build", query_string={"exercise": self.exercise.short, "task": task}).text
+        addresses = re.findall(r'(?:data|hx)-([\w-]+)="(/build/.*?)"', self.html.replace("&amp;", "&"))
+        self.addresses = dict(addresses)
+
+    def edit(self, action, **fields):
+        response = self.client.post(self.addresses[action], json=fields, headers={"Editor-Key": "key"})
+        assert response.status_code == 200
+        return response.json
+
+    def post(self, move="tick"):
+        fields = dict(re.findall(r'type="hidden" name="(\w+)" value="(.*?)"', self.html))
+        response = self.client.post(self.addresses["post"], data={**fields, "move": move})
+        assert response.status_code in {200, 204}
+        self.html = response.text or self.html
+        return response.text
+
+    def result(self):
+        """Wait until the page is still, and return the words of its result."""
+        until(lambda: 'id="watcher"' in self.post())
+        return words(self.html[self.html.index('<section id="result"') :])
+
+    def run(self, source):
+        self.edit("save", text=source, replace="yes")
+        return self.result()
+
+
+def right(name):
+    return find(name).text("solution.py") + "\nMINE = True\n"  # an exact copy is refused
+
+
+def jobkit(*arguments):
+    return CliRunner().invoke(main, list(map(str, arguments)), catch_exceptions=False).output
+
+
+@pytest.mark.parametrize("name", WITHOUT_SCENES)
+def test_a_starter_a_known_mistake_and_a_right_answer_get_their_verdicts(work, name):
+    need_server_for(find(name))
+    page = Page(work, name, task=len(find(name).tasks))
+    assert re.search(r"is still to write.*Hint: a first step", page.result())
+    assert 'id="figure"' not in page.html
+
+    mistake = next(known for known in page.exercise.misconceptions if known.forms)
+    page.run(mistake.applied_to(right(name)))
+    assert re.search(r"^✕ \w.*Hint 1 of 3", page.run(mistake.applied_to(right(name)) + "# again\n"))
+
+    assert re.search(r"^✓ All tasks pass.*Why it works", page.run(right(name)))
+    assert 'id="next-step"' in page.html
+    assert Progress.read(work).has_passed(page.exercise.id)
+
+
+@pytest.mark.parametrize("name", [name for name in WITHOUT_SCENES if find(name).task_by_task])
+def test_each_example_prints_its_comments(work, name):
+    exercise = find(name)
+    need_server_for(exercise)
+    for task in exercise.tasks:
+        output = run_example(exercise, Answer(right(name), work / "answer.py"), task.number)
+        printed = [line for line in output.printed.splitlines() if " raised " not in line]
+        assert printed == re.findall(r"(?m)^print\(.*  # (.*)", tasks.example(exercise, task.number))
+        assert output.problem == ""
+
+
+def test_an_example_that_fails_drops_its_schema(work):
+    exercise = find("ex11")
+    need_server_for(exercise)
+    import psycopg  # noqa: PLC0415 - an extra
+
+    from exercises import postgres_server  # noqa: PLC0415
+
+    source = (
+        "def ServerQueue(connection):\n    raise KeyError(*connection.execute('SHOW search_path').fetchone())"
+    )
+    problem = run_example(exercise, Answer(source, work / "answer.py"), 1).problem
+    schema = re.search(r"jobkit_example_\w+", problem)[0]
+    with psycopg.connect(postgres_server.url()) as connection:
+        assert connection.execute("SELECT to_regnamespace(%s)", [schema]).fetchone() == (None,)
+
+
+def test_the_editor_opens_at_a_function_of_the_starter():
+    for exercise in catalogue():
+        for task in exercise.tasks:
+            assert f"def {first_method(exercise, task)}(" in exercise.text("starter.py")
+    assert [first_method(find("ex11"), task) for task in find("ex11").tasks] == [
+        "claim",
+        "claim",
+        "complete",
+        "cancel",
+    ]
+
+
+def test_the_given_types_have_a_tables_columns():
+    lease, table = types_of(find("ex11"))
+    assert (lease.name, table.name) == ("Lease", "table jobs")
+    assert " ".join(table.fields) == (
+        "number type payload status attempts generation run_at lease_until worker_id last_error"
+    )
+
+
+def test_a_look_at_a_new_exercise_leaves_nothing_and_run_begins_it(work):
+    page = Page(work, "ex08")
+    assert "Your submit is still to write" in page.result()
+    assert list(work.iterdir()) == []
+
+    page.edit("save", text=page.exercise.text("starter.py"), base="")
+    page.result()
+    assert Progress.read(work).last == page.exercise.id
+    assert page.file.with_suffix(".md").exists()
+    assert page.file.with_name("conftest.py").exists()
+
+
+@pytest.mark.parametrize("name", ["ex01", "ex18"], ids=["a checked answer", "the own queue's starter"])
+def test_a_look_changes_no_progress(work, name):
+    Page(work, "ex01").run(right("ex01"))
+    jobkit("start", "ex02")
+    before = Progress.read(work)
+    Page(work, name).result()
+    assert Progress.read(work) == before
+
+
+def test_a_look_keeps_a_pass_that_a_repaired_module_has_earned(work):
+    page = Page(work, "ex01")
+    page.run(f"{right('ex01')}import mine\n")
+    assert not Progress.read(work).has_passed(page.exercise.id)
+    page.file.with_name("mine.py").write_text("")
+    page.result()
+    assert Progress.read(work).has_passed(page.exercise.id)
+
+
+def test_going_back_to_the_starter_reaches_the_progress(work):
+    page = Page(work, "ex01")
+    page.run(right("ex01"))
+    page.edit("go-back", name="starter")
+    page.result()
+    assert Progress.read(work).of(page.exercise.id).points == 0
+
+
+def test_a_still_page_gets_content_only_after_a_change(work):
+    page = Page(work, "ex01")
+    page.run(right("ex01"))
+    page.post("watch")
+    assert page.post("watch") == ""
+    page.client.post("/progress/finished", data={"lesson": "02"})
+    assert "Task 1 passes" in page.post("watch")
+
+    page.file.write_text("def (")
+    assert "Python cannot read" in page.post("watch") or "Checking…" in page.html
+    page.file.unlink()
+    assert "Your file is gone" in page.result()
+    until(lambda: page.post("watch") == "")
+
+
+def test_the_verdict_is_there_before_the_picture(work, monkeypatch):
+    may_draw = Event()
+    record_figure = revisions.record_figure
+    monkeypatch.setattr(
+        revisions, "record_figure", lambda *args: may_draw.wait(PATIENCE) and record_figure(*args)
+    )
+    page = Page(work, "ex08", task=2)
+    page.edit("save", text=page.exercise.mistake("strict_priority").applied_to(right("ex08")), replace="yes")
+    until(lambda: "checks pass" in page.post())
+    meanwhile = page.html
+    may_draw.set()
+    assert "Expected: a job of band N" in words(meanwhile)
+    assert 'id="ticker"' in meanwhile
+    assert "L waits" in page.result()
+
+
+def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
+    page = Page(work, "ex15", task=2)
+    source = """def import_sales(context, source, db):
+    start = 0
+    while page := source.read(start):
+        db.executemany("INSERT INTO sales (product, cents) VALUES (?, ?)", page)
+        start += len(page)
+    db.commit()
+"""
+    assert "Your code doesn't do this yet: Each row" in page.run(source)
+    assert 'class="caption run"' in page.html
+
+
+def test_a_line_that_has_merely_run_is_not_blamed(work):
+    page = Page(work, "ex15")
+    result = page.run(right("ex15").replace("enumerate(page, start)", "enumerate(page)"))
+    assert "only when the job ends" in result
+    assert "Line " not in result
+
+
+def test_prints_show_after_a_pass_and_stay_text(work):
+    page = Page(work, "ex01")
+    page.run(
+        f"{right('ex01')}old = WaitingRoom.best\nWaitingRoom.best = lambda *args: print('<blink>') or old(*args)"
+    )
+    assert "&lt;blink&gt;" in page.html.partition("Your prints")[2]
+
+
+def test_a_rehearsal_that_begins_later_takes_the_hints_away(work):
+    page = Page(work, "ex17")
+    assert "Hint" in page.result()
+    jobkit("start", "ex17")
+    assert "Hint" in page.result()
+    jobkit("start", "ex17", "--clock", "--no-hints")
+    assert "Hint" not in page.result()
+    assert "The clock: 0 of 45 minutes." in page.html
+
+
+def test_a_teachers_exercise_opens_and_follows_an_edit(work, tmp_path, monkeypatch):
+    jobkit("new-exercise", "Rate limit", "--exercises", tmp_path / "own")
+    monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
+    page = Page(work, "ex51")
+    assert "All tasks pass" in page.run(right("ex51"))
+    settings = page.exercise.folder / "exercise.toml"
+    settings.write_text(settings.read_text().replace("allow 1_000", "allow 999"))
+    assert page.result().startswith("✕")
+
+
+@pytest.mark.parametrize(("name", "is_implied"), [("ex18_your_own_queue", True), ("ex68_mine", False)])
+def test_a_released_copy_of_ex18_has_the_settings_that_its_name_implied(tmp_path, name, is_implied):
+    settings = shutil.copytree(find("ex18").folder, tmp_path / name) / "exercise.toml"
+    fields = ["stays_on_task", "races_last", "has_last_step"]
+    assert [getattr(load(settings.parent), field) for field in fields] == [True] * 3
+    settings.write_text(re.sub(rf"({'|'.join(fields)}) = true", "", settings.read_text()))
+    assert [getattr(load(settings.parent), field) for field in fields] == [is_implied] * 3
+
+
+@pytest.mark.parametrize("address", ["/course", "/exercises", "/exercises/ex02"])
+def test_only_a_learners_own_board_leads_to_the_page(work, address):
+    link = 'href="/build?exercise=ex02"'
+    assert link in create_app({"WORK_FOLDER": str(work)}).test_client().get(address).text
+    assert link not in create_app().test_client().get(address).text
+
+
+def test_a_shared_board_has_only_the_text():
+    client = create_app().test_client()
+    assert client.get("/build?exercise=ex08").location == "/exercises/ex08"
+    assert client.post("/build/moves?exercise=ex08").status_code == 404
+    assert client.post("/build/save?exercise=ex08", json={"text": "", "replace": "yes"}).status_code == 403
+
+
+@pytest.mark.parametrize(
+    ("query", "said"),
+    [("exercise=ex49", "There is no exercise"), ("exercise=ex08&task=pay", "ex08 has 1, 2, 3, 4.")],
+)
+def test_a_wrong_address_says_what_there_is(work, query, said):
+    response = create_app({"WORK_FOLDER": str(work)}).test_client().get(f"/build?{query}")
+    assert response.status_code == 404
+    assert said in response.text
+
+
+def test_the_workbench_needs_no_flask():
+    code = "import sys, webui.workbench.tab, webui.workbench.editor_requests; sys.exit('flask' in sys.modules)"
+    assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
