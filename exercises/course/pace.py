@@ -10,6 +10,7 @@ import json
 import re
 import tomllib
 from collections.abc import Iterator, Mapping
+from itertools import pairwise
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -59,7 +60,7 @@ def lesson_minutes(notebook: Path) -> LessonMinutes:
     questions = tomllib.loads((notebook.parent / "feedback" / f"{notebook.stem}.toml").read_text("utf-8"))
     cells = json.loads(notebook.read_text("utf-8"))["cells"]
 
-    required = 0.0
+    required = _MINUTES_A_LINE_WRITTEN * _lines_to_write(cells)
     optional = 0.0
     tasks = set()
     for task, cell in with_tasks(cells):
@@ -73,6 +74,16 @@ def lesson_minutes(notebook: Path) -> LessonMinutes:
     if not optional:
         return LessonMinutes(_rounded(required), optional=0)
     return LessonMinutes(_rounded(required), _rounded(optional + _MINUTES_A_TASK * len(tasks)))
+
+
+def _lines_to_write(cells: list[Cell]) -> int:
+    """Count the lines that each puzzle's starter lacks. The cell below it has the solution as its listing."""
+    count = 0
+    for starter, hints in pairwise("".join(cell["source"]) for cell in cells):
+        if "lesson.puzzle(" in starter:
+            solution = hints.partition("```python\n")[2].partition("```")[0]
+            count += sum(line.strip() not in starter for line in solution.splitlines())
+    return count
 
 
 def _cell_minutes(cell: Cell, questions: Mapping[str, Any]) -> float:

@@ -23,15 +23,15 @@ FIELD = {
     "backpressure": Term("A full queue tells its producers to slow down, by refusing their jobs.", "10"),
     "band": Term("A priority class: H is high, N normal, L low.", "07"),
     "broker": Term("The server that keeps the jobs, such as Redis or RabbitMQ for Celery.", "01b"),
-    "checkpoint": Term("A note of how far a long job got. The next attempt continues from there."),
+    "checkpoint": Term("A note of how far a long job got. The next attempt continues from there.", "08b"),
     "circuit breaker": Term("It stops all calls to a failing service, and tries again later.", "10"),
     "dead letter": Term("A job that the queue has given up on. It waits for an operator.", "05"),
-    "deadline": Term("The instant from which a job is no longer worth starting.", "05"),
+    "deadline": Term("The instant from which a job is no longer worth starting.", "05b"),
     "fencing": Term(
         "Refusing a worker whose token is out of date, so a zombie can't overwrite newer work.", "03"
     ),
     "generation": Term(
-        "How often a job has been handed out. It's the number in a token, and never resets.", "05b"
+        "How often a job has been handed out. It's the number in a token, and never resets.", "03"
     ),
     "grace period": Term(
         "In a graceful shutdown, the time that a worker gives its running jobs to finish.", "11"
@@ -53,7 +53,7 @@ FIELD = {
     "priority": Term(
         "A job's urgency. In strict order, the ready job with the highest number goes first. In fair order, "
         "the default of `open_queue`, lower priorities get a share too.",
-        "01",
+        "07",
     ),
     "producer": Term("The program that submits jobs, such as your web app.", "08"),
     "race condition": Term("A bug that shows only when two threads take their steps in a certain order.", "06"),

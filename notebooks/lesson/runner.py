@@ -7,6 +7,7 @@ cell's id. `webui/reading/essay.py` turns them into the page. An output is a pai
     "guess", "reveal", "quiz"   a question's name
     "picture"                   the HTML that goes above the next "guess"
     "slider"                    a dict with its label, and its frames that were drawn in advance
+    "ideas"                     for a puzzle: the label, the code and the HTML of each prepared idea's run
     "whole"                     None; it tells the page to show every line of this cell
 """
 
@@ -23,6 +24,7 @@ from typing import Any
 
 from lesson.display import Shown
 from lesson.props.l00_recording import is_recorded, recorded_outputs
+from lesson.puzzles.judging import Verdict, ideas
 from lesson.questions import Box, Questions, Reveal
 from lesson.slider import Drag
 
@@ -104,8 +106,21 @@ def _run_cell(session: Session, cell: dict[str, Any]) -> list[Output]:
     if is_recorded(cell_id, source) and not is_folded and not source.startswith("%%"):
         outputs.append(("whole", None))
     for value in values:
-        outputs += _outputs(value)
+        if isinstance(value, Verdict):
+            outputs.append(("ideas", list(_run_ideas(session, value.name, source.splitlines()[-1]))))
+        else:
+            outputs += _outputs(value)
     return outputs
+
+
+def _run_ideas(session: Session, puzzle: str, call: str) -> Iterator[tuple[str, str, str]]:
+    """Run each prepared idea as if it were typed into the puzzle's cell, whose last line is `call`."""
+    for label, code in ideas(puzzle).items():
+        session.run(label, f"{code}\n{call}")
+        if label in session.failed:
+            raise session.failed[label]
+        verdict, _printed = session.shown[label]
+        yield label, code, verdict.html
 
 
 def _outputs(value: object) -> Iterator[Output]:

@@ -20,13 +20,11 @@ def test_a_learner_chooses_a_path_guesses_finishes_and_reviews(page, with_output
     page.get_by_role("link", name="Course", exact=True).click()
     page.get_by_role("button", name="Build a queue").click()
     page.get_by_role("link", name="Start →").click()
-    page.get_by_role("slider").press("Home")
-    expect(page.get_by_text("waits 3.1 s")).to_be_visible()
-    expect(page.get_by_role("button", name="Finish lesson")).to_be_hidden()
-    page.get_by_text("Show the whole lesson", exact=True).first.click()
     page.get_by_role("button", name="Finish lesson").click()
     page.get_by_role("link", name="Continue →").click()
-    page.locator("#whole").check()
+    expect(page.get_by_role("heading", level=1)).to_have_text("The life of a job")
+    expect(page.get_by_role("button", name="Finish lesson")).to_be_hidden()
+    page.get_by_text("Show the whole lesson", exact=True).first.click()
     page.get_by_role("button", name="Finish lesson").click()
     page.get_by_role("link", name="Continue →").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Leases and expiry")
@@ -43,7 +41,6 @@ def test_a_learner_chooses_a_path_guesses_finishes_and_reviews(page, with_output
     expect(answer).to_be_visible()
     page.get_by_role("link", name="Go on from your last guess").click()
     expect(question).to_be_in_viewport()
-    expect(page.get_by_role("heading", name="Check")).to_be_hidden()
     page.locator("#whole").check()
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("button", name="Finish lesson").click()
@@ -90,18 +87,33 @@ def test_stories_that_a_release_ticked_in_the_browser_stay_ticked(page):
 
 
 def test_a_search_hit_opens_its_fold_and_skips_only_the_guesses_above_it(page, with_outputs):
-    page.goto(f"{with_outputs}/lessons/00_start_here#at-why")
-    expect(page.get_by_text("BackgroundTasks")).to_be_in_viewport()
-    page.goto(f"{with_outputs}/lessons/00_start_here#at-web-page")
-    expect(page.get_by_text("Two routes in Flask")).to_be_in_viewport()
+    page.goto(f"{with_outputs}/lessons/06_exactly_one_worker#at-hints")
+    expect(page.get_by_text("Find the place in the two columns")).to_be_in_viewport()
     expect(page.locator(".guess:has(:checked)")).to_have_count(1)
-    expect(page.get_by_role("heading", name="Kill the worker")).to_be_hidden()
+    expect(page.get_by_role("heading", name="What you know now")).to_be_hidden()
 
 
 def test_options_that_are_numbers_have_no_keys(page, with_outputs):
+    page.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
+    expect(page.locator("[data-question='03/outside'] kbd")).to_have_count(3)
+    expect(page.locator("[data-question='03/invoices'] kbd")).to_have_count(0)
+
+
+def test_a_reader_chooses_an_idea_for_a_puzzle(page, with_outputs):
     page.goto(f"{with_outputs}/lessons/00_start_here")
-    expect(page.locator("[data-question='00/no_worker'] kbd")).to_have_count(2)
-    expect(page.locator("[data-question='00/killed'] kbd")).to_have_count(0)
+    expect(page.get_by_text("Solved!")).to_be_hidden()
+    check_access(page, ALL_LOOKS[:2])
+    page.get_by_role("radio", name="Submit a job", exact=True).check()
+    expect(page.get_by_text("Solved!")).to_be_visible()
+    expect(page.locator(".frames pre:visible")).to_contain_text("queue.submit")
+
+
+def test_a_slider_chooses_its_picture(page, with_outputs):
+    page.goto(f"{with_outputs}/lessons/06_exactly_one_worker#at-drag-intro")
+    picture = page.locator(".frames:not(.names) > .output:visible")
+    expect(picture).to_contain_text("A gets J2, B gets J1")
+    page.get_by_role("slider").press("End")
+    expect(picture).to_contain_text("A gets J1, B gets J2")
 
 
 def test_names_get_buttons_and_no_slider(page, with_outputs):

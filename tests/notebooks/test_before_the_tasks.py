@@ -1,13 +1,11 @@
-"""The lessons of "Build a queue" show their tasks' rules before they finish, and the rest only afterwards."""
+"""A lesson shows the rules that its task needs, and ends with the link to that task."""
 
 import re
 
 import pytest
-from lesson.cell_errors import disorder
 
 from exercises.course import FIRST_HOUR, PATHS
-from exercises.course.pace import with_tasks
-from tests.notebooks.conftest import NAMES, code_cells, prose, read, run_to
+from tests.notebooks.conftest import NAMES, code_cells, prose, read, run, run_to
 from tests.notebooks.edits import run_all, visible_cells
 
 BEFORE_A_TASK = [idea.lesson for idea in PATHS[FIRST_HOUR].ideas if idea.tasks]
@@ -39,13 +37,15 @@ RULES = {
     "05_dead_letters": {
         "waits": ["J1 DEAD after 3 attempts: lease expired"],
         "redrive": ["J1 PENDING from 15000 ms, with 0 attempts"],
-        "order": ["login code", "overdue", "receipt", "news"],
-        "bad": [
-            "a lease of 0 ms raises ValueError",
-            "a blank worker id raises ValueError",
-            "a blank type raises ValueError",
-            "an unknown job id raises UnknownJobError",
-            "cancelling a RUNNING job raises IllegalStateError",
+    },
+    "07_priorities_and_fairness": {"order": ["login code", "overdue", "receipt", "news"]},
+    "08b_is_your_job_safe": {
+        "checkpoint": [
+            "A saves page 1",
+            "A saves page 2",
+            "A saves page 3",
+            "B saves page 3",
+            "B saves page 4",
         ],
     },
 }
@@ -53,35 +53,27 @@ RULES = {
 
 @pytest.mark.parametrize("name", RULES)
 def test_the_rules_of_a_task_run_before_its_lesson_finishes(name):
-    session = run_to(name, "finish")
+    session = run(name, None if name in BEFORE_A_TASK else ["imports", *RULES[name]])
     assert {cell_id: session.shown[cell_id][-1].splitlines() for cell_id in RULES[name]} == RULES[name]
 
 
 @pytest.mark.slow
 def test_a_lock_taken_twice_hangs_and_an_rlock_does_not():
     session = run_to("06_exactly_one_worker", "finish")
-    assert "A waits in line 3 for a lock that A took in line 7" in session.text("nested-run")
+    assert "A waits in line 7 for a lock that A took in line 11" in session.text("nested-run")
     assert session.text("rlock").startswith("✓ No race")
 
 
 @pytest.mark.parametrize("name", BEFORE_A_TASK)
-def test_no_optional_section_stands_between_a_learner_and_the_task(name):
+def test_a_lesson_is_short_and_ends_with_the_link_to_its_task(name):
     cells = read(name).cells
-    place = [cell.id for cell in cells].index("finish")
-    assert [cell.id for cell in cells[:place] if cell.source.startswith("## Optional")] == []
-    required_below = [cell.id for task, cell in with_tasks(cells[place + 1 :]) if not task]
-    assert set(required_below) <= {"mission-intro", "mission"}
+    assert len(cells) <= 25
+    assert cells[-1].id == "finish"
 
 
 @pytest.mark.parametrize("name", BEFORE_A_TASK)
 def test_a_lesson_calls_no_method_of_the_policy_since_the_learners_has_none(name):
     assert re.findall(r"policy\.\w+\(", "\n".join(visible_cells(name).values())) == []
-
-
-def test_an_optional_section_is_in_order_without_the_finishing_cell():
-    cells = code_cells("01_life_of_a_job")
-    ran = ["imports", "submit", "first-run", "fails", "again-run"]
-    assert disorder([cells[cell_id] for cell_id in ran]) is None
 
 
 @pytest.mark.parametrize("name", NAMES)

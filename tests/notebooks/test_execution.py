@@ -13,10 +13,9 @@ from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell
 
 from exercises.postgres_server import NoServerError
-from jobqueue import EventLog
 from tests.cases import one_in
 from tests.databases import postgres_url
-from tests.notebooks.conftest import LESSONS, NAMES, NOTEBOOKS, code_cells, read, run
+from tests.notebooks.conftest import LESSONS, NAMES, NOTEBOOKS, WITH_A_PUZZLE, code_cells, read, run
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -69,8 +68,8 @@ def check_outputs(name: str, first) -> None:
     streams = {o.name for outputs in first.values() for o in outputs if o.output_type == "stream"}
     assert streams <= {"stdout"}
     if name == "03_zombies_and_fencing":
-        assert "jk-scene" in first["lease-end"][0]["data"]["text/html"]
-        assert "“PENDING”. You made no guess this time." in first["lease-end-reveal"][-1]["data"]["text/plain"]
+        assert "jk-scene" in first["invoices"][0]["data"]["text/html"]
+        assert "“2”. You made no guess this time." in first["invoices-reveal"][-1]["data"]["text/plain"]
 
 
 @pytest.mark.parametrize("name", LESSONS)
@@ -95,7 +94,7 @@ SEEDS = [0, 13]
 
 MANY = pytest.param(range(100), marks=pytest.mark.long)
 
-CHECKING = ("lesson.reveal(", "lesson.own(")
+CHECKING = ("lesson.reveal(", "lesson.own(", "lesson.puzzle(")
 
 ASKED = re.compile(r'lesson\.predict\("([^"]+)"\)')
 
@@ -136,10 +135,6 @@ def shuffled(name: str, seed):
     return [first, *others]
 
 
-def key_facts(log: EventLog):
-    return [(e.seq, e.at, e.kind, e.job_id, e.worker_id, e.attempt, e.generation) for e in log]
-
-
 @pytest.mark.parametrize("name", LESSONS)
 def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
     """No cell fails. Each question is a folded cell with a picture; its experiment then gives the answer."""
@@ -157,11 +152,12 @@ def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
             assert revealed == asked[-1], f"{revealed} is revealed, and {asked[-1]} was asked"
             shown = next(each.text for each in session.shown[cell.id] if "no guess this" in str(each))
             assert OUT_OF_ORDER not in shown
-    assert 3 <= len(asked) == len(set(asked)) <= 5
+    assert len(asked) == len(set(asked)) <= 5
+    assert len(asked) >= 3 or name in WITH_A_PUZZLE
     assert len(REVEALED.findall("".join(code_cells(name).values()))) == len(asked)
 
 
-@pytest.mark.parametrize("name", LESSONS)
+@pytest.mark.parametrize("name", [name for name in LESSONS if name not in WITH_A_PUZZLE])
 def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_to_bottom) -> None:
     """A slider, one rule of a small queue to edit, which as it stands breaks nothing, and questions."""
     source = "\n".join(code_cells(name).values())

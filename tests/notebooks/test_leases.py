@@ -7,9 +7,8 @@ from jobqueue import JobQueue, ManualClock
 from jobqueue.simulation import find_scenario
 from jobqueue.simulation.animation.animation import animation_of
 from jobqueue.simulation.saved_runs.recipe import Recipe
-from tests.notebooks.conftest import code_cells, finished, first_job, run, run_to
+from tests.notebooks.conftest import code_cells, finished, first_job
 from tests.notebooks.edits import run_all
-from tests.notebooks.test_execution import key_facts
 
 
 @pytest.fixture(scope="module")
@@ -34,40 +33,12 @@ def printed(session, cell_id):
     return session.shown[cell_id][-1].splitlines()
 
 
-def test_the_lesson_and_the_simulator_have_the_same_events() -> None:
-    """Seq, instant, kind, job, worker, attempt and generation: equal in notebook and World."""
-    names = run_to("02_leases_and_expiry", "b-polls").names
-    assert key_facts(names["log"]) == key_facts(lesson.scenario("late_poll").log)[:5]
-    assert names["policy"] == find_scenario("late_poll").policy
-
-
 def test_a_report_is_in_time_until_the_instant_before_the_end(expiring) -> None:
     """A millisecond before the lease's end a report is accepted, at the end it is refused."""
     assert printed(expiring, "instant-run") == ["A's report at 5000 ms is refused"]
     cells = code_cells("02_leases_and_expiry")
     cells["at-the-end"] = cells["at-the-end"].replace("a.lease_until", "a.lease_until - 1")
     assert run_all(cells)["instant-run"].strip().endswith("A's report at 4999 ms is accepted")
-
-
-def test_a_lease_that_is_too_short_sends_the_email_twice(expiring) -> None:
-    """The work takes eight seconds."""
-    twice = ["sends it too" in expiring.names["slow_worker"](millis).text for millis in (2000, 5000, 10_000)]
-    assert twice == [True, True, False]
-
-
-@pytest.mark.parametrize(
-    ("old", "new"), [("now >= job", "now > job"), ("return job.lease_until", "return now")]
-)
-def test_the_suggested_changes_break_a_guarantee(old: str, new: str) -> None:
-    """As it stands, the rule breaks none."""
-    session, source = (
-        run("02_leases_and_expiry", ["imports", "change-this"]),
-        code_cells("02_leases_and_expiry"),
-    )
-    session.run("changed", source["change-this"].replace(old, new))
-    assert ["✗" in session.text(cell) for cell in ("change-this", "changed")] == [False, True]
-    before, after = (session.text(cell).splitlines()[0] for cell in ("change-this", "changed"))
-    assert before != after  # the timeline shows it too
 
 
 def test_renewals_reach_from_now(renewing) -> None:
@@ -110,14 +81,6 @@ def test_lesson_03_the_board_and_the_simulator_have_the_same_events(fencing) -> 
     assert len(fencing.names["log"]) == 7
     assert first_job(fencing.names["log"]) == first_job(world) == first_job(board.log)
     assert fencing.names["policy"] == zombie.policy
-
-
-def test_the_flawed_queues_lose_and_the_real_one_does_not(fencing) -> None:
-    """By name the zombie wins where the second worker has the same; by token never."""
-    names = fencing.names
-    assert "✗" in fencing.text("change-this")
-    assert "✓" in str(lesson.play(names["Mine"], names["zombie_minute"]("B")))
-    assert "✓" in str(lesson.play(lesson.TinyQueue, names["zombie_minute"]("A")))
 
 
 def renewed(started_at, lease_until, now, lease_millis, most):

@@ -9,15 +9,10 @@ NAME = "01_life_of_a_job"
 
 
 def test_the_pictures_have_the_facts_and_not_the_answer(in_order) -> None:
-    """Jobs are listed by arrival, and A has none of them yet."""
-    assert in_order.shown["again"][0].picture.text.replace("\xa0", " ").splitlines() == [
-        "It's 9 s.",
-        (
-            "The email (priority 0): ready from 0 s to 4 s; A fails from 4 s to 5 s; backs off from 5 s "
-            "to 6 s; ready from 6 s to 9 s."
-        ),
-        "The photo (priority 0): ready from 1 s to 9 s.",
-        "The invoice (priority 5): ready from 2 s to 3 s; A works from 3 s to 4 s; ✓ done.",
+    """A doesn't have the job yet."""
+    assert in_order.shown["taken"][0].picture.text.replace("\xa0", " ").splitlines() == [
+        "It's 3 s.",
+        "The email: ready from 1 s to 3 s.",
         "A polls: “A job, please.”",
     ]
 

@@ -32,25 +32,26 @@ def test_top_to_bottom_is_never_the_wrong_order(name):
     assert [cell for place, cell in enumerate(cells) if disorder(cells[: place + 1])] == []
 
 
-def test_a_skipped_task_or_a_repeated_reveal_is_no_wrong_order_and_a_skipped_step_is():
+def test_a_skipped_task_or_a_repeated_look_is_no_wrong_order_and_a_skipped_step_is():
     cells = code_cells("04_backoff_and_jitter")
-    story = ["imports", "fails", "work", *["second-fails", "second-reveal"] * 2, "until-through"]
+    story = ["imports", "fails", "work", *["second-fails"] * 2, "until-through"]
     assert disorder([cells[cell] for cell in story]) is None
-    assert disorder([cells[cell] for cell in [*story, "crash", "behind-run", "many"]]) is None
+    assert disorder([cells[cell] for cell in [*story, "crash", "behind-run", "outages"]]) is None
     story.remove("work")
     assert "out of order" in disorder([cells[cell] for cell in story])
 
 
 @pytest.mark.parametrize(
-    ("section", "old", "new", "is_wrong"),
+    ("name", "section", "old", "new", "is_wrong"),
     [
-        (["long-outage", "no-cap", "no-cap-run"], "= 10", "= 9", False),
-        (["many", "crowd", "together-run"], "= 30", "= 20", False),  # its function has a queue of its own
-        (["work", "second-fails", "second-reveal"], "500", "600", True),  # its job has moved on
+        ("07_priorities_and_fairness", ["few", "lent", "lent-run"], "9", "8", False),
+        # Its function has a queue of its own.
+        ("07_priorities_and_fairness", ["flood", "serve", "starved-run"], "(30)", "(20)", False),
+        ("04_backoff_and_jitter", ["work", "until-through"], "500", "600", True),  # its job has moved on
     ],
 )
-def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(section, old, new, is_wrong):
-    cells = code_cells("04_backoff_and_jitter")
+def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(name, section, old, new, is_wrong):
+    cells = code_cells(name)
     edited, *below = (cells[cell] for cell in section)
     assert bool(disorder([*cells.values(), edited.replace(old, new), *below])) is is_wrong
 
@@ -62,11 +63,11 @@ def test_the_clock_is_explained_in_seconds():
 
 
 def test_a_missing_name_is_explained_even_in_an_edited_cell():
-    edited = ZOMBIES["change-this"].replace("worker == job.worker", "token == job.token")
+    edited = ZOMBIES["reports"].replace("5000", "6000")
     assert reasons(ZOMBIES["imports"], edited) == [
-        "This cell needs `zombie_minute` from a cell above, which hasn't run since Python started."
+        "This cell needs `policy` from a cell above, which hasn't run since Python started."
     ]
-    assert "`lesson`" in reasons(ZOMBIES["lease-end"])[0]
+    assert "`lesson`" in reasons(ZOMBIES["invoices"])[0]
 
 
 @pytest.mark.parametrize("mistake", ["print(my_queue)", "queue.complete('J9', 'J9:1')", "1 / 0"])

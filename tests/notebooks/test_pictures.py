@@ -56,7 +56,14 @@ def test_a_starving_job_is_drawn_and_not_praised():
 
 
 def test_a_zombie_is_drawn_beside_its_namesakes_lease():
-    shown = run("03_zombies_and_fencing", ["imports", "minute", "change-this"]).shown["change-this"][0]
+    class ByName(lesson.TinyQueue):
+        def believes(self, job, worker, _token):
+            return job.status == "RUNNING" and worker == job.worker
+
+    minute = [(0, "submit"), (0, "poll", "A", 30_000), (31_000, "poll", "A", 30_000)]
+    minute += [(35_000, "complete", "A", "J1:1"), (41_000, "complete", "A", "J1:2")]
+    shown = lesson.play(ByName, minute)
+    assert "✗" in shown.text
     assert "A is a zombie" in words(shown)
     assert len([text for text in words(shown, "tl-run") if text.startswith("A")]) == 2
 
@@ -72,7 +79,9 @@ class FailsWhenNoticed(lesson.TinyQueue):
 
 
 def test_the_timeline_shows_what_an_edited_rule_of_the_sweep_changes():
-    night = run("02_leases_and_expiry", ["imports", "change-this"]).names["night"]
+    night = [(0, "submit"), (0, "submit"), (0, "poll", "A", 5000), (0, "poll", "B", 7000)]
+    night += [(5000, "complete", "A", "J1:1"), (6000, "poll", "C", 9000), (6500, "finish", "C")]
+    night += [(10_000, "poll", "D", 5000), (14_000, "poll", "E", 5000), (14_500, "sweep")]
     right, late, noticed = (
         words(lesson.play(kind, night)) for kind in (lesson.TinyQueue, LateByOne, FailsWhenNoticed)
     )

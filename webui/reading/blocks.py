@@ -76,16 +76,17 @@ class Quiz(Block):
 
 
 class Frame(NamedTuple):
-    """A slider's picture for one value."""
+    """A slider's picture for one value, or the run of a puzzle's idea below its `code`."""
 
     label: str
     html: Markup
     is_initial: bool
+    code: Markup = Markup()
 
 
 @dataclass(frozen=True)
 class Slider(Block):
-    """A notebook's slider, as radio buttons that each show a picture which was drawn in advance."""
+    """A slider or a puzzle, as radio buttons that each show a picture which was drawn in advance."""
 
     kind = "slider"
     label: str

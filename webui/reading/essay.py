@@ -55,8 +55,10 @@ def _blocks_of_cells(cells: Iterable[Cell], outputs: Outputs, resolve: LinkResol
 def _visible_code(cell: Cell, outputs: Outputs) -> str:
     if cell["metadata"]:  # only a cell that is folded in Jupyter has metadata
         return ""
-    shows_every_line = any(kind == "whole" for kind, _content in outputs.get(cell["id"], ()))
-    return _source(cell) if shows_every_line else without_plumbing(_source(cell))
+    kinds = {kind for kind, _content in outputs.get(cell["id"], ())}
+    if "ideas" in kinds:  # each has its own code
+        return ""
+    return _source(cell) if "whole" in kinds else without_plumbing(_source(cell))
 
 
 def _blocks_of_outputs(cell_id: str, outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:
@@ -83,6 +85,12 @@ def _blocks_of_outputs(cell_id: str, outputs: Outputs, resolve: LinkResolver) ->
                 ]
                 radio_name = f"{cell_id} {content['label']}"
                 yield blocks.Slider(content["label"], frames, content["has_names"], radio_name)
+            case "ideas":
+                frames = [
+                    blocks.Frame(label, output_html(html, resolve), index == 0, coloured(code))
+                    for index, (label, code, html) in enumerate(content)
+                ]
+                yield blocks.Slider("Which idea reaches the goal?", frames, has_names=True, radio_name=cell_id)
 
 
 def _source(cell: Cell) -> str:

@@ -1,0 +1,186 @@
+"""Calls a learner's function, and turns an error, an endless loop or a real sleep into one sentence.
+
+It counts lines with `sys.settrace`, so it needs no thread, works in a browser, and judges alike at any speed.
+"""
+
+import dis
+import linecache
+import math
+import re
+import sys
+import time
+import traceback
+import weakref
+from collections.abc import Callable
+from difflib import get_close_matches
+from types import FrameType
+from typing import Any
+
+from jobqueue import ManualClock
+
+_MOST_LINES = 5000
+"""How many lines one call can run while its clock stands still."""
+_JUMP_TO_ITSELF = bytes([dis.opmap["JUMP_BACKWARD"], 1])
+"""`while True: pass` in Python 3.11, which reports no lines for it."""
+
+
+class Stop(BaseException):
+    """Ends a learner's run, with a sentence that says why. Without one, the run is just over."""
+
+
+def call(
+    function: Callable[..., Any], *args: object, clock: ManualClock | None = None, until: float = math.inf
+) -> Any:
+    """Return `function(*args)`. With a `clock`, a loop that advances it can run up to the instant `until`.
+
+    Raises:
+        Stop: the function didn't return. If it raised an error, that is the `__cause__`.
+    """
+    guard = _Guard(clock, until)
+    tracer = sys.gettrace()
+    profiler = sys.getprofile()
+    sys.settrace(guard.trace)
+    sys.setprofile(_refuse_sleep)
+    try:
+        result = function(*args)
+    except (Exception, SystemExit) as error:
+        raise Stop(_describe(error)) from error
+    finally:
+        guard.frames.clear()
+        sys.setprofile(profiler)
+        sys.settrace(tracer)
+    if guard.reason is not None:  # the function has caught its `Stop`
+        raise Stop(guard.reason)
+    return result
+
+
+def call_for_millis(function: Callable[..., Any], argument: object, *, least: int) -> int:
+    """Return `function(argument)` as whole milliseconds. Raise `Stop` if it's no such number."""
+    millis = call(function, argument)
+    if not isinstance(millis, int | float) or not least <= millis < math.inf:
+        raise Stop(f"Your function returned {millis!r}. Return a number of milliseconds, {least} or more.")
+    return round(min(millis, 10**12))  # longer than any puzzle, and short enough for the queue
+
+
+class _Guard:
+    """Follows the learner's lines during one call. Once it has a `reason` to stop, each line raises `Stop`."""
+
+    def __init__(self, clock: ManualClock | None, until: float) -> None:
+        self._clock = clock
+        self._until = until
+        self._now = 0
+        self._lines = 0
+        self.frames: set[FrameType] = set()
+        self.reason: str | None = None
+
+    def trace(self, frame: FrameType, event: str, detail: Any) -> Any:
+        if not _is_learners(frame):
+            return None
+        self.frames.add(frame)
+        if event == "call" and _JUMP_TO_ITSELF in frame.f_code.co_code:
+            frame.f_trace_opcodes = True
+        if event == "exception" and self.reason is None:
+            self._note_error(detail[1].with_traceback(detail[2]))
+
+        is_step = event in {"line", "opcode"}
+        if is_step and self.reason is None:
+            self._count_line(frame)
+        if is_step and self.reason is not None:
+            raise self._stop()
+        return self.trace
+
+    def _note_error(self, error: BaseException) -> None:
+        """Keep a bare `except` from hiding a typo, or from surviving a power cut."""
+        if isinstance(error, Stop):
+            self.reason = str(error)
+        elif isinstance(error, NameError | AttributeError | TypeError) and not is_about_none(error):
+            self.reason = _describe(error)
+
+    def _count_line(self, frame: FrameType) -> None:
+        if self._clock and self._clock.now() > self._now:
+            self._now = self._clock.now()
+            self._lines = 0
+        self._lines += 1
+        if self._now >= self._until:
+            self.reason = ""
+        elif self._lines > _MOST_LINES:
+            self.reason = (
+                f"{_place(frame, frame.f_lineno)}: this looks like an endless loop. "
+                f"It was stopped after {_MOST_LINES:,} steps."
+            )
+            if self._clock:
+                self.reason += " No time passed in them. To wait, call clock.advance(1000)."
+
+    def _stop(self) -> Stop:
+        # Python turns off a trace function that raises. If the learner's code drops this `Stop`, go on tracing.
+        stop = Stop(self.reason)
+        weakref.finalize(stop, self._resume)
+        return stop
+
+    def _resume(self) -> None:
+        if self.frames:
+            sys.settrace(self.trace)
+        for frame in self.frames:
+            frame.f_trace = self.trace
+
+
+def _refuse_sleep(frame: FrameType, event: str, function: object) -> None:
+    # A browser's Python replaces the built-in `sleep` with a function that is written in Python.
+    if event == "call" and frame.f_back and frame.f_code is getattr(time.sleep, "__code__", None):
+        frame = frame.f_back
+    elif event != "c_call" or function is not time.sleep:
+        return
+    if _is_learners(frame):
+        raise Stop(_about_sleep(frame, frame.f_lineno))
+
+
+def _about_sleep(frame: FrameType, line: int) -> str:
+    advice = " To wait, call clock.advance(1000)." if "clock" in frame.f_code.co_varnames else ""
+    return (
+        f"{_place(frame, line)}: a real sleep was stopped, since the puzzle doesn't run in real time.{advice}"
+    )
+
+
+def _is_learners(frame: FrameType) -> bool:
+    return bool(frame.f_globals.get("__name__", "__main__") == "__main__")
+
+
+def is_about_none(error: BaseException | None) -> bool:
+    """Return whether code has asked None for an attribute, as after a poll that got no job."""
+    return isinstance(error, AttributeError) and "'NoneType'" in str(error)
+
+
+def _describe(error: BaseException) -> str:
+    """Return an error in one line, with the learner's line that caused it."""
+    message = re.sub(r"^[\w.<>]+\.(?=\w+\(\))", "", str(error))  # "_Shop._run.<locals>.send()" is "send()"
+    words = f"{type(error).__name__}: {message.rstrip('.')}."
+    places = [(frame, line) for frame, line in traceback.walk_tb(error.__traceback__) if _is_learners(frame)]
+    if not places:
+        return f"{words} Keep the cell's first and last line as they were."
+    frame, line = places[-1]
+    if isinstance(error, NameError) and "sleep(" in _place(frame, line):  # an import wouldn't help
+        return _about_sleep(frame, line)
+    return f"{_place(frame, line)}: {words}{_suggestion(error, frame)}"
+
+
+def _suggestion(error: BaseException, frame: FrameType) -> str:
+    if not isinstance(error, NameError | AttributeError) or not error.name:
+        return ""
+    if isinstance(error, AttributeError):
+        known = dir(error.obj)
+    else:
+        for name, value in frame.f_locals.items():
+            if hasattr(value, error.name):
+                return f" Did you mean {name}.{error.name}?"
+        if error.name in {"math", "random", "statistics", "threading", "time"}:
+            return f" Write import {error.name} first."
+        known = [*frame.f_locals, *frame.f_globals, *frame.f_builtins]
+
+    public = [name for name in known if not name.startswith("_")]
+    similar = get_close_matches(error.name, public, n=1, cutoff=0.75)
+    similar += [name for name in public if name.endswith(f"_{error.name}")]  # `lease.id` for `lease.job_id`
+    return f" Did you mean {similar[0]}?" if similar else ""
+
+
+def _place(frame: FrameType, line: int) -> str:
+    return f"Line {line}, “{linecache.getline(frame.f_code.co_filename, line).strip()}”"

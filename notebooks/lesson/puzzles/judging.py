@@ -1,0 +1,103 @@
+"""Plays a puzzle's rounds on a learner's code until one fails, and shows the verdict above its picture."""
+
+import io
+import random
+import tomllib
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, redirect_stdout
+from typing import Any
+
+from jobqueue.simulation.drawing.svg import tag
+from lesson.display import Shown, card, message_card
+from lesson.puzzles import l00_reports, l01_receipts, l02_leases, l03_prices, l04_payments, l05_photos, l06_lock
+from lesson.puzzles.guard import Stop
+from lesson.puzzles.rounds import Round, stacked
+from lesson.questions import FEEDBACK
+
+PUZZLES: dict[str, Callable[[Any], Iterator[Round]]] = {
+    "reports": l00_reports.play,
+    "receipts": l01_receipts.play,
+    "leases": l02_leases.play,
+    "prices": l03_prices.play,
+    "rush": l04_payments.play_rush,
+    "outages": l04_payments.play_outages,
+    "photos": l05_photos.play,
+    "lock": l06_lock.play,
+}
+"""Learners' copies call these names, so they and their functions' parameters have to stay."""
+
+_SEED = 4
+_MOST_PRINTED_LINES = 20
+
+
+class Verdict(Shown):
+    """The output of `puzzle`. A lesson's page shows the puzzle's `ideas` in its place."""
+
+    def __init__(self, name: str, parts: list[Shown]) -> None:
+        whole = stacked(parts)
+        # Or Jupyter would read the text between two dollar signs as a formula.
+        super().__init__(tag("div", raw=whole.html, cls="tex2jax_ignore mathjax_ignore"), whole.text)
+        self.name = name
+
+
+def puzzle(name: str, answer: Callable[..., object]) -> Verdict:
+    """Run your function in the puzzle of this name, and show what happens. A wrong answer raises nothing."""
+    if name not in PUZZLES:
+        raise LookupError(f"there is no puzzle {name!r}. Choose from: {', '.join(PUZZLES)}")
+    passed: list[Round] = []
+    try:
+        with _same_random_numbers(), _short_output():
+            for played in PUZZLES[name](answer):
+                if played.faults:
+                    faults = _card(played.title, [f"✗ {fault}" for fault in played.faults], right=False)
+                    return Verdict(name, [*map(_folded, passed), faults, played.picture])
+                passed.append(played)
+    except Stop as stop:
+        return Verdict(name, [*map(_folded, passed), message_card([f"✗ {stop}"], right=False)])
+
+    *earlier, last = passed
+    solved = _card(last.title, [f"✓ {last.success} Solved!"], right=True)
+    return Verdict(name, [*map(_folded, earlier), solved, last.picture])
+
+
+def ideas(name: str) -> dict[str, str]:
+    """Return the code of each prepared idea for a puzzle, by its label."""
+    written = tomllib.loads((FEEDBACK / "worked" / "puzzles.toml").read_text(encoding="utf-8"))
+    return dict(written[name])
+
+
+def _card(title: str, lines: list[str], *, right: bool) -> Shown:
+    html = card([tag("b", title), *(tag("div", line) for line in lines)], right=right)
+    return Shown(html, "\n".join([title, *lines]))
+
+
+def _folded(played: Round) -> Shown:
+    """Show a round that has passed as one line, which opens its picture."""
+    words = f"✓ {played.title}. {played.success}"
+    return Shown(card([tag("details", raw=tag("summary", words) + played.picture.html)], right=True), words)
+
+
+@contextmanager
+def _same_random_numbers() -> Iterator[None]:
+    """Give the same code the same verdict each time."""
+    state = random.getstate()
+    random.seed(_SEED)
+    try:
+        yield
+    finally:
+        random.setstate(state)
+
+
+@contextmanager
+def _short_output() -> Iterator[None]:
+    """Pass on only the first printed lines: a puzzle can call a function thousands of times."""
+    printed = io.StringIO()
+    try:
+        with redirect_stdout(printed):
+            yield
+    finally:
+        lines = printed.getvalue().splitlines()
+        for line in lines[:_MOST_PRINTED_LINES]:
+            print(line)
+        if len(lines) > _MOST_PRINTED_LINES:
+            print(f"(the first {_MOST_PRINTED_LINES} of {len(lines):,} printed lines)")

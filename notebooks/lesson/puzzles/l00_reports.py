@@ -1,0 +1,72 @@
+"""Lesson 00's puzzle: `page(name, queue, make_report)` answers at once, and the report is still made."""
+
+import threading
+from collections.abc import Callable, Iterator
+
+from jobqueue import JobQueue, ManualClock
+from lesson.lanes import Bar, EndLabel, Lane
+from lesson.puzzles.guard import call
+from lesson.puzzles.rounds import Round, counted, draw, duration, with_outcome
+
+_REPORT_MILLIS = 30_000
+
+
+def play(page: Callable[..., object]) -> Iterator[Round]:
+    """Let Ada ask for her report, and then Bo."""
+    for name in ("Ada", "Bo"):
+        yield _visit(page, name)
+
+
+def _visit(page: Callable[..., object], visitor: str) -> Round:
+    clock = ManualClock()
+    queue = JobQueue(clock)
+    reports = []
+    own_thread = threading.get_ident()
+
+    def make_report(name: str) -> None:
+        if threading.get_ident() == own_thread:  # the visitor doesn't wait for another thread
+            clock.advance(_REPORT_MILLIS)
+            reports.append(name)
+
+    call(page, visitor, queue, make_report)
+    waited = clock.now()
+    faults = []
+    if waited:
+        faults.append(f"{visitor} waited {duration(waited)}, because your page called make_report itself.")
+    elif not queue.list_jobs():
+        faults.append("The page is fast, but the queue got no job. So the worker has nothing to do.")
+
+    work = []
+    while lease := queue.poll("A", 2 * _REPORT_MILLIS, types=["report"]):
+        work.append(Bar("run", clock.now(), clock.now() + _REPORT_MILLIS, "makes a report"))
+        make_report(lease.payload)
+        queue.complete(lease.job_id, lease.token)
+    faults += _wrong_deliveries(queue, reports, visitor)
+
+    in_page = [Bar("run", 0, waited, "loading")] if waited else []
+    site = Lane("person", f"{visitor}'s page", "", in_page, EndLabel("ok", "answered"))
+    worker = Lane("report", "The worker", "", work, EndLabel("wait", "idle"))
+    delivered = f"{counted(reports.count(visitor), 'report')} for {visitor}"
+    lanes = [
+        with_outcome(site, f"waited {duration(waited)}" if waited else "no wait", is_right=not waited),
+        with_outcome(
+            worker, delivered if work else "made no report", is_right=bool(work) and reports == [visitor]
+        ),
+    ]
+    success = "The page answered at once, and the worker made the report."
+    return Round(f"{visitor} asks for a report", faults, success, draw(lanes, "Who does the slow work?"))
+
+
+def _wrong_deliveries(queue: JobQueue, reports: list[str], visitor: str) -> list[str]:
+    faults = []
+    if left := [job for job in queue.list_jobs() if job.type != "report"]:
+        faults.append(
+            f"The worker only takes jobs of the type 'report', and yours has the type {left[0].type!r}."
+        )
+    elif queue.list_jobs() and not reports:
+        faults.append("Your job wasn't ready when the worker looked for it. The page only has to submit it.")
+    if others := [name for name in reports if name != visitor]:
+        faults.append(f"A report was made for {others[0]!r}, but the variable name holds {visitor!r}.")
+    if reports.count(visitor) > 1:
+        faults.append(f"{visitor} got {reports.count(visitor)} reports.")
+    return faults

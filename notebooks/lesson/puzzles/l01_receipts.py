@@ -1,0 +1,96 @@
+"""Lesson 01's puzzle: `worker(queue, clock, send)` emails four receipts, also through a power cut."""
+
+from collections import Counter
+from collections.abc import Callable, Iterator
+
+from jobqueue import EventLog, JobQueue, JobQueueError, ManualClock, RetryPolicy
+from lesson.puzzles.guard import Stop, call, is_about_none
+from lesson.puzzles.rounds import Round, counted, draw, duration, lanes_of, with_outcome
+
+_SEND_MILLIS = 2000
+_CLOSES_AT = 40_000
+
+
+def play(worker: Callable[..., object]) -> Iterator[Round]:
+    """Run the worker on a quiet day, and then on a bad one."""
+    quiet = _Shop({"Ada": 0, "Bo": 0, "Cy": 0, "Di": 0})
+    yield quiet.play(worker, "Round 1 of 2: four ready jobs")
+    bad = _Shop({"Eve": 0, "Flo": 0, "Cy": 0, "Di": 16_000}, cut_during="Cy")
+    yield bad.play(worker, "Round 2 of 2: a power cut, and a late job")
+
+
+class _Shop:
+    """A queue with each customer's receipt and when it's due, and the mail server."""
+
+    def __init__(self, orders: dict[str, int], cut_during: str = "") -> None:
+        self.clock = ManualClock()
+        self.queue = JobQueue(self.clock, RetryPolicy(100, 0, 0), log=EventLog())
+        self.jobs = {name: self.queue.submit("email", name, run_at_millis=due) for name, due in orders.items()}
+        self.emails: Counter[str] = Counter()
+        self.cut_during = cut_during
+        self.cut_at = 0
+
+    def play(self, worker: Callable[..., object], title: str) -> Round:
+        ending = self._run(worker)
+        if self.cut_at:
+            ending = self._run(worker)  # the machine starts again
+        self.clock.advance_to(max(_CLOSES_AT, self.clock.now()))
+
+        faults = [ending] if ending else []
+        names_by_fault: dict[str, list[str]] = {}
+        lanes = []
+        for name, lane in zip(self.jobs, lanes_of(self.queue), strict=False):
+            if fault := self._fault(name):
+                names_by_fault.setdefault(fault, []).append(name)
+            note = f"power cut at {duration(self.cut_at)}" if self.cut_at and name == self.cut_during else ""
+            if self.emails[name] and not self._is_done(name):
+                note = "the job isn't done"
+            lanes.append(
+                with_outcome(lane, f"got {counted(self.emails[name], 'email')}", note, is_right=not fault)
+            )
+        faults += [f"{', '.join(names)}: {fault}." for fault, names in names_by_fault.items()]
+        return Round(title, faults, "Each customer got 1 email, and all 4 jobs are done.", draw(lanes))
+
+    def _run(self, worker: Callable[..., object]) -> str:
+        """Run the worker until the power fails or the shop closes. Return why it ended earlier, if it did."""
+
+        def send(name: str) -> None:
+            if not isinstance(name, str) or name not in self.jobs:
+                given = repr(name) if isinstance(name, str) else f"a {type(name).__name__}"
+                raise Stop(f"send needs the name of today's customer, lease.payload, but got {given}.")
+            if name == self.cut_during and not self.cut_at:
+                self.clock.advance(_SEND_MILLIS // 2)
+                self.cut_at = self.clock.now()
+                raise Stop
+            self.clock.advance(_SEND_MILLIS)
+            self.emails[name] += 1
+
+        try:
+            call(worker, self.queue, self.clock, send, clock=self.clock, until=_CLOSES_AT)
+        except Stop as stop:
+            if is_about_none(stop.__cause__):
+                return (
+                    f"At {duration(self.clock.now())}, your worker used None as a lease, and crashed. "
+                    "A poll returns None when no job is ready."
+                )
+            if str(stop) and not isinstance(stop.__cause__, JobQueueError):
+                raise
+            return str(stop)
+        if all(map(self._is_done, self.jobs)):
+            return ""
+        return f"Your worker returned at {duration(self.clock.now())}, with jobs still to do."
+
+    def _is_done(self, name: str) -> bool:
+        return self.queue.view(self.jobs[name]).status == "SUCCEEDED"
+
+    def _fault(self, name: str) -> str:
+        emails = self.emails[name]
+        if self._is_done(name):
+            if not emails:
+                return "reported as done before any email went out. The queue never retries a job that is done"
+            return "got the email more than once" if emails > 1 else ""
+        if emails:
+            return "sent, but the queue accepted no complete. When a lease ends, its job is ready again"
+        if lease_until := self.queue.view(self.jobs[name]).lease_until:
+            return f"no email, and no poll can get the job until its lease ends at {duration(lease_until)}"
+        return f"no email by {duration(_CLOSES_AT)}"

@@ -1,0 +1,97 @@
+"""Lesson 02's puzzle: `lease_for(past)` outlasts a slow job, and soon frees a crashed worker's job."""
+
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from typing import NamedTuple
+
+from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy
+from lesson.display import Shown
+from lesson.puzzles.guard import call_for_millis
+from lesson.puzzles.rounds import Round, counted, draw, duration, lanes_of, stacked, with_outcome
+
+
+class JobType(NamedTuple):
+    """How long such jobs took, how long today's slow one takes, and how long a crash can hold one up, in ms."""
+
+    name: str
+    past: list[int]
+    slow: int
+    patience: int
+
+
+_ROUNDS = {
+    "Round 1 of 2: login codes and videos": [
+        JobType("login code", [1000, 2000, 4000, 1000], slow=4000, patience=15_000),
+        JobType("video", [40_000, 50_000, 90_000, 40_000], slow=90_000, patience=300_000),
+    ],
+    "Round 2 of 2: other jobs, on a bad day": [
+        JobType("invoice", [3000, 20_000, 2000, 2000, 3000, 2000, 3000], slow=23_000, patience=75_000),
+        JobType("report", [500_000, 400_000, 600_000], slow=690_000, patience=2_000_000),
+    ],
+}
+
+
+def play(lease_for: Callable[..., object]) -> Iterator[Round]:
+    """Give each type of job its lease. One job of that type is slow, and another's worker crashes."""
+    for title, job_types in _ROUNDS.items():
+        faults = []
+        pictures = []
+        for job_type in job_types:
+            found, picture = _try_lease(job_type, call_for_millis(lease_for, list(job_type.past), least=1))
+            faults += found
+            pictures.append(picture)
+        success = "Each slow job ran once, and each crashed job was taken over in time."
+        yield Round(title, faults, success, stacked(pictures))
+
+
+def _try_lease(job_type: JobType, lease_millis: int) -> tuple[list[str], Shown]:
+    slow = _run(job_type.name, "Slow job", lease_millis, job_type.slow)
+    crashed = _run(job_type.name, "Crash", lease_millis, min(job_type.past), crashes="A")
+    runs = slow.view("J1").attempts
+    stuck_millis = crashed.history("J1")[1].started_at
+    is_in_time = stuck_millis <= job_type.patience
+
+    faults = []
+    if runs > 1:
+        faults.append(f"A slow {job_type.name} ran {runs} times. {_why_too_short(job_type, lease_millis)}")
+    if not is_in_time:
+        faults.append(
+            f"After a crash, the {job_type.name} was stuck for {duration(stuck_millis)}, "
+            f"until its lease expired. Its user waits only {duration(job_type.patience)}."
+        )
+
+    stuck = f"stuck for {duration(stuck_millis)}"
+    lanes = [
+        with_outcome(
+            lanes_of(slow)[0], counted(runs, "run"), f"needs {duration(job_type.slow)}", is_right=runs == 1
+        ),
+        with_outcome(lanes_of(crashed)[0], stuck, f"limit: {duration(job_type.patience)}", is_right=is_in_time),
+    ]
+    return faults, draw(lanes, f"{job_type.name}s: your lease is {duration(lease_millis)}")
+
+
+def _run(name: str, title: str, lease_millis: int, work_millis: int, crashes: str = "") -> JobQueue:
+    """Return a queue in which one job has ended. As soon as a lease expires, the next worker takes the job."""
+    clock = ManualClock()
+    queue = JobQueue(clock, RetryPolicy(3, 0, 0), log=EventLog())
+    queue.submit(name, title)
+    for worker in "ABC":
+        lease = queue.poll(worker, lease_millis)
+        if lease is None:
+            break
+        if worker == crashes or work_millis > lease_millis:
+            clock.advance_to(lease.lease_until)
+            continue
+        clock.advance(work_millis)
+        with suppress(IllegalStateError):
+            queue.complete(lease.job_id, lease.token)
+    return queue
+
+
+def _why_too_short(job_type: JobType, lease_millis: int) -> str:
+    needs = f"It needs {duration(job_type.slow)}"
+    if lease_millis == job_type.slow:
+        return f"{needs}, exactly as long as your lease. But at lease_until, a lease has already expired."
+    if job_type.slow > max(job_type.past):
+        needs += f" today (the longest so far took {duration(max(job_type.past))})"
+    return f"{needs}, and your lease expired after {duration(lease_millis)}."

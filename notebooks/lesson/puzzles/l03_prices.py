@@ -1,0 +1,142 @@
+"""Lesson 03's puzzle: `work(queue, lease, render, save)` publishes a price page, and a zombie runs it too."""
+
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
+
+from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy
+from lesson.display import Shown
+from lesson.lanes import Bar, EndLabel, Lane
+from lesson.puzzles.guard import Stop, call
+from lesson.puzzles.rounds import Round, draw, lanes_of, with_outcome
+
+_STEP_MILLIS = 1000
+_LEASE_MILLIS = 5000
+
+
+class Saved(NamedTuple):
+    """A page that the site has accepted."""
+
+    at: int
+    worker: str
+    page: str
+    version: float
+
+
+def play(work: Callable[..., object]) -> Iterator[Round]:
+    """Freeze a worker before it can ask the queue about its lease, and then after."""
+    yield _Site(work, ("A", "B"), "render", ("tea: €4", "tea: €5")).play(
+        "Round 1 of 2: A freezes inside render"
+    )
+    yield _Site(work, ("B", "A"), "save", ("tea: €7", "tea: €6")).play("Round 2 of 2: B freezes inside save")
+
+
+class _Site:
+    """The first worker freezes inside one call. Meanwhile the price changes, and the second worker polls."""
+
+    def __init__(
+        self, work: Callable[..., object], workers: tuple[str, str], freezes_in: str, pages: tuple[str, str]
+    ) -> None:
+        self.work = work
+        self.zombie, self.successor = workers
+        self.freezes_in = freezes_in
+        self.old_page, self.new_page = pages
+        self.clock = ManualClock()
+        self.queue = JobQueue(self.clock, RetryPolicy(3, 0, 0), log=EventLog())
+        self.job = self.queue.submit("report", "The job")
+        self.saved: list[Saved] = []
+        self.crashed: list[str] = []
+        self.freeze: Bar | None = None
+
+    def play(self, title: str) -> Round:
+        self._run(self.zombie)
+        if self.freeze is None:
+            raise Stop(f"{self.zombie} got the job first, but never called {self.freezes_in}.")
+        faults = [
+            f"The queue refused {worker}'s call, and {worker} crashed: nothing caught the IllegalStateError."
+            for worker in self.crashed
+        ]
+        if fault := self._page_fault():
+            faults.append(fault)
+        if not self._is_done():
+            faults.append("The job isn't done: the queue accepted no complete.")
+        success = "The new price stayed, the job is done, and the zombie survived."
+        return Round(title, faults, success, self._picture(self.freeze))
+
+    def _run(self, worker: str) -> None:
+        def render() -> str:
+            page = self.old_page if worker == self.zombie and not self.freeze else self.new_page
+            self._step(worker, "render")
+            return page
+
+        def save(page: str, version: float = 0) -> None:
+            if page not in (self.old_page, self.new_page):
+                raise Stop("save needs the page that render() has returned.")
+            if not isinstance(version, int | float):
+                raise Stop(f"save needs a number as its version, but got {version!r}.")
+            self._step(worker, "save")
+            if not self.saved or version >= self.saved[-1].version:
+                self.saved.append(Saved(self.clock.now(), worker, page, version))
+
+        lease = self.queue.poll(worker, _LEASE_MILLIS)
+        if lease is None:
+            return
+        try:
+            call(self.work, self.queue, lease, render, save)
+        except Stop as stop:
+            if not isinstance(stop.__cause__, IllegalStateError):
+                raise
+            self.crashed.append(worker)
+
+    def _step(self, worker: str, step: str) -> None:
+        self.clock.advance(_STEP_MILLIS)
+        if (worker, step) != (self.zombie, self.freezes_in) or self.freeze:
+            return
+        frozen_at = self.clock.now()
+        self.clock.advance_to(self.queue.view(self.job).lease_until or frozen_at + _LEASE_MILLIS)
+        self._run(self.successor)
+        self.clock.advance(3 * _STEP_MILLIS)
+        self.freeze = Bar("wait", frozen_at, self.clock.now(), "frozen")
+
+    def _is_done(self) -> bool:
+        return self.queue.view(self.job).status == "SUCCEEDED"
+
+    def _page_fault(self) -> str:
+        if not self.saved:
+            return "Nobody saved a page."
+        if self._is_done() and self.queue.view(self.job).attempts == 1:
+            return (
+                f"{self.zombie} reported before its page was saved. So when it froze, nobody could take over."
+            )
+        first = self.saved[0]
+        stale = next((saved for saved in self.saved if saved.page == self.old_page), None)
+        if stale is None:
+            return ""
+        if stale is first:
+            return f"{self.successor} saved no page, and {self.zombie} saved the old price."
+        fault = f"{self.zombie} woke up inside {self.freezes_in}, and saved the old price over the new one."
+        if stale.version > first.version:
+            return f"{fault} Its version, {stale.version}, was higher than {first.worker}'s, {first.version}."
+        if self.freezes_in == "save":
+            fault += " It still held the lease when it called save, so no check before that call can help."
+        return f"{fault} Both pages had version {stale.version}."
+
+    def _picture(self, freeze: Bar) -> Shown:
+        is_alive = self.zombie not in self.crashed
+        zombie = Lane("person", f"Worker {self.zombie}", "", [freeze], EndLabel("ghost", "wakes up"))
+
+        bars = []
+        ends = [saved.at for saved in self.saved[1:]] + [self.clock.now() + 4 * _STEP_MILLIS]
+        for saved, end in zip(self.saved, ends, strict=False):
+            bars.append(Bar("plain" if saved.page == self.new_page else "dead", saved.at, end, saved.page))
+        site = Lane("server", "The site", "", bars, EndLabel("plain"))
+        pages = {saved.page for saved in self.saved}
+        shows = "showed the old price" if self.old_page in pages else "shows the new price"
+        versions = "; ".join(f"{saved.worker}: version {saved.version}" for saved in self.saved)
+
+        is_done = self._is_done()
+        lanes = [
+            with_outcome(lanes_of(self.queue)[0], "done" if is_done else "not done", is_right=is_done),
+            with_outcome(zombie, "survived" if is_alive else "crashed", is_right=is_alive),
+            with_outcome(site, shows if pages else "has no page", versions, is_right=pages == {self.new_page}),
+        ]
+        return draw(lanes)

@@ -1,0 +1,160 @@
+"""Lesson 04's puzzle: `wait(attempt)` gets payments through a bank's outages, without overloading the bank.
+
+A wrong answer can cause over 100,000 retries. So this puzzle keeps only each payment's `run_at`, and no queue.
+"""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from jobqueue.simulation.drawing import plot
+from lesson.charts import chart_card, legend
+from lesson.display import Shown
+from lesson.puzzles.guard import call_for_millis
+from lesson.puzzles.rounds import Round, counted, duration
+
+_CAPACITY = 300
+"""With more calls than this in one second, the bank fails them all."""
+_ATTEMPTS = 150
+_LOOKS = {"bank down": "other", "bank overloaded": "bad", "paid": "good"}
+
+
+class Outage(NamedTuple):
+    """The bank is down until second `back`, and all payments are due `grace` seconds later.
+
+    A bar of its chart is `step` seconds wide.
+    """
+
+    title: str
+    payments: int
+    back: int
+    grace: int = 120
+    step: int = 1
+
+
+_RUSH = Outage("The rush: 1,000 payments, and the bank is down for 3 s", payments=1000, back=3)
+_OUTAGES = (
+    _RUSH,
+    Outage("The bank is down for 5 minutes", payments=50, back=300, step=10),
+    Outage("A hiccup: the bank is down for 1 s", payments=50, back=1, grace=5),
+    Outage("The bank is down for 7 minutes", payments=50, back=420, step=10),
+)
+
+
+@dataclass
+class Payment:
+    """One job, with the bank's latest answer to it, and each wait that it got."""
+
+    run_at: int = 0
+    answer: str = ""
+    waits: list[int] = field(default_factory=list)
+
+
+class Second(NamedTuple):
+    """How many payments called the bank in one second, and the bank's answer: a key of `_LOOKS`."""
+
+    calls: int
+    answer: str
+
+
+def play_rush(wait: Callable[..., object]) -> Iterator[Round]:
+    """Play the lesson's first round, which needs only jitter."""
+    yield _play(wait, _RUSH)
+
+
+def play_outages(wait: Callable[..., object]) -> Iterator[Round]:
+    """Play the rush again, and then outages that need a short first wait, growth, and a cap."""
+    for outage in _OUTAGES:
+        yield _play(wait, outage)
+
+
+def _play(wait: Callable[..., object], outage: Outage) -> Round:
+    payments = [Payment() for _ in range(outage.payments)]
+    run = _run(wait, outage, payments)
+    faults = []
+    if unpaid := [payment for payment in payments if payment.answer != "paid"]:
+        missed = f"Still unpaid {outage.grace} s after the bank was back: {len(unpaid):,} of {len(payments):,}."
+        faults = [missed, _cause(unpaid, run[outage.back :])]
+    calls = sum(second.calls for second in run)
+    success = f"All were paid within {len(run) - outage.back} s of its return, with {calls:,} calls."
+    return Round(outage.title, faults, success, _chart(run, outage))
+
+
+def _run(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -> list[Second]:
+    """Let each payment call the bank when it's due, at most once a second, until all are paid or time is up."""
+    due = defaultdict(list, {0: payments})
+    run = []
+    for second in range(outage.back + outage.grace):
+        calling = due.pop(second, [])
+        answer = "bank overloaded" if len(calling) > _CAPACITY else "paid"
+        if second < outage.back:
+            answer = "bank down"
+        run.append(Second(len(calling), answer))
+
+        for payment in calling:
+            payment.answer = answer
+            attempt = len(payment.waits) + 1
+            if answer == "paid":
+                continue
+            if attempt == _ATTEMPTS:
+                payment.answer = "dead"
+                continue
+            payment.waits.append(call_for_millis(wait, attempt, least=0))
+            payment.run_at = max(payment.run_at + payment.waits[-1], 1000 * (second + 1))
+            due[payment.run_at // 1000].append(payment)
+        if all(payment.answer == "paid" for payment in payments):
+            break
+    return run
+
+
+def _cause(unpaid: list[Payment], after_outage: list[Second]) -> str:
+    """Return what the unpaid payments' waits were like, and what came of that."""
+    longest = max(max(payment.waits) for payment in unpaid)
+    answers = [payment.answer for payment in unpaid]
+    if longest < 1000:  # noqa: PLR2004 - a second
+        return f"Their longest wait was {longest} ms, so they called the bank every second. 1000 ms are 1 s."
+    if "dead" in answers:
+        dead = counted(answers.count("dead"), "payment")
+        return f"{dead} used up all {_ATTEMPTS} attempts. No wait grew beyond {duration(longest)}."
+
+    if answers.count("bank overloaded") <= _CAPACITY:
+        waits = max(unpaid, key=lambda payment: payment.waits[-1]).waits
+        if len(waits) == 1:
+            return f"The very first wait is too long: up to {duration(waits[0])}."
+        return f"A wait got too long: after attempt {len(waits)}, a payment had to wait {duration(waits[-1])}."
+    return _cause_of_overload(unpaid, after_outage)
+
+
+def _cause_of_overload(unpaid: list[Payment], after_outage: list[Second]) -> str:
+    peak = max(second.calls for second in after_outage)
+    overload = f"Up to {peak:,} came back in one second, and overloaded the bank."
+    waits = unpaid[0].waits
+    if any(payment.waits != waits for payment in unpaid):
+        return f"Their waits differ, but not by enough. {overload}"
+    if len(set(waits)) == 1:
+        return f"They failed together, and each waited exactly {duration(waits[0])}. {overload}"
+    return f"The wait changes with each attempt, but it's the same for all of them. {overload}"
+
+
+def _chart(run: list[Second], outage: Outage) -> Shown:
+    """Draw the calls that got each answer over time. The outage is shaded."""
+    starts = range(0, len(run), outage.step)
+    times = [f"{start} s" for start in starts]
+    rows = {}
+    for answer in _LOOKS:
+        calls = [second.calls if second.answer == answer else 0 for second in run]
+        rows[answer] = [sum(calls[start : start + outage.step]) for start in starts]
+    top = plot.round_top(max(map(max, rows.values())))
+
+    marks = [plot.shade(0, outage.back / (len(starts) * outage.step))]
+    for answer, counts in rows.items():
+        tooltips = [f"{time}, {answer}: {count}" for time, count in zip(times, counts, strict=True)]
+        marks.append(plot.bars(counts, top, [_LOOKS[answer]] * len(counts), tooltips))
+    if outage.payments > _CAPACITY:
+        marks.append(plot.threshold(f"the bank's limit: {_CAPACITY}", _CAPACITY, top))
+
+    title = f"Calls to the bank per {'second' if outage.step == 1 else f'{outage.step} s'}"
+    text = f"{title}, at most: " + ", ".join(f"{max(counts)} ({answer})" for answer, counts in rows.items())
+    parts = [legend(_LOOKS), plot.plot(marks, top, str, text), plot.axis_of_bars(times)]
+    return Shown(chart_card(title, parts), text)

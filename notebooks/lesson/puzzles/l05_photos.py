@@ -1,0 +1,146 @@
+"""Lesson 05's puzzle: `work(queue, lease, resize)` decides which failing photos get another attempt."""
+
+from collections import Counter
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from http import HTTPStatus
+from typing import NamedTuple
+
+from jobqueue import EventLog, JobQueue, Lease, ManualClock, RetryPolicy
+from lesson.puzzles.guard import Stop, call
+from lesson.puzzles.rounds import Round, counted, draw, lanes_of, with_outcome
+
+_ATTEMPTS = 4
+_CALL_MILLIS = 2000
+_LEASE_MILLIS = 10_000
+
+
+class ServiceError(Exception):
+    """The image service answered with an error. `status` is its HTTP status, such as 404."""
+
+    def __init__(self, status: int) -> None:
+        super().__init__(f"{status} {HTTPStatus(status).phrase}")
+        self.status = status
+
+
+class Photo(NamedTuple):
+    """The status with which a photo fails, and the attempt from which it works; None if it never does."""
+
+    status: int
+    works_from: int | None = None
+
+
+_BATCHES = {
+    "Round 1 of 2: today's photos": {
+        "cat.jpg": Photo(503, works_from=3),
+        "dog.jpg": Photo(404),
+        "owl.jpg": Photo(500, works_from=2),
+        "elk.jpg": Photo(429, works_from=2),
+        "bee.jpg": Photo(400),
+        "fox.jpg": Photo(500),
+    },
+    "Round 2 of 2: tomorrow's photos": {
+        "ant.jpg": Photo(502, works_from=2),
+        "yak.jpg": Photo(410),
+        "emu.jpg": Photo(429, works_from=3),
+        "cod.jpg": Photo(404),
+        "hen.jpg": Photo(504, works_from=4),
+    },
+}
+_FAULTS = {
+    "lost": "reported as done, but never resized. No dead letter tells anybody about it",
+    "no report": "a lease expired without a report, so the queue knows only “lease expired”",
+    "not done": "resized, but the job wasn't reported as done",
+    "dead too soon": "given up, although a later attempt would have worked",
+    "retried in vain": "retried, although the status says that the request itself is wrong",
+    "not tried": "given up without a call to resize",
+    "cancelled": "cancelled, so no dead letter tells anybody about it",
+}
+
+
+def play(work: Callable[..., object]) -> Iterator[Round]:
+    """Call `work` for each hand-out of two batches. The second has other names and statuses."""
+    for title, photos in _BATCHES.items():
+        yield _Batch(photos).play(work, title)
+
+
+class _Batch:
+    """A queue of photos, and the image service."""
+
+    def __init__(self, photos: dict[str, Photo]) -> None:
+        self.photos = photos
+        self.clock = ManualClock()
+        self.queue = JobQueue(self.clock, RetryPolicy(_ATTEMPTS, 1000, 8000), log=EventLog())
+        self.jobs = {name: self.queue.submit("photo", name) for name in photos}
+        self.calls: Counter[str] = Counter()
+        self.resized: set[str] = set()
+
+    def play(self, work: Callable[..., object], title: str) -> Round:
+        while unfinished := [job for job in self.queue.list_jobs() if job.status in {"PENDING", "RUNNING"}]:
+            if lease := self.queue.poll("A", _LEASE_MILLIS):
+                self._attempt(work, lease)
+                continue
+            next_at = min(job.lease_until or job.next_run_at for job in unfinished)
+            if next_at <= self.clock.now():
+                raise Stop("The queue hands out no more photos. Call only its complete and fail.")
+            self.clock.advance_to(next_at)
+
+        names_by_fate: dict[str, list[str]] = {}
+        lanes = []
+        for lane in lanes_of(self.queue):
+            name = lane.title
+            fate = self._fate(name)
+            names_by_fate.setdefault(fate, []).append(f"{name} ({self.photos[name].status})")
+            labelled = replace(lane, note=str(ServiceError(self.photos[name].status)))
+            lanes.append(
+                with_outcome(labelled, fate, counted(self.calls[name], "call"), is_right=fate not in _FAULTS)
+            )
+        faults = [
+            f"{', '.join(names)}: {_FAULTS[fate]}." for fate, names in names_by_fate.items() if fate in _FAULTS
+        ]
+        success = (
+            f"{len(self.resized)} photos are resized, and {len(self.queue.dead_letters())} are dead letters."
+        )
+        return Round(title, faults, success, draw(lanes))
+
+    def _attempt(self, work: Callable[..., object], lease: Lease) -> None:
+        if lease.job_id not in self.jobs.values() or lease.generation > _ATTEMPTS:
+            raise Stop(
+                "Your code put a photo back with fresh attempts, so the queue could never give up on it."
+            )
+        calls_before = self.calls.total()
+
+        def resize(name: str) -> None:
+            if name != lease.payload:
+                raise Stop("resize needs the name of this job's photo, lease.payload.")
+            if self.calls.total() > calls_before:
+                raise Stop(
+                    f"Your code retried {name} at once. Report the failure: the queue retries with backoff."
+                )
+            self.calls[name] += 1
+            self.clock.advance(_CALL_MILLIS)
+            photo = self.photos[name]
+            if photo.works_from is None or lease.generation < photo.works_from:
+                raise ServiceError(photo.status)
+            self.resized.add(name)
+
+        call(work, self.queue, lease, resize)
+
+    def _fate(self, name: str) -> str:  # noqa: PLR0911 - one for each fate
+        """Return what became of a photo. It depends on no other photo."""
+        photo = self.photos[name]
+        job = self.queue.view(self.jobs[name])
+        if any(attempt.outcome == "expired" for attempt in self.queue.history(job.id)):
+            return "no report"
+        if job.status == "SUCCEEDED":
+            return "resized" if name in self.resized else "lost"
+        if name in self.resized:
+            return "not done"
+        if job.status == "CANCELLED":
+            return "cancelled"
+        if not self.calls[name]:
+            return "not tried"
+        if photo.works_from:
+            return "dead too soon"
+        is_wrong_request = photo.status < HTTPStatus.INTERNAL_SERVER_ERROR
+        return "retried in vain" if is_wrong_request and job.attempts > 1 else "dead letter"

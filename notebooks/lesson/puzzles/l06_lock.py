@@ -1,0 +1,72 @@
+"""Lesson 06's puzzle: a class whose `poll(worker)` gives no job to two threads."""
+
+from collections.abc import Iterator
+from typing import Any
+
+from lesson.props.l06_threads import Race
+from lesson.puzzles.guard import Stop, call
+from lesson.puzzles.rounds import Round
+
+
+def play(kind: Any) -> Iterator[Round]:
+    """Poll without threads, where a typo gets its line. Then search for a race."""
+    times_locked = _poll_alone(kind)
+    race = Race(kind, "poll", "AB")
+    if race.found.startswith("No verdict"):
+        raise Stop(f"{race.found.rstrip('.')}. Use the lock that __init__ makes, self.lock.")
+    faults = [_use_of_lock(kind, times_locked)] if race.found else []
+    yield Round("Two threads poll at once", faults, "Each got a job of its own.", race.shown())
+
+
+class _WatchedLock:
+    """Counts how often a lock is taken. With only one thread, a wait for it would never end."""
+
+    def __init__(self, lock: Any) -> None:
+        self._lock = lock
+        self.release = lock.release
+        self.times_taken = 0
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._lock, name)
+
+    def acquire(self, *_args: object, **_kwargs: object) -> bool:
+        if not self._lock.acquire(blocking=False):
+            raise Stop("A poll waits forever: your code has taken the lock before, and hasn't released it.")
+        self.times_taken += 1
+        return True
+
+    def __enter__(self) -> bool:
+        return self.acquire()
+
+    def __exit__(self, *_error: object) -> None:
+        self.release()
+
+    def __call__(self) -> None:
+        raise Stop("A lock isn't a function. Write with self.lock: without parentheses.")
+
+
+def _poll_alone(kind: Any) -> int:
+    """Check four polls in a row, and return how often the first one took a lock of its queue."""
+    queue = call(kind)
+    if not hasattr(queue, "poll"):
+        raise Stop("Your class has no method poll. Is its def indented like that of __init__?")
+    locks = {name: _WatchedLock(value) for name, value in vars(queue).items() if hasattr(value, "acquire")}
+    vars(queue).update(locks)
+    queue.jobs = ["J1", "J2"]
+
+    jobs = [call(queue.poll, "A")]
+    times_locked = sum(lock.times_taken for lock in locks.values())
+    jobs += [call(queue.poll, worker) for worker in "ABB"]
+    if jobs != ["J1", "J2", None, None]:
+        raise Stop(f"Even without threads, four polls return {jobs}. They should get J1, J2, and then None.")
+    return times_locked
+
+
+def _use_of_lock(kind: Any, times_locked: int) -> str:
+    if times_locked > 1:
+        return f"Your poll takes a lock {times_locked} times. Whenever it holds none, the other thread can run."
+    if times_locked == 1:
+        return "Your poll takes the lock, but the threads still get in each other's way. What runs outside it?"
+    if {"Lock", "RLock"} & set(kind.poll.__code__.co_names):
+        return "Your poll makes a lock of its own. A lock only keeps out threads that wait for the same lock."
+    return "Your poll never takes self.lock, so nothing keeps the other thread out."

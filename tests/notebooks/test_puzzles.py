@@ -1,0 +1,308 @@
+"""In each puzzle the right ideas win, each wrong one gets its own sentence, and no mistake raises or hangs."""
+
+import random
+import re
+import sys
+import textwrap
+import time
+
+import lesson
+import pytest
+from lesson.cell_errors import disorder, is_changed
+from lesson.puzzles.judging import PUZZLES, ideas
+from lesson.runner import outputs_of
+
+from exercises.course import IDEAS
+from tests.notebooks.conftest import NOTEBOOKS, WITH_A_PUZZLE, code_cells, read, run
+from webui import create_app
+
+SOLVED = "Solved!"
+
+
+def places():
+    """Yield each puzzle's name, with its lesson, its cell and its folded solution."""
+    for name in WITH_A_PUZZLE:
+        cells = read(name).cells
+        for place, cell in enumerate(cells):
+            if called := re.search(r'lesson\.puzzle\("(\w+)"', cell.source):
+                solution = re.search(r"(?s)```python\n(.*?)\n```", cells[place + 1].source)[1]
+                yield called[1], (name, cell.source, solution)
+
+
+PLACES = dict(places())
+
+
+def session_after(puzzle, code):
+    name, starter, _ = PLACES[puzzle]
+    session = run(name, ["imports"])
+    session.run("puzzle", f"{code}\n{starter.splitlines()[-1]}")
+    assert session.failed == {}
+    return session
+
+
+def verdict(puzzle, code):
+    return session_after(puzzle, code).text("puzzle").strip()
+
+
+def edited(puzzle, old, new):
+    """Return a puzzle's solution with one edit. Without `old`, `new` is its last function's whole body."""
+    *_, solution = PLACES[puzzle]
+    if old:
+        assert old in solution
+        return solution.replace(old, new)
+    head = re.match(r"(?s).*def [^\n]*\n( +)", solution)
+    return head[0].rstrip(" ") + textwrap.indent(new, head[1])
+
+
+PREPARED = {
+    "reports": ["Ada waited 30 s", "Ada got 2 reports", SOLVED, "the queue got no job"],
+    "receipts": ["accepted no complete", "Cy: reported as done before", SOLVED, "returned at 5 s"],
+    "leases": ["login code was stuck for 600 s", "expired after 55 s", "exactly as long as", SOLVED],
+    "prices": ["one. Both pages had version 0", SOLVED, "no check before that call", "nobody could take over"],
+    "rush": ["each waited exactly 20 s", "the same for all of them", SOLVED, "not by enough"],
+    "outages": ["very first wait is too long", "A wait got too long", "the same for all of them", SOLVED],
+    "photos": [
+        "✗ dog.jpg (404), bee.jpg (400): retried",
+        "✗ elk.jpg (429): given up",
+        SOLVED,
+        "✗ ant.jpg (502), hen.jpg (504): given up",
+    ],
+    "lock": ["What runs outside it?", "takes a lock 2 times", SOLVED, "makes a lock of its own"],
+}
+
+
+@pytest.mark.parametrize("puzzle", PUZZLES)
+def test_the_starter_loses_and_the_folded_solution_wins(puzzle):
+    _, starter, solution = PLACES[puzzle]
+    assert SOLVED not in verdict(puzzle, starter.rpartition("\n")[0])
+    assert SOLVED in verdict(puzzle, solution)
+
+
+@pytest.mark.parametrize("puzzle", PUZZLES)
+def test_each_prepared_idea_has_a_sentence_of_its_own(puzzle):
+    for code, words in zip(ideas(puzzle).values(), PREPARED[puzzle], strict=True):
+        text = verdict(puzzle, code)
+        assert words in text
+        assert (SOLVED in text) == (words == SOLVED)
+
+
+SUBMIT = 'queue.submit("report", name)'
+SEND = "send(lease.payload)"
+REPORT = "queue.complete(lease.job_id, lease.token)"
+ONE_JOB = f'lease = queue.poll("A", 5000); {SEND}; {REPORT}'
+WAIT = "clock.advance(1000)"
+JITTER = "random.randint(0, backoff)"
+HOPELESS = "error.status < 500 and error.status != 429"
+FAIL = "queue.fail(lease.job_id, lease.token, str(error), permanent=hopeless)"
+TAKE = "for job in self.jobs:\n  if job not in self.owner:\n    self.owner[job] = worker"
+
+RIGHT = [
+    ("reports", "", 'return queue.submit(type="report", payload=name)'),
+    ("receipts", "5000", "30_000"),
+    ("receipts", WAIT, "clock.advance(10)"),
+    ("receipts", "", f"while True:\n  try:\n    {ONE_JOB}\n  except:\n    {WAIT}"),
+    ("receipts", "while True", "while clock.now() < 40_000"),
+    ("leases", "2 *", "1.2 *"),
+    ("leases", "2 *", "3 *"),
+    ("leases", "", "past.sort()\nreturn past.pop() * 1.5 + 5000"),
+    ("prices", "generation", "attempt"),
+    ("prices", "lease.generation", "int(lease.token[-1])"),
+    ("prices", "except IllegalStateError", "except"),
+    ("rush", "", "return 3000 + random.random() * 60_000"),
+    ("outages", "30_000", "8000"),
+    ("outages", "30_000", "60_000"),
+    ("outages", "(attempt - 1)", "attempt"),
+    ("outages", "1000 *", "100 *"),
+    ("outages", JITTER, "backoff / 2 + random.uniform(0, backoff / 2)"),
+    ("outages", JITTER, "backoff * random.uniform(0.5, 1.5)"),
+    ("outages", JITTER, "backoff + random.randint(0, 1000)"),
+    ("photos", "str(error)", "error"),
+    ("photos", HOPELESS, "error.status // 100 == 4 and error.status not in (408, 429)"),
+    ("lock", "threading.Lock", "threading.RLock"),
+    ("lock", "", f"self.lock.acquire()\n{TAKE}; self.lock.release(); return job\nself.lock.release()"),
+]
+
+WRONG = [
+    ("reports", SUBMIT, 'queue.submit("report", "Ada")', "made for 'Ada', but the variable name holds 'Bo'"),
+    ("reports", SUBMIT, 'queue.submit("email", name)', "yours has the type 'email'"),
+    ("reports", SUBMIT, 'queue.submit("report", make_report(name))', "Ada waited 30 s"),
+    ("reports", SUBMIT, f'{SUBMIT}; queue.poll("A", 9)', "Your job wasn't ready"),
+    (
+        "reports",
+        "",
+        "import threading\nthread = threading.Timer(0, make_report, [name])\nthread.start()\nthread.join()",
+        "the queue got no job",
+    ),
+    ("receipts", "", f"for i in range(4): {ONE_JOB}", "At 5 s, your worker used None as a lease"),
+    ("receipts", "", 'for name in ["Ada", "Bo", "Cy", "Di"]: send(name)', "accepted no complete"),
+    ("receipts", SEND, f"{SEND}; {SEND}", "more than once"),
+    ("receipts", SEND, "send(lease)", "but got a Lease"),
+    ("receipts", "5000", "60_000", "until its lease ends at 64 s"),
+    ("receipts", "5000", "1000", "Bo, Cy, Di: no email by 40 s"),
+    ("receipts", WAIT, "continue", "No time passed in them. To wait, call clock.advance"),
+    ("receipts", WAIT, "import time; time.sleep(1)", "real time. To wait, call clock.advance"),
+    ("leases", "", "return max(past) + 1", "It needs 23 s today (the longest so far took 20 s)"),
+    ("leases", "", "return max(past) + 10_000", "A slow report ran 3 times"),
+    ("leases", "", "return 3 * sum(past) / len(past)", "A slow invoice ran 3 times"),
+    ("leases", "", "return 10_000 if past[0] == 1000 else 200_000", "invoice was stuck for 200 s"),
+    ("leases", "", "return 10**400", "Its user waits only 15 s"),
+    ("leases", "", "return 0", "returned 0. Return a number of milliseconds, 1 or more"),
+    ("leases", "", "2 * max(past)", "returned None"),
+    ("prices", "IllegalStateError", "KeyError", "A crashed: nothing caught"),
+    ("prices", "lease.generation", 'int(lease.worker_id == "B")', "Its version, 1, was higher than A's, 0"),
+    ("prices", "lease.generation", "int(page[-1])", "Its version, 7, was higher"),
+    ("prices", "generation", "token", "needs a number as its version, but got 'J1:2'"),
+    ("prices", "save(page, version=lease.generation)", "save(render())", "B woke up inside save"),
+    ("prices", "save(page,", "save(render,", "save needs the page"),
+    ("prices", "save(page,", "if lease.attempt == 2: save(page,", "B got the job first, but never called save"),
+    ("prices", "save(page,", "if lease.attempt == 1: save(page,", "B saved no page"),
+    ("prices", "save(page, version=lease.generation)", "pass", "Nobody saved a page"),
+    ("prices", REPORT, "pass", "The job isn't done"),
+    pytest.param("rush", "", "return 60", "longest wait was 60 ms", marks=pytest.mark.slow),
+    ("rush", "", "return 600_000", "very first wait is too long"),
+    ("outages", "", "return 1000 * (2**attempt + random.uniform(0, 10))", "A wait got too long"),
+    ("outages", "", "return 1300 * 2 ** (attempt - 1) + random.randint(0, 3000)", "A wait got too long"),
+    ("outages", "30_000", "600_000", "A wait got too long"),
+    ("outages", JITTER, "backoff + random.randint(0, 100)", "not by enough"),
+    ("outages", "", "return random.randint(0, 20_000 if attempt < 4 else 1000)", "used up all 150 attempts"),
+    ("photos", FAIL, f"if hopeless: {FAIL}", "fox.jpg (500): a lease expired without a report"),
+    ("photos", HOPELESS, 'lease.payload in ("dog.jpg", "bee.jpg")', "yak.jpg (410), cod.jpg (404): retried"),
+    ("photos", HOPELESS, "error.status in (400, 404)", "✗ yak.jpg (410): retried"),
+    ("photos", HOPELESS, "lease.attempt > 1", "cat.jpg (503): given up"),
+    ("photos", "permanent=hopeless", "retry_after_millis=600_000", "bee.jpg (400): retried"),
+    ("photos", FAIL, REPORT, "reported as done, but never resized"),
+    ("photos", FAIL, "resize(lease.payload)", "retried cat.jpg at once"),
+    ("photos", FAIL, 'queue.submit("photo", lease.payload)', "could never give up"),
+    ("photos", FAIL, "queue.release(lease.job_id, lease.token)", "could never give up"),
+    ("photos", FAIL, 'queue.pause("photo")', "hands out no more photos"),
+    ("photos", "permanent=hopeless)", "); queue.cancel(lease.job_id)", "cancelled, so no dead letter"),
+    ("photos", "queue.complete", "queue.fail", "resized, but the job wasn't reported as done"),
+    ("photos", "", "queue.fail(lease.job_id, lease.token)", "without a call to resize"),
+    ("photos", "resize(lease.payload)", "resize(lease)", "resize needs the name"),
+    ("lock", "with self.lock", "if self.lock", "never takes self.lock"),
+    ("lock", "with self.lock", "if not self.lock.locked()", "never takes self.lock"),
+    ("lock", "with self.lock", "with self.lock()", "without parentheses"),
+    ("lock", "with self.lock", "with self.lock, self.lock", "waits forever"),
+    ("lock", "", f"self.lock.acquire()\n{TAKE}; self.lock.release(); return job", "waits forever"),
+    ("lock", "", 'return "J1" if worker == "A" else "J2"', "Even without threads"),
+    ("lock", "    def poll", "def poll", "no method poll"),
+    ("lock", "return job", "threading.Thread().start(); return job", "✗ No verdict"),
+]
+
+
+@pytest.mark.parametrize(("puzzle", "old", "new"), RIGHT)
+def test_a_right_idea_wins(puzzle, old, new):
+    assert SOLVED in verdict(puzzle, edited(puzzle, old, new))
+
+
+@pytest.mark.parametrize(("puzzle", "old", "new", "words"), WRONG)
+def test_a_wrong_idea_loses_and_hears_why(puzzle, old, new, words):
+    text = verdict(puzzle, edited(puzzle, old, new))
+    assert words in text
+    assert SOLVED not in text
+
+
+def test_a_race_shows_the_learners_own_lines():
+    text = verdict("lock", ideas("lock")["Lock the look"])
+    assert "✗ A gets J1, B gets J1." in text
+    assert "self.owner[job] = worker" in text
+
+
+def test_a_photo_that_is_treated_as_in_the_solution_is_not_blamed():
+    rows = verdict("photos", ideas("photos")["Retry everything"]).splitlines()
+    assert [row.partition("✗ dead; ")[2] for row in rows if "fox" in row] == ["✓ dead letter (4 calls)."]
+
+
+@pytest.mark.parametrize("puzzle", PUZZLES)
+@pytest.mark.parametrize(
+    ("body", "words"),
+    [
+        ("pirnt(1)", "“pirnt(1)”: NameError: name 'pirnt' is not defined. Did you mean print?"),
+        ("while True: pass", "endless loop"),
+        ("from time import sleep\nsleep(3600)", "“sleep(3600)”: a real sleep was stopped"),
+    ],
+)
+def test_a_typo_a_loop_or_a_sleep_gets_one_line(puzzle, body, words):
+    (line,) = verdict(puzzle, edited(puzzle, "", body)).splitlines()
+    assert words in line
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "words"),
+    [
+        ("lease.job_id", "lease.id", "Did you mean job_id?"),
+        ("lease.job_id", "job_id", "Did you mean lease.job_id?"),
+        (
+            "queue.complete",
+            "queue.compelte",
+            "'JobQueue' object has no attribute 'compelte'. Did you mean comp",
+        ),
+        (SEND, "time.time()", "Write import time first"),
+        (SEND, "time.sleep(1)", "To wait, call clock.advance"),
+        (SEND, "send()", "TypeError: send() missing 1"),
+        (REPORT, "queue.complete(lease)", "TypeError: complete() missing 1"),
+        ("queue, clock, send", "queue", "Keep the cell's first and last line"),
+        ("", "raise SystemExit", "SystemExit"),
+        ("", "try:\n  snd(1)\nexcept:\n  pass", "Did you mean send?"),
+        ("", "while True:\n  try:\n    while True: pass\n  except:\n    pass", "endless loop"),
+        ("", "try:\n  while True: pass\nexcept:\n  pass", "endless loop"),
+    ],
+)
+def test_a_slip_is_named_even_inside_a_bare_except(old, new, words):
+    (line,) = verdict("receipts", edited("receipts", old, new)).splitlines()
+    assert words in line
+
+
+def test_a_browsers_sleep_is_stopped_too(monkeypatch):
+    monkeypatch.setattr(time, "sleep", lambda _: None)
+    assert "a real sleep" in verdict("leases", edited("leases", "", "import time; time.sleep(1)"))
+
+
+def test_a_run_repeats_itself_and_leaves_the_kernel_as_it_was():
+    code = edited("rush", "return", "print(attempt); return")
+    before = (random.getstate(), sys.gettrace(), sys.getprofile())
+    first = verdict("rush", code)
+    assert (random.getstate(), sys.gettrace(), sys.getprofile()) == before
+    random.seed()
+    assert verdict("rush", code) == first
+    assert first.splitlines().count("1") == 20
+    assert first.endswith("printed lines)")
+
+
+@pytest.mark.parametrize("body", ['queue.submit("report", "<img>")', 'raise ValueError("<img>")'])
+def test_a_learners_text_stays_text(body):
+    html = session_after("reports", edited("reports", "", body)).shown["puzzle"][0].html
+    assert "&lt;img&gt;" in html
+    assert "<img>" not in html
+
+
+def test_an_unknown_puzzle_lists_the_known_ones():
+    with pytest.raises(LookupError, match="Choose from: reports, receipts"):
+        lesson.puzzle("receipt", print)
+
+
+def test_tries_at_a_puzzle_do_not_disturb_the_walk_below_it():
+    cells = code_cells("04_backoff_and_jitter")
+    attempt = cells["puzzle"].replace("10_000", "20_000")
+    ran = [cells["imports"], attempt, cells["fails"], attempt, cells["work"]]
+    assert disorder(ran) is None
+    assert not is_changed(ran)
+
+
+def test_a_lessons_page_shows_each_ideas_code_and_run(monkeypatch):
+    name = "01_life_of_a_job"
+    outputs = outputs_of(NOTEBOOKS / f"{name}.ipynb")
+    monkeypatch.setattr("webui.app.cached_outputs", lambda _: outputs)
+    page = create_app().test_client().get(f"/lessons/{name}").text
+    above, *frames = page.partition('id="at-hints"')[0].split('name="puzzle"')
+    assert "<pre" not in above.partition('id="at-puzzle-intro"')[2]
+    for frame, words in zip(frames, PREPARED["receipts"], strict=True):
+        assert words in frame
+    assert [">break<" in frame for frame in frames] == [False, False, False, True]
+    assert [frame.startswith(" checked") for frame in frames] == [True, False, False, False]
+
+
+def test_the_first_lesson_is_short_and_soon_lets_the_learner_type():
+    text = " ".join(cell.source for cell in read("00_start_here").cells)
+    assert len(text.partition("lesson.puzzle(")[0].split()) <= 300
+    assert IDEAS["00"].minutes == 5
