@@ -56,7 +56,7 @@ def edited(puzzle, old, new):
 
 PREPARED = {
     "reports": ["Ada waited 30 s", "Ada got 2 reports", SOLVED, "the queue got no job"],
-    "receipts": ["accepted no complete", "Cy: reported as done before", SOLVED, "returned at 5 s"],
+    "receipts": ["not reported as done", "Cy: reported as done before", SOLVED, "returned at 5 s"],
     "leases": ["login code was stuck for 600 s", "expired after 55 s", "exactly as long as", SOLVED],
     "prices": ["one. Both pages had version 0", SOLVED, "no check before that call", "nobody could take over"],
     "rush": ["each waited exactly 20 s", "the same for all of them", SOLVED, "not by enough"],
@@ -109,6 +109,7 @@ RIGHT = [
     ("prices", "lease.generation", "int(lease.token[-1])"),
     ("prices", "except IllegalStateError", "except"),
     ("rush", "", "return 3000 + random.random() * 60_000"),
+    ("rush", "", "total = 0\nfor _ in range(5):\n  total += random.randint(0, 9000)\nreturn total"),
     ("outages", "30_000", "8000"),
     ("outages", "30_000", "60_000"),
     ("outages", "(attempt - 1)", "attempt"),
@@ -134,7 +135,7 @@ WRONG = [
         "the queue got no job",
     ),
     ("receipts", "", f"for i in range(4): {ONE_JOB}", "At 5 s, your worker used None as a lease"),
-    ("receipts", "", 'for name in ["Ada", "Bo", "Cy", "Di"]: send(name)', "accepted no complete"),
+    ("receipts", "", 'for name in ["Ada", "Bo", "Cy", "Di"]: send(name)', "not reported as done"),
     ("receipts", SEND, f"{SEND}; {SEND}", "more than once"),
     ("receipts", SEND, "send(lease)", "but got a Lease"),
     ("receipts", "5000", "60_000", "until its lease ends at 64 s"),
@@ -157,6 +158,12 @@ WRONG = [
     ("prices", "save(page,", "if lease.attempt == 2: save(page,", "B got the job first, but never called save"),
     ("prices", "save(page,", "if lease.attempt == 1: save(page,", "B saved no page"),
     ("prices", "save(page, version=lease.generation)", "pass", "Nobody saved a page"),
+    (
+        "prices",
+        "save(page, version=lease.generation)",
+        'if lease.token == "J1:1" and lease.worker_id == "B": queue.release("J1", "J1:1")\n    save(render())',
+        "inside save, and saved the old price over the new one. Both",
+    ),
     ("prices", REPORT, "pass", "The job isn't done"),
     pytest.param("rush", "", "return 60", "longest wait was 60 ms", marks=pytest.mark.slow),
     ("rush", "", "return 600_000", "very first wait is too long"),
@@ -200,6 +207,14 @@ def test_a_wrong_idea_loses_and_hears_why(puzzle, old, new, words):
     text = verdict(puzzle, edited(puzzle, old, new))
     assert words in text
     assert SOLVED not in text
+
+
+def test_the_banks_chart_ends_at_the_number_that_the_verdict_names():
+    shown = session_after("outages", ideas("outages")["Doubling and jitter"]).shown["puzzle"][0]
+    assert re.findall(r"Unpaid at the end: (\d+)", shown.html) == [
+        "0",
+        re.search(r"(\d+) of 50", shown.text)[1],
+    ]
 
 
 def test_a_race_shows_the_learners_own_lines():

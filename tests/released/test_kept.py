@@ -18,12 +18,14 @@ from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.progress.progress_file import Progress
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, World
-from tests.notebooks.conftest import NOTEBOOKS, Session, one_address  # noqa: F401 - a fixture
+from tests.notebooks.conftest import NOTEBOOKS, WITH_A_PUZZLE, Session, one_address  # noqa: F401 - a fixture
 from tests.notebooks.test_first_lesson import learner as kernel  # noqa: F401 - a fixture
 from webui import create_app
 from webui.cli import main
 from webui.live.service import serving_queue
 from webui.workbench.editing import OpenAnswer
+
+from lesson.cell_errors import is_changed  # isort: skip - tests.notebooks.conftest puts it on the path
 
 KEPT = Path(__file__).parent / "kept"
 RELEASES = sorted(path.name for path in KEPT.iterdir())
@@ -77,6 +79,13 @@ def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch
     said = "\n".join(map(session.text, session.shown))
     assert "Run the cells above first" not in said
     assert "in the lesson as written" not in said
+
+
+@pytest.mark.parametrize("name", [*WITH_A_PUZZLE, "07_priorities_and_fairness"])
+def test_a_copy_from_before_the_puzzles_is_not_taken_for_an_edited_lesson(name):
+    cells = lessons("10c8dc71")[name]
+    reveals = [place for place, cell in enumerate(cells) if "lesson.reveal(" in cell]
+    assert {is_changed(cells[: place + 1]) for place in reveals} == {False}
 
 
 def test_an_old_prediction_is_judged_and_a_question_that_is_gone_says_so():

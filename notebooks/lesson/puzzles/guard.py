@@ -11,7 +11,7 @@ import sys
 import time
 import traceback
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from difflib import get_close_matches
 from types import FrameType
 from typing import Any
@@ -54,12 +54,13 @@ def call(
     return result
 
 
-def call_for_millis(function: Callable[..., Any], argument: object, *, least: int) -> int:
-    """Return `function(argument)` as whole milliseconds. Raise `Stop` if it's no such number."""
-    millis = call(function, argument)
-    if not isinstance(millis, int | float) or not least <= millis < math.inf:
-        raise Stop(f"Your function returned {millis!r}. Return a number of milliseconds, {least} or more.")
-    return round(min(millis, 10**12))  # longer than any puzzle, and short enough for the queue
+def call_for_millis(function: Callable[..., Any], arguments: Iterable[object], *, least: int) -> list[int]:
+    """Return the function's result for each argument, in whole milliseconds. Any other result raises `Stop`."""
+    results = call(list, map(function, arguments))  # in one call: in a browser, tracing is slow to turn on
+    for millis in results:
+        if not isinstance(millis, int | float) or not least <= millis < math.inf:
+            raise Stop(f"Your function returned {millis!r}. Return a number of milliseconds, {least} or more.")
+    return [round(min(millis, 10**12)) for millis in results]  # the queue refuses a huge number
 
 
 class _Guard:
@@ -79,6 +80,10 @@ class _Guard:
         self.frames.add(frame)
         if event == "call" and _JUMP_TO_ITSELF in frame.f_code.co_code:
             frame.f_trace_opcodes = True
+        if event == "return":
+            self.frames.remove(frame)
+        if not self.frames:  # each call from the puzzle has its own count
+            self._lines = 0
         if event == "exception" and self.reason is None:
             self._note_error(detail[1].with_traceback(detail[2]))
 

@@ -90,7 +90,7 @@ class _Shop:
                 return "reported as done before any email went out. The queue never retries a job that is done"
             return "got the email more than once" if emails > 1 else ""
         if emails:
-            return "sent, but the queue accepted no complete. When a lease ends, its job is ready again"
+            return "sent, but not reported as done in time. When a lease ends, its job is ready again"
         if lease_until := self.queue.view(self.jobs[name]).lease_until:
             return f"no email, and no poll can get the job until its lease ends at {duration(lease_until)}"
         return f"no email by {duration(_CLOSES_AT)}"

@@ -37,7 +37,8 @@ def play(lease_for: Callable[..., object]) -> Iterator[Round]:
         faults = []
         pictures = []
         for job_type in job_types:
-            found, picture = _try_lease(job_type, call_for_millis(lease_for, list(job_type.past), least=1))
+            (lease_millis,) = call_for_millis(lease_for, [list(job_type.past)], least=1)
+            found, picture = _try_lease(job_type, lease_millis)
             faults += found
             pictures.append(picture)
         success = "Each slow job ran once, and each crashed job was taken over in time."

@@ -46,6 +46,7 @@ class _Site:
         self.saved: list[Saved] = []
         self.crashed: list[str] = []
         self.freeze: Bar | None = None
+        self.froze_with_lease = False
 
     def play(self, title: str) -> Round:
         self._run(self.zombie)
@@ -58,7 +59,7 @@ class _Site:
         if fault := self._page_fault():
             faults.append(fault)
         if not self._is_done():
-            faults.append("The job isn't done: the queue accepted no complete.")
+            faults.append("The job isn't done: no worker reported it as done in time.")
         success = "The new price stayed, the job is done, and the zombie survived."
         return Round(title, faults, success, self._picture(self.freeze))
 
@@ -92,7 +93,9 @@ class _Site:
         if (worker, step) != (self.zombie, self.freezes_in) or self.freeze:
             return
         frozen_at = self.clock.now()
-        self.clock.advance_to(self.queue.view(self.job).lease_until or frozen_at + _LEASE_MILLIS)
+        lease_until = self.queue.view(self.job).lease_until
+        self.froze_with_lease = lease_until is not None
+        self.clock.advance_to(lease_until or frozen_at + _LEASE_MILLIS)
         self._run(self.successor)
         self.clock.advance(3 * _STEP_MILLIS)
         self.freeze = Bar("wait", frozen_at, self.clock.now(), "frozen")
@@ -103,7 +106,7 @@ class _Site:
     def _page_fault(self) -> str:
         if not self.saved:
             return "Nobody saved a page."
-        if self._is_done() and self.queue.view(self.job).attempts == 1:
+        if self._is_done() and self.queue.view(self.job).generation == 1:
             return (
                 f"{self.zombie} reported before its page was saved. So when it froze, nobody could take over."
             )
@@ -116,7 +119,7 @@ class _Site:
         fault = f"{self.zombie} woke up inside {self.freezes_in}, and saved the old price over the new one."
         if stale.version > first.version:
             return f"{fault} Its version, {stale.version}, was higher than {first.worker}'s, {first.version}."
-        if self.freezes_in == "save":
+        if self.freezes_in == "save" and self.froze_with_lease:
             fault += " It still held the lease when it called save, so no check before that call can help."
         return f"{fault} Both pages had version {stale.version}."
 
@@ -127,8 +130,9 @@ class _Site:
         bars = []
         ends = [saved.at for saved in self.saved[1:]] + [self.clock.now() + 4 * _STEP_MILLIS]
         for saved, end in zip(self.saved, ends, strict=False):
-            bars.append(Bar("plain" if saved.page == self.new_page else "dead", saved.at, end, saved.page))
-        site = Lane("server", "The site", "", bars, EndLabel("plain"))
+            look, words = ("plain", "new") if saved.page == self.new_page else ("dead", "old")
+            bars.append(Bar(look, saved.at, end, words))
+        site = Lane("server", "The site", "its price", bars, EndLabel("plain"))
         pages = {saved.page for saved in self.saved}
         shows = "showed the old price" if self.old_page in pages else "shows the new price"
         versions = "; ".join(f"{saved.worker}: version {saved.version}" for saved in self.saved)

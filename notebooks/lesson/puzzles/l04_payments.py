@@ -6,6 +6,7 @@ A wrong answer can cause over 100,000 retries. So this puzzle keeps only each pa
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from itertools import accumulate
 from typing import NamedTuple
 
 from jobqueue.simulation.drawing import plot
@@ -93,15 +94,13 @@ def _run(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -
         run.append(Second(len(calling), answer))
 
         for payment in calling:
-            payment.answer = answer
-            attempt = len(payment.waits) + 1
-            if answer == "paid":
-                continue
-            if attempt == _ATTEMPTS:
-                payment.answer = "dead"
-                continue
-            payment.waits.append(call_for_millis(wait, attempt, least=0))
-            payment.run_at = max(payment.run_at + payment.waits[-1], 1000 * (second + 1))
+            is_given_up = answer != "paid" and len(payment.waits) + 1 == _ATTEMPTS
+            payment.answer = "dead" if is_given_up else answer
+        retried = [payment for payment in calling if payment.answer not in {"paid", "dead"}]
+        waits = call_for_millis(wait, [len(payment.waits) + 1 for payment in retried], least=0)
+        for payment, millis in zip(retried, waits, strict=True):
+            payment.waits.append(millis)
+            payment.run_at = max(payment.run_at + millis, 1000 * (second + 1))
             due[payment.run_at // 1000].append(payment)
         if all(payment.answer == "paid" for payment in payments):
             break
@@ -138,7 +137,7 @@ def _cause_of_overload(unpaid: list[Payment], after_outage: list[Second]) -> str
 
 
 def _chart(run: list[Second], outage: Outage) -> Shown:
-    """Draw the calls that got each answer over time. The outage is shaded."""
+    """Draw the calls that got each answer over time, and the payments that are left. The outage is shaded."""
     starts = range(0, len(run), outage.step)
     times = [f"{start} s" for start in starts]
     rows = {}
@@ -147,7 +146,8 @@ def _chart(run: list[Second], outage: Outage) -> Shown:
         rows[answer] = [sum(calls[start : start + outage.step]) for start in starts]
     top = plot.round_top(max(map(max, rows.values())))
 
-    marks = [plot.shade(0, outage.back / (len(starts) * outage.step))]
+    shade = plot.shade(0, outage.back / (len(starts) * outage.step))
+    marks = [shade]
     for answer, counts in rows.items():
         tooltips = [f"{time}, {answer}: {count}" for time, count in zip(times, counts, strict=True)]
         marks.append(plot.bars(counts, top, [_LOOKS[answer]] * len(counts), tooltips))
@@ -156,5 +156,13 @@ def _chart(run: list[Second], outage: Outage) -> Shown:
 
     title = f"Calls to the bank per {'second' if outage.step == 1 else f'{outage.step} s'}"
     text = f"{title}, at most: " + ", ".join(f"{max(counts)} ({answer})" for answer, counts in rows.items())
-    parts = [legend(_LOOKS), plot.plot(marks, top, str, text), plot.axis_of_bars(times)]
+    unpaid = [outage.payments - paid for paid in accumulate(rows["paid"], initial=0)]
+    curve = plot.curve(unpaid, outage.payments, "plain")
+    parts = [
+        legend(_LOOKS),
+        plot.plot(marks, top, str, text),
+        legend({"still unpaid": "plain"}),
+        plot.plot([shade, curve], outage.payments, str, f"Unpaid at the end: {unpaid[-1]}"),
+        plot.axis_of_bars(times),
+    ]
     return Shown(chart_card(title, parts), text)
