@@ -260,7 +260,8 @@ def test_a_typo_a_loop_or_a_sleep_gets_one_line(puzzle, body, words):
         ("", "raise SystemExit", "SystemExit"),
         ("", "try:\n  snd(1)\nexcept:\n  pass", "Did you mean send?"),
         ("", "while True:\n  try:\n    while True: pass\n  except:\n    pass", "endless loop"),
-        ("", "try:\n  while True: pass\nexcept:\n  pass", "endless loop"),
+        ("", "try:\n  while True:\n    x = 1\nexcept BaseException as stop:\n  return stop", "endless loop"),
+        ("", "import time\ntry:\n  time.sleep(1)\nexcept:\n  pass", "a real sleep"),
     ],
 )
 def test_a_slip_is_named_even_inside_a_bare_except(old, new, words):
