@@ -249,8 +249,8 @@ def test_a_typo_a_loop_or_a_sleep_gets_one_line(puzzle, body, words):
         ("lease.job_id", "job_id", "Did you mean lease.job_id?"),
         (
             "queue.complete",
-            "queue.compelte",
-            "'JobQueue' object has no attribute 'compelte'. Did you mean comp",
+            "queue.completed",
+            "'JobQueue' object has no attribute 'completed'. Did you mean comp",
         ),
         (SEND, "time.time()", "Write import time first"),
         (SEND, "time.sleep(1)", "To wait, call clock.advance"),
