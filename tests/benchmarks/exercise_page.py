@@ -78,7 +78,8 @@ def main():
     for name, times in ("Right", passes), ("Wrong", failures):
         quick = [seconds for seconds in times if seconds <= 1]
         print(
-            f"{name}: {len(quick)} of {len(times)} within 1 s; median {median(times):.1f} s, most {max(times):.1f} s"
+            f"{name}: {len(quick)} of {len(times)} within 1 s; "
+            f"median {median(times):.1f} s, most {max(times):.1f} s"
         )
 
 

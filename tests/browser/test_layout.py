@@ -224,3 +224,14 @@ def test_a_low_phone_shows_each_move_of_a_mission_without_scrolling(low_phone, n
         problems += [f"{number}: {problem}" for problem in problems_on_a_low_phone(low_phone)]
     assert not problems, "; ".join(problems)
     assert is_uncovered(low_phone, ".bar .primary")
+
+
+@pytest.mark.parametrize("name", ["retry_storm", "zombie"])
+@pytest.mark.parametrize("height", [900, 1200])
+def test_next_stays_under_the_pointer_when_the_question_is_left(page, site, name, height):
+    page.set_viewport_size({"width": 1440, "height": height})
+    visit(page, f"{site}/scenarios/{name}")
+    before = page.locator("#next").bounding_box()["y"]
+    page.locator("#next").click()
+    expect(page.locator("#narrator")).to_be_visible()
+    assert page.locator("#next").bounding_box()["y"] == pytest.approx(before, abs=2)

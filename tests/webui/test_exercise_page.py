@@ -146,7 +146,7 @@ def test_the_given_types_have_a_tables_columns():
 
 def test_a_look_at_a_new_exercise_leaves_nothing_and_run_begins_it(work):
     page = Page(work, "ex08")
-    assert "Your submit is still to write" in page.result()
+    assert "Your poll is still to write" in page.result()
     assert list(work.iterdir()) == []
 
     page.edit("save", text=page.exercise.text("starter.py"), base="")
@@ -236,7 +236,7 @@ def test_a_line_that_has_merely_run_is_not_blamed(work):
 def test_prints_show_after_a_pass_and_stay_text(work):
     page = Page(work, "ex01")
     page.run(
-        f"{right('ex01')}old = WaitingRoom.best\nWaitingRoom.best = lambda *args: print('<blink>') or old(*args)"
+        f"{right('ex01')}old = WaitingRoom.best\nWaitingRoom.best = lambda *a: print('<blink>') or old(*a)"
     )
     assert "&lt;blink&gt;" in page.html.partition("Your prints")[2]
 

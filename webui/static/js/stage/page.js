@@ -110,12 +110,22 @@ function show(answer) {
   update();
 }
 
+/** A caption is lower than the question. The stage takes the difference, or Next would move away from the pointer. */
+function keepNextInPlace(room) {
+  const { offsetHeight, dataset } = find("#frame");
+  if (find("[data-card=question]:not([hidden])")) dataset.heightWithQuestion = offsetHeight;
+  const height = Math.min(room, stages.offsetHeight + Number(dataset.heightWithQuestion ?? 0) - offsetHeight);
+  if (height > stages.offsetHeight) stages.style.minHeight = `${Math.floor(height)}px`;
+}
+
 function fit() {
   // The bar sticks to the window, so only its height counts. On a phone, Tinker is below the first screen.
   const [last, more] = isTinkering() && innerWidth > 760 ? [page, 0] : [find("#frame"), find(".bar").offsetHeight];
   caption.fit();
   frame();
-  stage.fit(roomFor(stages, last, more), modes.contains("presenting") ? 32 : undefined);
+  const room = roomFor(stages, last, more);
+  stage.fit(room, modes.contains("presenting") ? 32 : undefined);
+  keepNextInPlace(room);
   knob.fit(last, more);
   update();
 }
