@@ -123,7 +123,6 @@ def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, a
     expect(tab.locator("#failing-step")).to_contain_text("next_run_at 65.0 s")
     listed = tab.locator(".changed li", has_text="at + max(")
     expect(tab.locator(".hint")).to_be_in_viewport(ratio=1)
-    tab.get_by_text("Changed lines that ran").click()
     expect(listed).to_be_in_viewport(ratio=1)
     expect(tab.locator(".cm-line.run", has_text="ready = ")).to_be_in_viewport()
     expect(tab.locator(".cm-line.dead")).to_have_count(0)

@@ -124,7 +124,7 @@ def test_an_error_or_an_endless_loop_is_shown_with_its_line(line, said):
 @pytest.mark.parametrize(
     ("source", "said", "leases", "waits"),
     [
-        (after_task(7), "dead: This run fails a check", 2, 0),
+        (after_task(7), "dead: Two workers get the same job", 2, 0),
         (FINISHED, "ok: Only one thread got the job", 1, 1),
     ],
     ids=["no lock", "lock"],
