@@ -25,6 +25,7 @@ def handed_out_again(case: Case) -> None:
     new = queue.claim("B", gives="J1", attempt=2, worker_id="B")
     queue.view("J1", status="RUNNING", attempts=2, worker_id="B")
     if new.token == old.token:
+        queue.draw_as_wrong("B")
         case.broken("a generation that J1 never had", f"generation {new.token} again", TOKEN_AGAIN)
 
 
@@ -171,9 +172,14 @@ def whole_lease(case: Case) -> None:
         )
         if reached and queue.writes_after():
             until = _time_in_row(queue, "lease_until")
-            if until is None or until < others[0] + 10_999:
-                short = "no end" if until is None else "less: it is rounded, or counts from before"
-                case.broken("10.999 s from the moment that has passed", short, SHORT)
+            expected = "a lease that lasts 10.999 s from when it's written"
+            if until is None:
+                queue.draw_finding("J1's row has no lease_until")
+                case.broken(expected, "no lease_until", SHORT)
+            if until < others[0] + 10_999:
+                length = until - others[0]
+                queue.draw_finding(f"J1's lease ends {length / 1_000} s after that moment, not 10.999 s")
+                case.broken(expected, "a shorter lease: it's rounded, or counts from an earlier time", SHORT)
         return reached
 
     each_place(case, story)
@@ -204,9 +210,14 @@ def _require_time(queue: ServerDriver, column: str, before: int, millis: int) ->
     """Require a time in J1's row to be `millis` after some instant from `before` to now."""
     found = _time_in_row(queue, column) or 0
     expected = f"{column} {seconds(millis)} s after the call began"
+    finding = f"J1's row has no {column}"
+    if found:
+        finding = f"J1's {column} is {(found - before) / 1_000} s after the call began, not {seconds(millis)} s"
     if found < before + millis - 1:  # both times are rounded
+        queue.draw_finding(finding)
         queue.case.broken(expected, "an earlier time", f"early {column}")
     if found > queue.server_time() + millis + SLACK_MILLIS:
+        queue.draw_finding(finding)
         queue.case.broken(expected, "a later time", f"late {column}")
 
 
@@ -397,6 +408,9 @@ def _cancel_in_both_orders(case: Case, first: str, second: str, how: str) -> Non
             found = f"B holds {', '.join(held)} and waits for a row of A's, and A needs {', '.join(held)}"
             queue.mark(theirs)
             case.broken("B waits without holding a row, or doesn't wait", found, how)
+        if reached and others[0] == WAITS and case.watch and case.watch.has_passed:
+            # B's call was aborted, and the picture has to show what B gets once A is done.
+            others[0] = queue.cancelled("B", [second, first])
         if reached:
             both = [*(got[0] or []), *(others[0] if others[0] != WAITS else [])]
             if sorted(both) != sorted([first, second]):

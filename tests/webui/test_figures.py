@@ -29,6 +29,13 @@ COUNTS_THE_ROWS = """def import_sales(context, source, db):
         db.commit()
         start += len(page)
 """
+LOOKS_FIRST = """def charge_order(order, bank, db, mail):
+    charge = bank.charge(order.customer, order.cents, key=str(order.id))
+    if not db.execute("SELECT 1 FROM payments WHERE order_id=?", (order.id,)).fetchone():
+        db.execute("INSERT OR IGNORE INTO payments VALUES (?,?)", (order.id, charge))
+        db.execute("UPDATE customers SET spent=spent+? WHERE name=?", (order.cents, order.customer))
+        db.commit()
+"""
 
 
 def drawn(exercise, source, *names, task=None):
@@ -116,7 +123,18 @@ MISTAKES = {
         "is accepted",
         "! : Z locks | UPDATE | ! A: that statement has waited 60 | x A",
     ),
-    "ex11 dated_from_the_beginning": ("", "! : a moment passes | now()"),
+    "ex11 dated_from_the_beginning": ("doesn't last", "! : a moment passes | now() | x : J1's lease ends"),
+    "ex11 locks_the_whole_line": ("gets nothing", "> 1, 2 | x B:  > nothing | \nA:  > J1"),
+    "ex11 generation_stays": ("same generation", "x B:  > J1, generation 1"),
+    "ex11 lock_without_a_transaction": ("the same job", "A: SELECT | A: no transaction | B: SELECT | x A"),
+    "ex11 locks_in_the_callers_order": ("each need", "x B: waits | aborts B's | frees its locks | A: UPDATE"),
+    "ex11 locks_in_no_fixed_order": (
+        "different orders",
+        "two other workers | A: UPDATE | J1, J2, and waits for B | J3, J4, and waits for A | x : deadlock",
+    ),
+    "ex10 clock_before_the_lock": ("", "x A:  > J1, generation 1, lease_until 10.0 s"),
+    "ex10 complete_looks_first": ("contradict", "B:  > J1 | x A:  > accepted"),
+    "ex10 still_pending_is_not_ready": ("impossible", "B:  > J1 | x A:  > J1"),
     "ex14 no_key": ("After a crash, the bank has 2 charges for 1 order", "A: bank | ! A: crashes | x B: bank"),
     "ex14 no_commit": ("No payment is committed", "INSERT | rolled back | x A: completes"),
     "ex14 swallows_the_database_error": ("no payment", "! A: INSERT | raises; no effect"),
@@ -147,7 +165,7 @@ DANGERS = {
     "ex10 1": "> J1 | claims again | > nothing",
     "ex10 2": "A:  > J1 | ! : the power fails | B: claims",
     "ex10 3": "B: claims | A: completes | WHERE | A:  > refused",
-    "ex10 4": "A: BEGIN | B: claims | ! B: waits for A's lock | A:  > J1 | > nothing",
+    "ex10 4": "A: BEGIN | B: claims | ! B: waits for A's lock | aborts B's | A:  > J1 | > nothing",
     "ex11 1": "A: claims | it is 11.0 s | B:  > J1",
     "ex11 2": "SKIP LOCKED | > J2",
     "ex11 3": "B: claims | A: completes | WHERE | A:  > refused",
@@ -188,6 +206,48 @@ def test_a_passing_import_crashes_after_a_commit():
     assert_in_order(of_pass("ex15", 3), "A: context.checkpoint | ! A: crashes | B: source.read(3)")
 
 
+def test_a_cancel_that_has_waited_gets_its_result():
+    assert_in_order(of_pass("ex11", 4), "! B: waits | aborts B's | A:  > ['J1', 'J2'] | B: cancels J2, J1 > []")
+
+
+@pytest.mark.parametrize("name", ["waits_for_others", "locks_in_the_callers_order", "cancelled_one_by_one"])
+def test_an_interrupted_call_is_not_blamed_for_its_return(name):
+    exercise = find("ex11")
+    need_server_for(exercise)
+    one_check = runner.with_only(patient(exercise), exercise.mistake(name).killed_by)
+    with runner.host() as host:
+        (check,) = runner.up_to_a_failure(one_check, built(exercise, name), PATH, host)
+    assert check.line_label == "returned at"
+
+
+@pytest.mark.parametrize(
+    ("short", "old", "new", "title"),
+    [
+        ("ex09", "< self._max_running", "<= self._max_running", "more jobs than its limit"),
+        ("ex11", "ORDER BY run_at, number", "ORDER BY number", "ready first doesn't go first"),
+    ],
+)
+def test_a_common_cause_is_true_of_a_near_miss(short, old, new, title, tmp_path):
+    exercise = find(short)
+    need_server_for(exercise)
+    file = AnswerFile.of(exercise, tmp_path)
+    file.start(exercise)
+    source = exercise.text("solution.py").replace(old, new)
+    assert title in check_answer(exercise, file, source.encode()).result.diagnosis.title
+
+
+def test_a_step_is_shown_with_the_job_that_it_belongs_to(tmp_path):
+    figure = of_file("ex14", LOOKS_FIRST, 2, tmp_path)
+    assert_in_order(figure, "A: takes J1 | ! A: freezes | B: takes J1 | spent+1200 | x A: UPDATE")
+
+
+def test_lanes_say_when_a_job_came_and_keep_its_whole_id():
+    html = html_of(of_mistake("ex09", "idle_keeps_credit"))
+    assert "Submitted at the start: J1 for A" in html
+    assert "Submitted after poll 4: J11 to J16 for A" in html
+    assert ">J14<small>" in html
+
+
 def test_the_books_mark_only_what_is_wrong():
     holdings = of_mistake("ex14", "counts_again").holdings
     assert [held.text for held in holdings if held.flaw] == ["ada has spent 2400, not 1200"]
@@ -201,6 +261,7 @@ def test_the_books_mark_only_what_is_wrong():
         ("ex08 all_alike_within", "Poll 1 hands out J1 before J2", [1]),
         ("ex08 slot_is_lost", "Poll 1 gets nothing, although J1 is waiting", [1]),
         ("ex09 limit_once_per_batch", "Poll 3 serves A, which is at its limit of 1 running job", [3]),
+        ("ex09 counted_not_weighed", "Poll 2 serves B, whose credit of 10 can't pay for a cost of 30", [2]),
         ("ex09 dear_jobs_starve forty_turns", "Poll 41 serves A, but it's B's turn", [41]),
     ],
 )

@@ -24,6 +24,7 @@ class Job(NamedTuple):
     band: str  # that a poll has to ask for; empty in ex08
     cost: int
     priority: int
+    after_poll: int  # 0 if it's there from the start
 
 
 @dataclass
@@ -40,6 +41,7 @@ class Column:
     waiting: set[str] = field(default_factory=set)  # the owners with a job in the polled band
     at_limit: set[str] = field(default_factory=set)
     credit: dict[str, int] = field(default_factory=dict)
+    passed_over: dict[str, int] = field(default_factory=dict)  # the credit of those whose turn bought no job
     is_wrong: bool = False  # only the first wrong poll is, since the later ones follow from it
 
 
@@ -98,10 +100,10 @@ class Lanes:
         return len({job.band for job in self.jobs.values()} | {poll.band for poll in self.polls}) > 1
 
     @property
-    def submitted(self) -> list[str]:
-        """The jobs in words, such as "J1 to J6 for A, cost 10"."""
+    def submitted(self) -> dict[int, list[str]]:
+        """The jobs in words, such as "J1 to J6 for A, cost 10", by the number of polls before them."""
         has_priorities = any(abs(job.priority) > 1 for job in self.jobs.values())
-        groups = []
+        groups: dict[int, list[str]] = {}
         for job, ids in groupby(self.jobs, key=self.jobs.__getitem__):
             first, *others = ids
             words = f"{first} to {others[-1]} for {job.owner}" if others else f"{first} for {job.owner}"
@@ -111,7 +113,7 @@ class Lanes:
                 words += f", cost {job.cost:,}"
             if has_priorities:
                 words += f", priority {job.priority}"
-            groups.append(words)
+            groups.setdefault(job.after_poll, []).append(words)
         return groups
 
     @property
@@ -134,10 +136,13 @@ class Lanes:
         return self.mistake
 
     def _submit(self, arguments: dict[str, Any]) -> None:
+        polls = len(self.polls)
         if self.has_tenants:
-            job = Job(arguments["tenant"], arguments["band"], arguments["cost"], priority=0)
+            job = Job(arguments["tenant"], arguments["band"], arguments["cost"], priority=0, after_poll=polls)
         else:
-            job = Job(arguments.get("band", "N"), band="", cost=1, priority=arguments["priority"])
+            job = Job(
+                arguments.get("band", "N"), band="", cost=1, priority=arguments["priority"], after_poll=polls
+            )
         job_id = f"J{len(self.jobs) + 1}"
         self.jobs[job_id] = self._waiting[job_id] = job
 
@@ -153,10 +158,10 @@ class Lanes:
         if due and not self.mistake:
             ready = [name for name, other in self._waiting.items() if (other.owner, other.band) == (due, band)]
             poll.next_job = max(ready, key=lambda name: self.jobs[name].priority, default="")
-            self.mistake = self._mistake_in(poll)
-            poll.is_wrong = bool(self.mistake)
             if self.quantum and poll.next_job:
                 self._pay(poll, self.jobs[poll.next_job].cost, is_last_job=len(ready) == 1)
+            self.mistake = self._mistake_in(poll)
+            poll.is_wrong = bool(self.mistake)
         if self._waiting.pop(poll.job, None):
             self._running[poll.owner] += 1
         self.columns.append(poll)
@@ -178,10 +183,19 @@ class Lanes:
         elif poll.owner == poll.due:
             what = f"hands out {poll.job} before {next_job}"
         elif next_job:
-            what = f"serves {poll.owner}, but it's {poll.due}'s turn"
+            what = f"serves {poll.owner}, {self._why_not(poll)}"
         else:
             what = "is one more than the batch asks for"
         return f"Poll {poll.number} {what}"
+
+    def _why_not(self, poll: Column) -> str:
+        """Return why a poll shouldn't have served this owner."""
+        if not self.has_tenants:  # the turn can be an empty band's
+            return f"but should serve {poll.due}"
+        credit = poll.passed_over.get(poll.owner)
+        if credit and credit < poll.cost:
+            return f"whose credit of {credit:,} can't pay for a cost of {poll.cost:,}"
+        return f"but it's {poll.due}'s turn"
 
     def _pay(self, poll: Column, cost: int, *, is_last_job: bool) -> None:
         """Note the credits that the task's rules give at a poll. The answer's own can't be seen."""
@@ -193,6 +207,8 @@ class Lanes:
                 credit[tenant] += rounds * self.quantum
                 if tenant == poll.due:
                     rounds -= 1  # the last round ends here
+                elif rounds:
+                    poll.passed_over[tenant] = credit[tenant]
         if max(job.cost for job in self.jobs.values()) <= LONGEST_CREDIT:
             poll.credit = {tenant: credit[tenant] for tenant in poll.waiting}
         credit[poll.due] = 0 if is_last_job else credit[poll.due] - cost

@@ -52,6 +52,7 @@ class Turn:
     is_after_gap: bool = False
     details: tuple[str, ...] = ()
     weight: Weight = Weight.ROUTINE
+    takes: int | None = None  # see `Act`
 
 
 class Stretch(NamedTuple):
@@ -126,7 +127,7 @@ def _turn(act: Act, *, is_race: bool) -> Turn:
         details = [act.in_full]
 
     weight = Weight.FINDS_ROWS if act.rows else Weight.USEFUL
-    if act.kind in {ActKind.BEGIN, ActKind.END, ActKind.TIME, ActKind.ROLLBACK}:
+    if act.kind in {ActKind.BEGIN, ActKind.END, ActKind.TIME, ActKind.ROLLBACK, ActKind.NOTE}:
         weight = Weight.DECIDING
     return Turn(
         "" if act.kind == ActKind.END else text,
@@ -136,6 +137,7 @@ def _turn(act: Act, *, is_race: bool) -> Turn:
         is_code=is_sql or act.kind == ActKind.CODE,
         details=tuple(details),
         weight=weight,
+        takes=act.takes,
     )
 
 
@@ -164,29 +166,48 @@ def step_table(turns: list[Turn], most_lines: int = MOST_LINES) -> StepTable:
     workers = Stretch(turns).workers
     marked = [index for index, turn in enumerate(turns) if turn.mark]
     heights = [_height(turn, workers) for turn in turns]
+    takes = _takes(turns)
+    marked_jobs = {turns[takes[index]].takes for index in marked}
     if workers:
         most_lines -= 1  # for their names
 
-    def importance(index: int) -> tuple[int, int]:
-        return turns[index].weight, -min(abs(index - other) for other in marked or [0, len(turns)])
+    def importance(index: int) -> tuple[int, bool, int]:
+        job = turns[takes[index]].takes
+        distance = min(abs(index - other) for other in marked or [0, len(turns)])
+        return turns[index].weight, job is None or job in marked_jobs, -distance
 
     def runs(shown: set[int]) -> list[tuple[list[int], bool]]:
         found = []
         for is_shown, group in groupby(range(len(turns)), key=lambda index: index in shown):
             run = list(group)
             saves_room = sum(heights[index] for index in run) > 1
-            found.append((run, not is_shown and saves_room))
+            lacks_its_job = takes[run[0]] not in {*shown, run[0]}
+            found.append((run, not is_shown and (saves_room or lacks_its_job)))
         return found
 
     def height(shown: set[int]) -> int:
         return sum(1 if is_folded else sum(heights[index] for index in run) for run, is_folded in runs(shown))
 
-    shown = set(marked)
+    shown = {*marked, *(takes[index] for index in marked)}
     for index in sorted(range(len(turns)), key=importance, reverse=True)[: 3 * most_lines]:
-        if height(shown | {index}) <= most_lines:
-            shown.add(index)
+        if height(shown | {index, takes[index]}) <= most_lines:
+            shown |= {index, takes[index]}
     stretches = [Stretch([turns[index] for index in run], is_folded) for run, is_folded in runs(shown)]
     return StepTable(workers, stretches)
+
+
+def _takes(turns: list[Turn]) -> list[int]:
+    """Return for each row the index of the row in which its worker took the job, or else its own.
+
+    A step that is shown without that row would seem to belong to the worker's previous job.
+    """
+    latest: dict[str, int] = {}
+    takes = []
+    for index, turn in enumerate(turns):
+        if turn.takes is not None:
+            latest[turn.who] = index
+        takes.append(latest.get(turn.who, index))
+    return takes
 
 
 def _height(turn: Turn, workers: list[str]) -> int:

@@ -21,6 +21,7 @@ class ActKind(StrEnum):
     TIME = "time"  # time passes
     ROLLBACK = "rollback"
     WAIT = "wait"  # for a lock
+    NOTE = "note"  # what no statement shows, such as the end of a lock
     FAULT = "fault"  # the check causes trouble, such as a crash
 
 
@@ -32,6 +33,7 @@ class Act(NamedTuple):
         rows: How many rows a statement has read or written.
         in_full: The call with all its arguments, if `what` leaves some out.
         inside: In a watched run, the statements of this call.
+        takes: The number of the job that the worker takes in this step. Its next steps belong to that job.
     """
 
     what: str
@@ -41,6 +43,7 @@ class Act(NamedTuple):
     rows: int = 0
     in_full: str = ""
     inside: tuple["Act", ...] = ()
+    takes: int | None = None
 
     def opened(self) -> list["Act"]:
         """Return a call as its beginning, its statements and its end."""

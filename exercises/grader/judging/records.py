@@ -5,7 +5,7 @@ from dataclasses import asdict, dataclass, field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from exercises.grader.judging.acts import Act, act_of
+from exercises.grader.judging.acts import Act, ActKind, act_of
 
 JOB_ID = re.compile(r"\bJ\d+\b")
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
@@ -186,7 +186,9 @@ class CheckResult:
     @property
     def has_returned(self) -> bool:
         """Whether `line` is only where the last call returned, so that the mistake can be anywhere."""
-        is_plain_script = bool(self.trace) and self.here is None and not self.schedule
+        # A step between a call's statements can be marked, but the line is still where that call ended.
+        is_of_last_call = self.here is None or any(act.kind == ActKind.SQL for act in self.acts)
+        is_plain_script = bool(self.trace) and is_of_last_call and not self.schedule
         if self.verdict is not Verdict.FAIL or not is_plain_script:
             return False
         _, arrow, outcome = self.trace[-1].rpartition(" -> ")

@@ -129,6 +129,10 @@ def with_actions(
             yield from statements
             if outcome == WAITS:
                 yield Act(f"waits for {by}'s lock", act.who, kind=ActKind.WAIT)
+                ending = f"the check aborts {act.who}'s waiting call"
+                if any(statement.rows for statement in statements):
+                    ending += f", which frees its locks for {by}"
+                yield Act(ending, kind=ActKind.NOTE)
             else:
                 yield act._replace(kind=ActKind.END, result=act.result or "accepted")
         elif outcome == WAITS:

@@ -19,7 +19,7 @@ from psycopg import sql
 from psycopg.errors import DeadlockDetected, LockNotAvailable
 from psycopg.pq import TransactionStatus
 
-from exercises.grader.judging.acts import ActKind
+from exercises.grader.judging.acts import Act, ActKind
 from exercises.harness.databases.failing_statement import FailingStatement
 from exercises.harness.databases.watched_connection import Watched, WatchedCursor
 from exercises.harness.statement_log import Logged
@@ -111,6 +111,11 @@ UPDATE jobs SET attempts = attempts + 1, generation = generation + 1,
 WHERE number = %s
 """
 IN_A_CIRCLE = "SELECT %(a)s = ANY(pg_blocking_pids(%(b)s)) AND %(b)s = ANY(pg_blocking_pids(%(a)s))"
+# A session's statement, the sessions that it waits for, and the rows that it has locked outside savepoints.
+STANDING = """
+SELECT query, pg_blocking_pids(pid), ARRAY(SELECT number FROM jobs WHERE xmax = backend_xid ORDER BY number)
+FROM pg_stat_activity WHERE pid = %s
+"""
 
 # Connections outlive a `Database`: a check makes a new one for each script, and reuses them.
 _admins: dict[str, psycopg.Connection[Any]] = {}  # by schema
@@ -137,6 +142,7 @@ class Database(FailingStatement):
         self._has_waited = False  # whether a lock has timed out; `_locked_by_others` then stays as it is
         self._has_updated_since = False  # whether the watched client has sent an UPDATE after the actions
         self._coming_wait: Logged | None = None  # see `begin_wait`
+        self._overlap: list[Act] = []
         self._run(EMPTY)
 
     def connection(self, name: str) -> Watched:
@@ -230,25 +236,55 @@ class Database(FailingStatement):
             with second_holder.transaction():
                 for job_id in retried:
                     second_holder.execute(RETRY, (_number_of(job_id),))
+                changed = ", ".join(retried)
+                busy = f"two other workers hold locks: Z on {only_a}, and Y on {changed}"
+                self._overlap = [Act(busy, kind=ActKind.FAULT), Act(f"cancels {', '.join(ids_a)}", "A")]
                 call_a = threads.submit(_cancel_without_indexes, "A", queue_a, ids_a)
                 self._wait_until_blocked("A", call_a, deadline)
+            self._overlap.append(Act(f"Y commits an update, which moves {changed} to the table's end"))
             self._wait_until_blocked("A", call_a, deadline)
 
             second_holder.execute("BEGIN")
-            second_holder.execute(LOCK_IF_FREE, (_number_of(only_b),))
+            has_locked = second_holder.execute(LOCK_IF_FREE, (_number_of(only_b),)).rowcount
+            if has_locked:
+                self._overlap.append(Act(f"Y locks {only_b}", kind=ActKind.FAULT))
+            self._overlap.append(Act(f"cancels {', '.join(ids_b)}", "B"))
             call_b = threads.submit(_cancel_without_indexes, "B", queue_b, ids_b)
             self._wait_until_blocked("B", call_b, deadline)
 
             self.let_go()
+            self._overlap.append(Act(f"Z unlocks {only_a}"))
             self._wait_until_blocked("A", call_a, deadline)
             second_holder.rollback()
+            if has_locked:
+                self._overlap.append(Act(f"Y unlocks {only_b}"))
             return self._end_in_a_deadlock([call_a, call_b])
+
+    def overlap(self) -> list[Act]:
+        """Return the steps of `cancels_deadlock`, for a picture."""
+        return self._overlap
+
+    def _note_wait(self, name: str) -> None:
+        """Record where the server says that a client is stuck, unless that is known already."""
+        ((query, blockers, numbers),) = self._run(STANDING, (_opened[name].info.backend_pid,))
+        workers = {"A": "A", "B": "B", "Y": "Y", "Z": HOLDER}
+        awaited = [worker for worker, client in workers.items() if _opened[client].info.backend_pid in blockers]
+        if not awaited:
+            return
+        words = f"waits for {' and '.join(awaited)}"
+        if numbers:
+            held = ", ".join(f"J{number}" for number in numbers)
+            words = f"has locked {held}, and {words}"
+        for act in (Logged(query, name).act(), Act(words, name, kind=ActKind.NOTE)):
+            if act not in self._overlap:
+                self._overlap.append(act)
 
     def _wait_until_blocked(self, name: str, call: Future[None], deadline: float) -> None:
         """Wait until a client's call waits for a lock, or has ended."""
         pid = _opened[name].info.backend_pid
         while wait([call], timeout=0.001).not_done and time.monotonic() < deadline:
             if self._run("SELECT unnest(pg_blocking_pids(%s))", (pid,)):
+                self._note_wait(name)
                 return
 
     def _end_in_a_deadlock(self, calls: list[Future[None]]) -> bool:
@@ -256,6 +292,8 @@ class Database(FailingStatement):
         pids = {"a": _opened["A"].info.backend_pid, "b": _opened["B"].info.backend_pid}
         while wait(calls, timeout=0.001).not_done:
             if self._run(IN_A_CIRCLE, pids) == [(True,)]:
+                self._note_wait("A")
+                self._note_wait("B")
                 self._run("SELECT pg_cancel_backend(%(b)s)", pids)  # the server would take a second
                 return True
         return any(isinstance(call.exception(), DeadlockDetected) for call in calls)

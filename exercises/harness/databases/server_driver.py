@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from exercises import postgres_server
+from exercises.grader.judging.acts import Act, with_act
 from exercises.grader.judging.case import Broken, Case, Hole
 from exercises.grader.judging.records import SourceLine
 from exercises.harness.databases import database_driver
@@ -177,18 +178,23 @@ class ServerDriver(DatabaseDriver):
         (only_b,) = set(ids_b) - set(ids_a)
         args = (self.queue("A"), ids_a, retried, self.queue("B"), ids_b)
         steps = (
-            as_fault(f"Z locks {only_a}, and Y locks {', '.join(retried)}"),
+            as_fault(f"two other workers hold locks: Z on {only_a}, and Y on {', '.join(retried)}"),
             f"A begins to cancel {', '.join(ids_a)}",
             f"Y reschedules {', '.join(retried)} and commits: an updated row moves to the table's end",
             f"Y locks {only_b} if it's free, and B begins to cancel {', '.join(ids_b)}",
         )
-        self.case.retell((*self.case.trace, *map(self.words, steps)))
+        earlier = self.case.trace
+        self.case.retell((*earlier, *map(self.words, steps)))
         found = self._call_database(
-            "Z gives up, and then Y",
+            "Z and then Y release their locks",
             "cancels_deadlock",
             *args,
             tell=lambda got: "deadlock" if got else "both calls end",
         )
+        if found and self.case.watch:
+            acts = [Act(**entry.fields) for entry in self.case.glance(self.object, "overlap")]
+            self.case.retell((*earlier, *(with_act(act.what, act) for act in acts)))
+            self.draw_finding("deadlock: A and B wait for each other")
         # The calls ran in other threads, so the latest line is the constructor's.
         self.case.line = None
         for number, text in enumerate(self.case.source, start=1):

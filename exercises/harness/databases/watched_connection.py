@@ -3,14 +3,19 @@
 `postgres_database.py` gives these to the answer, so that other clients can act between two of its statements.
 """
 
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any, Protocol
 
 import psycopg
 from psycopg.errors import LockNotAvailable
+from psycopg.pq import TransactionStatus
 
+from exercises.grader.judging.acts import ActKind
 from exercises.harness.statement_log import Logged
+
+_LOCKING_SELECT = re.compile(r"\s*SELECT\b.*\bFOR\s+(NO\s+KEY\s+)?UPDATE\b", re.IGNORECASE | re.DOTALL)
 
 
 class Watcher(Protocol):
@@ -66,6 +71,11 @@ class WatchedCursor(psycopg.Cursor[Any]):
             raise
         finally:
             connection.watcher.note(statement)
+
+        has_locked = statement.rows and _LOCKING_SELECT.match(statement.what)
+        if has_locked and connection.info.transaction_status is TransactionStatus.IDLE:
+            words = "no transaction is open, so the lock ends here"
+            connection.watcher.note(Logged(words, connection.name, kind=ActKind.NOTE))
 
     def _add_result(self, statement: Logged) -> None:
         """Copy the rows without fetching them, which is left to the answer."""

@@ -46,6 +46,8 @@ class RunLog:
             act = self._act(line)
             takes_the_job = act.kind == ActKind.PLAIN and (line.job, line.attempt) not in begun
             begun.add((line.job, line.attempt))
+            if takes_the_job:
+                act = act._replace(takes=line.job)
             if takes_the_job and line.job in labels:
                 act = act._replace(what=f"{act.what} ({labels[line.job]})")
             acts.append((act, line))
