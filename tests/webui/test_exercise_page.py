@@ -210,7 +210,9 @@ def test_the_verdict_is_there_before_the_picture(work, monkeypatch):
     may_draw.set()
     assert "Expected: a job of band N" in words(meanwhile)
     assert 'id="ticker"' in meanwhile
+    assert "Looking at this run…" in meanwhile
     assert "L waits" in page.result()
+    assert "Looking at" not in page.html
 
 
 def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
@@ -297,3 +299,11 @@ def test_a_wrong_address_says_what_there_is(work, query, said):
 def test_the_workbench_needs_no_flask():
     code = "import sys, webui.workbench.tab, webui.workbench.editor_requests; sys.exit('flask' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
+
+
+def test_a_wrong_idea_after_a_pass_still_has_a_hint(work):
+    page = Page(work, "ex08", task=2)
+    page.run(right("ex08"))
+    result = page.run(page.exercise.mistake("strict_priority").applied_to(right("ex08")))
+    assert "Task 2 has passed before" in result
+    assert page.exercise.tasks[1].first_step in result
