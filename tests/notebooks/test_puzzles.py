@@ -123,7 +123,10 @@ RIGHT = [
     ("lock", "", f"self.lock.acquire()\n{TAKE}; self.lock.release(); return job\nself.lock.release()"),
 ]
 
+IF_RUNNING = 'if queue.view(lease.job_id).status == "RUNNING":'
 WRONG = [
+    ("reports", "", SUBMIT, "Your page returns nothing"),
+    ("reports", SUBMIT, 'queue.submit("report")', "Your job has no payload"),
     ("reports", SUBMIT, 'queue.submit("report", "Ada")', "made for 'Ada', but the variable name holds 'Bo'"),
     ("reports", SUBMIT, 'queue.submit("email", name)', "yours has the type 'email'"),
     ("reports", SUBMIT, 'queue.submit("report", make_report(name))', "Ada waited 30 s"),
@@ -146,6 +149,8 @@ WRONG = [
     ("leases", "", "return max(past) + 10_000", "A slow report ran 3 times"),
     ("leases", "", "return 3 * sum(past) / len(past)", "A slow invoice ran 3 times"),
     ("leases", "", "return 10_000 if past[0] == 1000 else 200_000", "invoice was stuck for 200 s"),
+    ("leases", "", "return sum(past)", "invoice was stuck for 83 s"),
+    ("leases", "", "return 30_000", "✗ stuck for 30 s (then each retry ran out of time)"),
     ("leases", "", "return 10**400", "Its user waits only 15 s"),
     ("leases", "", "return 0", "returned 0. Return a number of milliseconds, 1 or more"),
     ("leases", "", "2 * max(past)", "returned None"),
@@ -164,17 +169,21 @@ WRONG = [
         'if lease.token == "J1:1" and lease.worker_id == "B": queue.release("J1", "J1:1")\n    save(render())',
         "inside save, and saved the old price over the new one. Both",
     ),
+    ("prices", "", f"save(render(), lease.generation)\n{IF_RUNNING} {REPORT}", "A crashed: nothing caught"),
     ("prices", REPORT, "pass", "The job isn't done"),
     pytest.param("rush", "", "return 60", "longest wait was 60 ms", marks=pytest.mark.slow),
     ("rush", "", "return 600_000", "very first wait is too long"),
     ("outages", "", "return 1000 * (2**attempt + random.uniform(0, 10))", "A wait got too long"),
     ("outages", "", "return 1300 * 2 ** (attempt - 1) + random.randint(0, 3000)", "A wait got too long"),
+    ("outages", "", "return random.randint(2000, 5000)", "The waits have to grow"),
+    ("outages", "", "return random.randint(1000, 6000)", "The waits have to grow"),
     ("outages", "30_000", "600_000", "A wait got too long"),
     ("outages", JITTER, "backoff + random.randint(0, 100)", "not by enough"),
     ("outages", "", "return random.randint(0, 20_000 if attempt < 4 else 1000)", "used up all 150 attempts"),
     ("photos", FAIL, f"if hopeless: {FAIL}", "fox.jpg (500): a lease expired without a report"),
-    ("photos", HOPELESS, 'lease.payload in ("dog.jpg", "bee.jpg")', "yak.jpg (410), cod.jpg (404): retried"),
-    ("photos", HOPELESS, "error.status in (400, 404)", "✗ yak.jpg (410): retried"),
+    ("photos", HOPELESS, 'lease.payload in ("dog.jpg", "bee.jpg")', "cod.jpg (404), gnu.jpg (451): retried"),
+    ("photos", HOPELESS, "error.status in (400, 404)", "✗ yak.jpg (410), gnu.jpg (451): retried"),
+    ("photos", HOPELESS, "error.status < 429", "✗ gnu.jpg (451): retried"),
     ("photos", HOPELESS, "lease.attempt > 1", "cat.jpg (503): given up"),
     ("photos", "permanent=hopeless", "retry_after_millis=600_000", "bee.jpg (400): retried"),
     ("photos", FAIL, REPORT, "reported as done, but never resized"),
@@ -215,6 +224,11 @@ def test_the_banks_chart_ends_at_the_number_that_the_verdict_names():
         "0",
         re.search(r"(\d+) of 50", shown.text)[1],
     ]
+
+
+def test_the_winning_picture_shows_the_save_that_the_site_ignores():
+    *_, solution = PLACES["prices"]
+    assert "B: version 2; A: version 1, ignored; C: version 3" in verdict("prices", solution)
 
 
 def test_a_race_shows_the_learners_own_lines():

@@ -28,13 +28,16 @@ def _visit(page: Callable[..., object], visitor: str) -> Round:
             clock.advance(_REPORT_MILLIS)
             reports.append(name)
 
-    call(page, visitor, queue, make_report)
+    answer = call(page, visitor, queue, make_report)
     waited = clock.now()
     faults = []
     if waited:
         faults.append(f"{visitor} waited {duration(waited)}, because your page called make_report itself.")
     elif not queue.list_jobs():
         faults.append("The page is fast, but the queue got no job. So the worker has nothing to do.")
+
+    if answer is None and not faults:
+        faults.append(f'Your page returns nothing, so {visitor} sees no answer. Keep return "Thank you!".')
 
     work = []
     while lease := queue.poll("A", 2 * _REPORT_MILLIS, types=["report"]):
@@ -66,7 +69,8 @@ def _wrong_deliveries(queue: JobQueue, reports: list[str], visitor: str) -> list
     elif queue.list_jobs() and not reports:
         faults.append("Your job wasn't ready when the worker looked for it. The page only has to submit it.")
     if others := [name for name in reports if name != visitor]:
-        faults.append(f"A report was made for {others[0]!r}, but the variable name holds {visitor!r}.")
+        made = f"A report was made for {others[0]!r}" if others[0] else "Your job has no payload"
+        faults.append(f"{made}, but the variable name holds {visitor!r}.")
     if reports.count(visitor) > 1:
         faults.append(f"{visitor} got {reports.count(visitor)} reports.")
     return faults

@@ -25,7 +25,7 @@ _ROUNDS = {
         JobType("video", [40_000, 50_000, 90_000, 40_000], slow=90_000, patience=300_000),
     ],
     "Round 2 of 2: other jobs, on a bad day": [
-        JobType("invoice", [3000, 20_000, 2000, 2000, 3000, 2000, 3000], slow=23_000, patience=75_000),
+        JobType("invoice", [3000, 20_000, *[2000, 3000] * 12], slow=23_000, patience=75_000),
         JobType("report", [500_000, 400_000, 600_000], slow=690_000, patience=2_000_000),
     ],
 }
@@ -62,11 +62,13 @@ def _try_lease(job_type: JobType, lease_millis: int) -> tuple[list[str], Shown]:
         )
 
     stuck = f"stuck for {duration(stuck_millis)}"
+    is_done = crashed.view("J1").status == "SUCCEEDED"
+    note = f"limit: {duration(job_type.patience)}" if is_done else "then each retry ran out of time"
     lanes = [
         with_outcome(
             lanes_of(slow)[0], counted(runs, "run"), f"needs {duration(job_type.slow)}", is_right=runs == 1
         ),
-        with_outcome(lanes_of(crashed)[0], stuck, f"limit: {duration(job_type.patience)}", is_right=is_in_time),
+        with_outcome(lanes_of(crashed)[0], stuck, note, is_right=is_in_time and is_done),
     ]
     return faults, draw(lanes, f"{job_type.name}s: your lease is {duration(lease_millis)}")
 

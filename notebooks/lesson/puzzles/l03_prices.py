@@ -23,18 +23,27 @@ class Saved(NamedTuple):
 
 
 def play(work: Callable[..., object]) -> Iterator[Round]:
-    """Freeze a worker before it can ask the queue about its lease, and then after."""
+    """Freeze a worker before it can ask the queue about its lease, and then after. At last, wake one too early."""
     yield _Site(work, ("A", "B"), "render", ("tea: €4", "tea: €5")).play(
-        "Round 1 of 2: A freezes inside render"
+        "Round 1 of 3: A freezes inside render"
     )
-    yield _Site(work, ("B", "A"), "save", ("tea: €7", "tea: €6")).play("Round 2 of 2: B freezes inside save")
+    yield _Site(work, ("B", "A"), "save", ("tea: €7", "tea: €6")).play("Round 2 of 3: B freezes inside save")
+    yield _Site(work, ("A", "B"), "render", ("tea: €2", "tea: €3"), has_power_cut=True).play(
+        "Round 3 of 3: B's power fails before it reports, and A wakes up during B's lease"
+    )
 
 
 class _Site:
     """The first worker freezes inside one call. Meanwhile the price changes, and the second worker polls."""
 
     def __init__(
-        self, work: Callable[..., object], workers: tuple[str, str], freezes_in: str, pages: tuple[str, str]
+        self,
+        work: Callable[..., object],
+        workers: tuple[str, str],
+        freezes_in: str,
+        pages: tuple[str, str],
+        *,
+        has_power_cut: bool = False,
     ) -> None:
         self.work = work
         self.zombie, self.successor = workers
@@ -43,7 +52,9 @@ class _Site:
         self.clock = ManualClock()
         self.queue = JobQueue(self.clock, RetryPolicy(3, 0, 0), log=EventLog())
         self.job = self.queue.submit("report", "The job")
+        self.has_power_cut = has_power_cut
         self.saved: list[Saved] = []
+        self.versions: list[str] = []  # of each save, for the picture
         self.crashed: list[str] = []
         self.freeze: Bar | None = None
         self.froze_with_lease = False
@@ -52,6 +63,9 @@ class _Site:
         self._run(self.zombie)
         if self.freeze is None:
             raise Stop(f"{self.zombie} got the job first, but never called {self.freezes_in}.")
+        if self.has_power_cut:
+            self.clock.advance_to(self.queue.view(self.job).lease_until or self.clock.now())
+            self._run("C")
         faults = [
             f"The queue refused {worker}'s call, and {worker} crashed: nothing caught the IllegalStateError."
             for worker in self.crashed
@@ -73,10 +87,9 @@ class _Site:
             if page not in (self.old_page, self.new_page):
                 raise Stop("save needs the page that render() has returned.")
             if not isinstance(version, int | float):
-                raise Stop(f"save needs a number as its version, but got {version!r}.")
+                raise Stop(f"save needs a number as its version, but got {version!r}. Try print(lease).")
             self._step(worker, "save")
-            if not self.saved or version >= self.saved[-1].version:
-                self.saved.append(Saved(self.clock.now(), worker, page, version))
+            self._publish(worker, page, version)
 
         lease = self.queue.poll(worker, _LEASE_MILLIS)
         if lease is None:
@@ -84,9 +97,18 @@ class _Site:
         try:
             call(self.work, self.queue, lease, render, save)
         except Stop as stop:
-            if not isinstance(stop.__cause__, IllegalStateError):
+            if isinstance(stop.__cause__, IllegalStateError):
+                self.crashed.append(worker)
+            elif str(stop):  # a power cut has no words
                 raise
-            self.crashed.append(worker)
+
+    def _publish(self, worker: str, page: str, version: float) -> None:
+        is_accepted = not self.saved or version >= self.saved[-1].version
+        if is_accepted:
+            self.saved.append(Saved(self.clock.now(), worker, page, version))
+        self.versions.append(f"{worker}: version {version}" + ("" if is_accepted else ", ignored"))
+        if self.has_power_cut and worker == self.successor:
+            raise Stop
 
     def _step(self, worker: str, step: str) -> None:
         self.clock.advance(_STEP_MILLIS)
@@ -97,7 +119,7 @@ class _Site:
         self.froze_with_lease = lease_until is not None
         self.clock.advance_to(lease_until or frozen_at + _LEASE_MILLIS)
         self._run(self.successor)
-        self.clock.advance(3 * _STEP_MILLIS)
+        self.clock.advance(_STEP_MILLIS if self.has_power_cut else 3 * _STEP_MILLIS)
         self.freeze = Bar("wait", frozen_at, self.clock.now(), "frozen")
 
     def _is_done(self) -> bool:
@@ -135,7 +157,7 @@ class _Site:
         site = Lane("server", "The site", "its price", bars, EndLabel("plain"))
         pages = {saved.page for saved in self.saved}
         shows = "showed the old price" if self.old_page in pages else "shows the new price"
-        versions = "; ".join(f"{saved.worker}: version {saved.version}" for saved in self.saved)
+        versions = "; ".join(self.versions)
 
         is_done = self._is_done()
         lanes = [

@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from itertools import accumulate
+from statistics import mean
 from typing import NamedTuple
 
 from jobqueue.simulation.drawing import plot
@@ -18,13 +19,14 @@ from lesson.puzzles.rounds import Round, counted, duration
 _CAPACITY = 300
 """With more calls than this in one second, the bank fails them all."""
 _ATTEMPTS = 150
+_LEAST_GROWTH = 1.5  # from the mean first wait to the mean of all; more than chance gives to jitter alone
 _LOOKS = {"bank down": "other", "bank overloaded": "bad", "paid": "good"}
 
 
 class Outage(NamedTuple):
     """The bank is down until second `back`, and all payments are due `grace` seconds later.
 
-    A bar of its chart is `step` seconds wide.
+    A bar of its chart is `step` seconds wide. With `needs_growth`, the later waits must be longer.
     """
 
     title: str
@@ -32,14 +34,17 @@ class Outage(NamedTuple):
     back: int
     grace: int = 120
     step: int = 1
+    needs_growth: bool = False
 
 
 _RUSH = Outage("The rush: 1,000 payments, and the bank is down for 3 s", payments=1000, back=3)
 _OUTAGES = (
     _RUSH,
-    Outage("The bank is down for 5 minutes", payments=50, back=300, step=10),
-    Outage("A hiccup: the bank is down for 1 s", payments=50, back=1, grace=5),
-    Outage("The bank is down for 7 minutes", payments=50, back=420, step=10),
+    Outage("50 payments, and the bank is down for 5 minutes", payments=50, back=300, step=10),
+    Outage("A hiccup: 50 payments, and the bank is down for 1 s", payments=50, back=1, grace=5),
+    Outage(
+        "50 payments, and the bank is down for 7 minutes", payments=50, back=420, step=10, needs_growth=True
+    ),
 )
 
 
@@ -78,6 +83,14 @@ def _play(wait: Callable[..., object], outage: Outage) -> Round:
         missed = f"Still unpaid {outage.grace} s after the bank was back: {len(unpaid):,} of {len(payments):,}."
         faults = [missed, _cause(unpaid, run[outage.back :])]
     calls = sum(second.calls for second in run)
+    first = round(mean(payment.waits[0] for payment in payments))
+    usual = round(mean(mean(payment.waits) for payment in payments))
+    if outage.needs_growth and not faults and usual < _LEAST_GROWTH * first:
+        faults = [
+            f"All were paid, but with {calls:,} calls: the bank got no rest while it was down.",
+            f"On average, the first wait was {duration(first)}, and any wait {duration(usual)}.",
+            "The waits have to grow more.",
+        ]
     success = f"All were paid within {len(run) - outage.back} s of its return, with {calls:,} calls."
     return Round(outage.title, faults, success, _chart(run, outage))
 

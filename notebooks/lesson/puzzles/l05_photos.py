@@ -44,6 +44,7 @@ _BATCHES = {
         "yak.jpg": Photo(410),
         "emu.jpg": Photo(429, works_from=3),
         "cod.jpg": Photo(404),
+        "gnu.jpg": Photo(451),
         "hen.jpg": Photo(504, works_from=4),
     },
 }
