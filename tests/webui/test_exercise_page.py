@@ -4,6 +4,7 @@ import re
 import shutil
 import subprocess
 import sys
+from contextlib import closing
 from threading import Event
 
 import pytest
@@ -21,6 +22,7 @@ from tests.patience import PATIENCE, until
 from tests.webui.pages import words
 from webui import create_app
 from webui.cli import main
+from webui.server import listen, serving
 from webui.workbench import revisions
 from webui.workbench.given_types import types_of
 from webui.workbench.trials import run_example
@@ -226,6 +228,8 @@ def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
 """
     assert "Your code doesn't do this yet: Each row" in page.run(source)
     assert 'class="caption run"' in page.html
+    assert "Press Run again" in page.html
+    assert "common cause" in page.run(source).lower()
 
 
 def test_a_line_that_has_merely_run_is_not_blamed(work):
@@ -307,3 +311,18 @@ def test_a_wrong_idea_after_a_pass_still_has_a_hint(work):
     result = page.run(page.exercise.mistake("strict_priority").applied_to(right("ex08")))
     assert "Task 2 has passed before" in result
     assert page.exercise.tasks[1].first_step in result
+
+
+def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypatch):
+    monkeypatch.syspath_prepend(find("ex08").folder.parents[1] / "notebooks")
+    from lesson import progress  # noqa: PLC0415 - it's beside the notebooks
+
+    monkeypatch.setattr(progress, "has_reader", lambda: True)
+    monkeypatch.setattr(progress, "folder", lambda: work)
+    with closing(listen("127.0.0.1", 0)) as sock, serving(create_app({"WORK_FOLDER": str(work)}), sock):
+        board = f"http://127.0.0.1:{sock.getsockname()[1]}"
+        monkeypatch.setenv("JOBKIT_BOARD", board)
+        assert f'href="{board}/build?exercise=ex09"' in progress.finish("07").html
+        assert f"{board}/build?exercise=ex08" in jobkit("build", "8", "--no-browser")
+    assert Progress.read(work).last == find("ex08").id
+    assert "%%exercise ex09" in progress.finish("07").html

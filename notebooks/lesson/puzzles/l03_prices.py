@@ -23,7 +23,7 @@ class Saved(NamedTuple):
 
 
 def play(work: Callable[..., object]) -> Iterator[Round]:
-    """Freeze a worker before it can ask the queue about its lease, and then after. At last, wake one too early."""
+    """Freeze a worker before it can ask about its lease, and after. Then wake one during its rival's lease."""
     yield _Site(work, ("A", "B"), "render", ("tea: €4", "tea: €5")).play(
         "Round 1 of 3: A freezes inside render"
     )
