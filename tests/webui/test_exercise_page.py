@@ -176,6 +176,24 @@ def test_a_look_keeps_a_pass_that_a_repaired_module_has_earned(work):
     assert Progress.read(work).has_passed(page.exercise.id)
 
 
+def test_going_back_before_the_first_run_writes_the_text_too(work):
+    page = Page(work, "ex04")
+    page.edit("go-back", name="starter", draft="# mine")
+    page.result()
+    assert page.file.with_suffix(".md").exists()
+
+
+def test_an_endless_loop_is_named_while_the_checks_go_on(work, monkeypatch):
+    may_end = Event()
+    monkeypatch.setattr("exercises.grader.checking.way_on", lambda *_: may_end.wait(PATIENCE) and [])
+    page = Page(work, "ex01")
+    source = f"{right('ex01')}def best(*args):\n    while True: pass\nWaitingRoom.best = best"
+    page.edit("save", text=source, replace="yes")
+    until(lambda: "is there an endless loop?" in page.post())
+    may_end.set()
+    assert "checks have run" not in page.result()
+
+
 def test_going_back_to_the_starter_reaches_the_progress(work):
     page = Page(work, "ex01")
     page.run(right("ex01"))
@@ -265,6 +283,11 @@ def test_a_teachers_exercise_opens_and_follows_an_edit(work, tmp_path, monkeypat
     settings = page.exercise.folder / "exercise.toml"
     settings.write_text(settings.read_text().replace("allow 1_000", "allow 999"))
     assert page.result().startswith("✕")
+
+    settings.write_text("[[[")
+    assert page.client.post(page.addresses["post"]).headers["HX-Refresh"] == "true"
+    assert "TOML" in page.client.get("/build?exercise=ex51").text
+    assert "TOML" in page.client.post(page.addresses["open"], headers={"Editor-Key": "key"}).json["problem"]
 
 
 @pytest.mark.parametrize(("name", "is_implied"), [("ex18_your_own_queue", True), ("ex68_mine", False)])

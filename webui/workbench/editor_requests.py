@@ -28,7 +28,11 @@ def reply_to(bench: Workbench, action: str, body: object) -> Reply:
     try:
         with bench.editing:
             _require_same_file(bench, fields)
-            return _described(bench, ACTIONS[action](bench, fields)), HTTPStatus.OK
+            was_unbegun = bench.is_unbegun()
+            answer = ACTIONS[action](bench, fields)
+            if was_unbegun and not bench.is_unbegun():
+                bench.create_files()
+            return _described(bench, answer), HTTPStatus.OK
     except _IncompleteError as error:
         return {"problem": str(error)}, HTTPStatus.BAD_REQUEST
     except ChangedElsewhereError:
@@ -68,7 +72,6 @@ def _save(bench: Workbench, fields: Fields) -> OpenAnswer:
     """Save `text`, and check it. `base` is its version; with `replace`, it replaces whatever the file has."""
     if "text" not in fields:
         raise _IncompleteError("The request has no text.")
-    is_first_save = bench.is_unbegun()
     answer = bench.open()
     if "base" in fields:
         answer.save(fields["text"], fields["base"])
@@ -76,8 +79,6 @@ def _save(bench: Workbench, fields: Fields) -> OpenAnswer:
         answer.replace(fields["text"])
     else:
         raise _IncompleteError("The request doesn't say which version its text was made from.")
-    if is_first_save:
-        bench.create_files()
     bench.revision(again=True)
     return answer
 
