@@ -349,3 +349,9 @@ def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypat
         assert f"{board}/build?exercise=ex08" in jobkit("build", "8", "--no-browser")
     assert Progress.read(work).last == find("ex08").id
     assert "%%exercise ex09" in progress.finish("07").html
+
+
+def test_a_learners_only_test_that_never_ends_is_shown_with_its_line(work):
+    result = Page(work, "ex13").run("def test_mine(make_queue):\n    while True: pass\n")
+    assert "Line 2: while True" in result
+    assert "no call" not in result

@@ -49,6 +49,8 @@ class Trials:
         if are_all_stubs:
             self._require_no_stub()
         if not self._any_sound_test_calls():
+            if stopped := self._outcomes({End.STOPPED}):  # on another correct queue
+                self._fail_on_correct_queue(stopped)
             got = f"{', '.join(self._tests.sound())}: no call"
             self._case.broken("a test that calls a method of the queue", got, "asks nothing")
         self.demand_tried()
