@@ -228,7 +228,7 @@ def test_the_banks_chart_ends_at_the_number_that_the_verdict_names():
 
 def test_the_winning_picture_shows_the_save_that_the_site_ignores():
     *_, solution = PLACES["prices"]
-    assert "B: version 2; A: version 1, ignored; C: version 3" in verdict("prices", solution)
+    assert "B: version 2; A: version 1, ignored; C: version 3" in " ".join(verdict("prices", solution).split())
 
 
 def test_a_race_shows_the_learners_own_lines():

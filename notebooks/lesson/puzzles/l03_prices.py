@@ -106,7 +106,10 @@ class _Site:
         is_accepted = not self.saved or version >= self.saved[-1].version
         if is_accepted:
             self.saved.append(Saved(self.clock.now(), worker, page, version))
-        self.versions.append(f"{worker}: version {version}" + ("" if is_accepted else ", ignored"))
+        self.versions.append(
+            f"{worker}:\N{NO-BREAK SPACE}version\N{NO-BREAK SPACE}{version}"
+            + ("" if is_accepted else ", ignored")
+        )
         if self.has_power_cut and worker == self.successor:
             raise Stop
 
