@@ -19,9 +19,9 @@ def new_board(folder):
     return create_app({"WORK_FOLDER": folder, "EDITOR_KEY": "key"}).test_client()
 
 
-def wait_for(client, query, words):
+def wait_for(client, query, pattern):
     """Ask as often as the page does."""
-    while words not in (html := client.post(f"/build/moves?{query}", data={"move": "tick"}).text):
+    while not re.search(pattern, html := client.post(f"/build/moves?{query}", data={"move": "tick"}).text):
         time.sleep(TICK / 1000)
     return html
 
@@ -33,14 +33,16 @@ def seconds_to_verdict(exercise, task, source):
         wait_for(client, query, 'id="watcher"')  # the learner reads the task first
         began = time.monotonic()
         client.post(f"/build/save?{query}", json={"text": source, "base": ""}, headers={"Editor-Key": "key"})
+        wait_for(client, query, 'data-judged="yes"|Looking for the cause')
+        to_verdict = time.monotonic() - began
         wait_for(client, query, 'data-judged="yes"')
-        seconds = time.monotonic() - began
+        to_report = time.monotonic() - began
         bench = client.application.extensions["workbenches"].of(exercise, Path(folder))
         revision = bench.revision()
         revision.is_outdated = True  # which ends the later tasks' checks
         while revision.is_working:
             time.sleep(0.05)
-    return seconds
+    return to_verdict, to_report
 
 
 def still_page():
@@ -60,11 +62,12 @@ def main():
     still_page()
     passes = []
     failures = []
+    reports = []
     for exercise in [find(name) for name in sys.argv[1:]] or catalogue():
         right = exercise.text("solution.py") + "\nMINE = True\n"
         task_of = {check.name: check.task for check in exercise.checks}
         for task in exercise.tasks if exercise.task_by_task else exercise.tasks[-1:]:
-            passes.append(seconds_to_verdict(exercise, task.number, right))
+            passes.append(seconds_to_verdict(exercise, task.number, right)[0])
             line = f"{exercise.short}, task {task.number}: right {passes[-1]:.1f} s"
             mistakes = [
                 known
@@ -72,10 +75,12 @@ def main():
                 if known.forms and task_of[known.killed_by] == task.number
             ]
             if mistakes:
-                failures.append(seconds_to_verdict(exercise, task.number, mistakes[0].applied_to(right)))
+                to_verdict, to_report = seconds_to_verdict(exercise, task.number, mistakes[0].applied_to(right))
+                failures.append(to_verdict)
+                reports.append(to_report)
                 line += f", wrong {failures[-1]:.1f} s"
             print(line, flush=True)
-    for name, times in ("Right", passes), ("Wrong", failures):
+    for name, times in ("Right", passes), ("Wrong", failures), ("Wrong, with its cause", reports):
         quick = [seconds for seconds in times if seconds <= 1]
         print(
             f"{name}: {len(quick)} of {len(times)} within 1 s; "

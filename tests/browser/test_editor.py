@@ -530,3 +530,18 @@ def test_a_still_page_asks_once_a_second_and_a_hidden_one_never(tab, board):
     tab.evaluate("document.dispatchEvent(new Event('visibilitychange')); asked = 0")
     tab.clock.run_for(10_000)
     assert tab.evaluate("asked") == 0
+
+
+def test_an_edit_that_is_undone_between_two_requests_leaves_the_editor_too(tab, board, answer):
+    answer.write_text("# a")
+    tab.goto(with_key(f"{board}build"))
+    tab.locator("#watcher").wait_for(state="attached")
+    held = []
+    tab.route("**/build/moves*", lambda route: held.append(route), times=1)  # noqa: PLW0108 - it reads the signature
+    until(lambda: tab.title() and held)
+    answer.write_text("# ab")
+    tab.get_by_role("button", name="Go back").click()  # which reads the file
+    expect(tab.locator(".cm-content")).to_have_text("# ab")
+    answer.write_text("# a")
+    held[0].continue_()
+    expect(tab.locator(".cm-content")).to_have_text("# a")

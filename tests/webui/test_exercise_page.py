@@ -191,6 +191,7 @@ def test_an_endless_loop_is_named_while_the_checks_go_on(work, monkeypatch):
     page.edit("save", text=source, replace="yes")
     until(lambda: "is there an endless loop?" in page.post())
     may_end.set()
+    assert "A check fails. Looking for the cause…" in page.html
     assert "checks have run" not in page.result()
 
 

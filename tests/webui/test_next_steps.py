@@ -43,14 +43,14 @@ def test_a_page_has_the_name_that_the_navigation_gives_it(own):
 def test_a_list_has_one_button_which_follows_the_progress(own, tmp_path):
     assert buttons(own, "/lessons") == ["/lessons/00_start_here"]
     assert buttons(own, "/stories") == ["/scenarios/life_of_a_job"]
-    assert buttons(own, "/exercises") == ["/exercises/ex18"]
+    assert buttons(own, "/exercises") == ["/build"]
 
     own.post("/progress/finished", data={"lesson": "00"})
     own.post("/progress/watched", data={"story": "life_of_a_job"})
     save_score(tmp_path, 5)
     assert buttons(own, "/lessons") == ["/lessons/01_life_of_a_job"]
     assert buttons(own, "/stories") == ["/scenarios/late_poll"]
-    assert buttons(own, "/exercises") == ["/exercises/ex03"]
+    assert buttons(own, "/exercises") == ["/build?exercise=ex03"]
 
     for number in IDEAS:
         own.post("/progress/finished", data={"lesson": number})

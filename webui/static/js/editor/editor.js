@@ -4,7 +4,7 @@
 
 import { draftOf, isStored, keepDraft, keepSnapshot, settleDraft, snapshotOf } from "./drafts.js";
 
-const [OK, FORBIDDEN, CONFLICT] = [200, 403, 409];
+const [OK, NO_CONTENT, FORBIDDEN, CONFLICT] = [200, 204, 403, 409];
 const SAVED = "saved"; // the file's own name among the texts to go back to
 const byId = (id) => document.getElementById(id);
 const [pane, world] = [byId("code"), byId("world")];
@@ -248,7 +248,15 @@ function follow() {
   marked = description;
 }
 
+/** The file can change, reach the editor and change back between two requests of a still page, which then gets no news. */
+function catchUpWithStillPage({ detail: { ctx } }) {
+  const { revision, version } = byId("playback").dataset;
+  const differs = revision && file && version !== file.version;
+  if (ctx.response?.status === NO_CONTENT && differs && !problem) inTurn(open);
+}
+
 function start() {
+  document.addEventListener("htmx:finally:request", catchUpWithStillPage);
   document.addEventListener("htmx:after:swap", follow);
   world.addEventListener("click", (event) => {
     const { target } = event;
