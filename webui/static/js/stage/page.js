@@ -233,9 +233,12 @@ function address() {
   return `${path}?${fields}`;
 }
 
+// Between Back or Forward and the reload, the current entry of the history belongs to another position.
+let isLeaving = false;
+
 function remember() {
   clearTimeout(saving);
-  saving = setTimeout(() => history.replaceState(null, "", address()), 150);
+  saving = setTimeout(() => isLeaving || history.replaceState(null, "", address()), 150);
 }
 
 // -- what the learner does --------------------------------------------------------------------------------------
@@ -425,4 +428,7 @@ page.classList.add("set");
 if (query.has("drawer") && drawers.drawer.hidden) drawers.open(query.get("drawer"));
 if (query.has("play") && !player.isStill) ACTIONS.play();
 addEventListener("resize", fit);
-addEventListener("popstate", () => location.reload());
+addEventListener("popstate", () => {
+  isLeaving = true;
+  location.reload();
+});
