@@ -1,4 +1,4 @@
-"""What a report says about the one check that it explains. The terminal, a notebook and ex18's page show this.
+"""What a report says about the one check that it explains. The terminal, a notebook and the page show this.
 
 A diagnosis is *proved* if repairing the answer made the check pass, or got it past an exception. Only then is
 it stated as a fact. Any other comes from a likeness of failed checks, which many slips share, and is

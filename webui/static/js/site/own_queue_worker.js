@@ -1,4 +1,4 @@
-// The worker of "Build your own queue": it runs the kit's routes, its grader and the visitor's code. See site/own_queue.py.
+// The worker of "Build your own queue": it runs the kit's workbench, its grader and the visitor's code. See site/own_queue.py.
 
 import { loadKit } from "./kit.js";
 import { TOP } from "./played.js";
