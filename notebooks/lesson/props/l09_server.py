@@ -30,11 +30,13 @@ class Server:
 
     def __init__(self, url: str) -> None:
         self._url = url
+        # Not the checks' own schema: a session that stays open would block a check of ex11 in this kernel.
+        self._schema = f"{schema()}_lesson"
         self._connections: dict[str, Any] = {}  # psycopg's, by the session's name
 
     def reset(self, setup: Sequence[str]) -> None:
         """Empty the schema, and run the statements that make the table."""
-        name = f'"{schema()}"'
+        name = f'"{self._schema}"'
         for statement in (f"DROP SCHEMA IF EXISTS {name} CASCADE; CREATE SCHEMA {name}", *setup):
             self._connection(_ADMIN).execute(statement)
 
@@ -140,7 +142,7 @@ class Server:
         import psycopg  # noqa: PLC0415 - an extra
 
         if session not in self._connections:
-            options = f"-c search_path={schema()} -c lock_timeout={_LOCK_TIMEOUT_MILLIS}"
+            options = f"-c search_path={self._schema} -c lock_timeout={_LOCK_TIMEOUT_MILLIS}"
             options += " -c client_min_messages=error"
             self._connections[session] = psycopg.connect(self._url, autocommit=True, options=options)
         return self._connections[session]
