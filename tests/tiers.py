@@ -62,6 +62,7 @@ SLOW = {
         "test_free_play.py::test_only_a_run_that_met_trouble_and_came_through_is_praised[just too late]",
         "test_front_page.py",
         "test_front_tour.py::test_a_",
+        "test_one_way.py::test_a",
         "test_own_board.py",
         "test_pay_once.py::test_a_handler_that_only_happens_",
         "test_pay_once.py::test_only_a_pay_",

@@ -10,9 +10,12 @@ import json
 import re
 import tomllib
 from collections.abc import Iterator, Mapping
+from functools import cache
 from itertools import pairwise
 from pathlib import Path
 from typing import Any, NamedTuple
+
+from exercises.course import CoursePath
 
 WORDS_A_MINUTE = 100
 _LINES_READ_A_MINUTE = 10
@@ -110,12 +113,23 @@ def _reading_minutes(text: str) -> float:
     return len(text.split()) / WORDS_A_MINUTE
 
 
+def path_duration(path: CoursePath) -> str:
+    """Return how long a path's lessons and required exercises take, to half an hour, such as "2.5 hours"."""
+    minutes = sum(idea.minutes for idea in path.ideas)
+    for name in {step.exercise for step in path.steps if step.exercise}:
+        minutes += exercise_minutes(next(Path(__file__).parents[1].glob(f"{name}_*/task.md")).parent)
+    return f"{round(minutes / 30) / 2:g} hours"
+
+
+@cache
 def exercise_minutes(folder: Path) -> int:
     """Return the minutes to read an exercise's task, and to write the statements that its starter lacks."""
     task = (folder / "task.md").read_text("utf-8")
+    settings = tomllib.loads((folder / "exercise.toml").read_text("utf-8"))
     to_write = _statements(folder / "solution.py") - _statements(folder / "starter.py")
-    tasks = tomllib.loads((folder / "exercise.toml").read_text("utf-8"))["tasks"]
-    writing = max(len(to_write) * _MINUTES_A_LINE_WRITTEN, len(tasks) * _LEAST_MINUTES_TO_SOLVE)
+    if "grows_from" in settings:
+        to_write -= _statements(folder.parent / settings["grows_from"] / "solution.py")
+    writing = max(len(to_write) * _MINUTES_A_LINE_WRITTEN, len(settings["tasks"]) * _LEAST_MINUTES_TO_SOLVE)
     return _rounded(_reading_minutes(task) + writing)
 
 

@@ -10,7 +10,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, READ_AT_THE_END, Idea
+from exercises.course import OWN_QUEUE_ID, PART_TWO, PATHS, READ_AT_THE_END, Idea, idea_for_task
 from exercises.grader.judging.catalogue import Exercise, folders
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import Outlook, after_pass
@@ -175,7 +175,8 @@ def passed(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
         parts.append(_folded("Compare it with the kit's answer", _code(done.text("solution.py"), "python")))
         words += f"Compare it with the kit's answer: !jobkit solution {done.short}\n"
     elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
-        step = _link(f"Open lesson 08b, {IDEAS['08b'].title}", IDEAS["08b"].lesson)
+        idea = idea_for_task(1, PART_TWO)
+        step = _link(f"Go on to part two: lesson {idea.number}, {idea.title}", idea.lesson)
     html = _scroll_here() + card([*parts, tag("div", raw=step.html)], right=True)
     return Checked(html, words + step.text)
 
@@ -185,14 +186,16 @@ def _next_step(done: Exercise, progress: Progress) -> Shown:
     following = after_pass(progress, done)
     if following.finished_path:
         return path_done(following.finished_path)
-    if not following.exercise:
-        return Shown(escape(following.closing_words), following.closing_words)
-
-    link = exercise_link(following.exercise)
+    links = []
     if idea := following.lesson:
-        first = _link(f"lesson {idea.number}, {idea.title}", idea.lesson)
-        link = Shown(f"{first.html}, and then {link.html}", f"{first.text}, and then {link.text}")
-    return Shown(f"Next: {link.html}", f"Next: {link.text}")
+        links.append(_link(f"lesson {idea.number}, {idea.title}", idea.lesson))
+    if following.exercise:
+        links.append(exercise_link(following.exercise))
+    if not links:
+        return Shown(escape(following.closing_words), following.closing_words)
+    html = ", and then ".join(link.html for link in links)
+    text = ", and then ".join(link.text for link in links)
+    return Shown(f"Next: {html}", f"Next: {text}")
 
 
 def path_done(ahead: Outlook) -> Shown:
@@ -205,7 +208,7 @@ def path_done(ahead: Outlook) -> Shown:
         pages = read_more(READ_AT_THE_END)
         html += pages.html
         lines.append(pages.text)
-    if ahead.then:
+    if ahead.then and not ahead.step:
         lines.append(f'Take “{PATHS[ahead.then].title}” next: run lesson.course("{ahead.then}") in a new cell.')
         html += tag("div", lines[-1])
     return Shown(html, "\n".join(lines))

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from exercises.cell_starter import for_a_cell
-from exercises.course import OWN_QUEUE_ID
+from exercises.course import QUEUE_IDS
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answer_session import needs_the_kit
@@ -128,7 +128,9 @@ def _report(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Show
     task = tasks.as_markdown(chosen, number, shown_before=shown_before) if chosen.task_by_task else ""
     if chosen.id in SHOWN_BESIDE:
         return folded_report(notes, feedback, task)
-    lesson = lesson_before_task(progress, number) if chosen.id == OWN_QUEUE_ID and feedback.task_done else None
+    lesson = None
+    if chosen.id in QUEUE_IDS.values() and feedback.task_done:
+        lesson = lesson_before_task(progress, number, chosen.short)
     return FailedCheck(
         notes, feedback, chosen.short, lambda: _jobkit("hint", chosen.short).output, task, lesson=lesson
     )

@@ -185,9 +185,8 @@ def test_a_page_is_small(new_context: Callable[..., BrowserContext], site: str, 
 def test_a_list_has_pictures_and_is_short(page: Page, site: str, path: str) -> None:
     page.set_viewport_size({"width": 1440, "height": 900})
     page.goto(f"{site}{path}")
-    if path == "/course":  # a newcomer's own path is short anyway
-        page.get_by_role("button", name="Understand queues").click()
-        page.wait_for_selector("[aria-pressed=true]:has-text('Understand queues')")
+    for part in page.locator("[data-folds] > summary").all()[1:]:  # the map opens only its first part
+        part.click()
     assert page.locator(".thumbnail:visible").count() > 10
     assert page.evaluate("() => document.documentElement.scrollHeight") <= 2500
 

@@ -56,7 +56,8 @@ def lite_top(publish, host):
     app = static_board(site, {idea.lesson: {} for idea in IDEAS.values()})
     writer = Writer(app, site, host / "a" / "b" / "c")
     writer.write_static()
-    for address in ("/", "/course", "/paths/safe", "/lessons/03_zombies_and_fencing"):
+    lessons = ("/lessons/03_zombies_and_fencing", "/lessons/04_backoff_and_jitter")
+    for address in ("/", "/course", "/paths/safe", "/paths/all", *lessons):
         writer.write(address)
     return f"{publish()}/c"
 
@@ -83,12 +84,12 @@ def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
     assert picture.evaluate("picture => picture.naturalWidth && picture.src").endswith(".webp")
     check_access(page)
     page.get_by_role("link", name="Course", exact=True).click()
+    page.get_by_text("Choose another path").click()
     page.get_by_role("button", name="Make my jobs safe").click()
-    expect(page.get_by_role("button", pressed=True)).to_contain_text("Make my jobs safe")
+    expect(page.locator(".continue footer")).to_contain_text("Make my jobs safe")
     page.get_by_role("link", name="Start →").click()
     page.locator("#whole").check()
-    following = page.get_by_role("navigation", name="Your next step").locator("p", has_text="Make my jobs safe")
-    expect(following).to_contain_text("Leases and expiry")
+    expect(page.get_by_role("navigation", name="Your next step")).to_contain_text("open lesson 02 →")
     page.get_by_role("link", name="Get the kit to run this").click()
     expect(page.locator("pre")).to_contain_text("git clone https://example.org/jobkit.git")
     page.get_by_role("link", name="other ways to install").click()
@@ -99,7 +100,8 @@ def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
 
 @pytest.mark.parametrize("is_static", [False, True], ids=["board", "site"])
 def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(page, site, publish, is_static):
-    top = publish("/manual", "/manual/docs/rules", "/manual/search.json") if is_static else site
+    pictures = [f"/manual/docs/{name}.webp" for name in ("front-page", "build", "notebook")]
+    top = publish("/manual", "/manual/docs/rules", "/manual/search.json", *pictures) if is_static else site
     page.goto(f"{top}/manual{'.html' * is_static}")
     page.keyboard.press("/")
     page.keyboard.type("zombies")
@@ -137,7 +139,7 @@ def test_progress_of_a_newer_version_is_neither_read_nor_changed(new_context, pu
     page.goto(f"{top}/index.html")
     page.evaluate("text => localStorage.setItem('progress /a/b/', text)", newer)
     page.goto(f"{top}/paths/safe.html")
-    expect(page.locator(".continue a")).to_have_text("Start →")
+    expect(page.locator(".continue .primary")).to_have_text("Start →")
     assert page.evaluate("localStorage.getItem('progress /a/b/')") == newer
 
 
@@ -169,11 +171,13 @@ def test_the_site_keeps_a_visitors_progress_and_continues_from_it(new_context, p
     pictures = ("/manual/docs/front-page.gif", "/manual/docs/front-page.webp")
     top, page = publish("/", "/course", "/paths/safe", *lessons, *pictures), new_context().new_page()
     page.goto(f"{top}/course.html")
+    page.get_by_text("Choose another path").click()
     page.get_by_role("button", name=PATHS["safe"].title).click()
     page.get_by_role("link", name="Start →").click()
     page.locator("#whole").check()
     page.get_by_role("link", name="Finish lesson").click()
-    page.wait_for_url("**/paths/safe.html")
+    page.wait_for_url(f"**{lessons[1]}.html")
+    page.goto(f"{top}/paths/safe.html")
     expect(page.locator("a.item.done")).to_contain_text([first.title])
     expect(page.locator(".continue")).to_contain_text(second.title)
     page.goto(f"{top}/index.html")
@@ -197,14 +201,14 @@ def test_the_sites_buttons_lead_past_what_is_done(new_context, publish):
 
 
 def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
-    top, page = publish("/course", "/paths/safe"), new_context().new_page()
+    top, page = publish("/course", "/lessons/02b_heartbeats"), new_context().new_page()
     done = [f"lessons/{idea.lesson}" for idea in PATHS["first"].ideas]
     page.goto(f"{top}/course.html")
     page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
     page.reload()
     expect(page.locator(".continue")).to_contain_text(PATHS["first"].can_now[0])
-    page.get_by_role("link", name="Next path: Make my jobs safe").click()
-    page.wait_for_url("**/paths/safe.html")
+    page.get_by_role("link", name="Go on to lesson 02b").click()
+    page.wait_for_url("**/02b_heartbeats.html")
 
 
 FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
@@ -217,9 +221,9 @@ FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
         (["01"], [], "Task 1: a queue that runs", "build.html?task=1", ["Skip to lesson 00"]),
         (["00", "01"], [1], "Leases and expiry", "lessons/02_leases_and_expiry.html", []),
         (FIRST_PATH[:-1], range(1, 6), "Task 6", "build.html?task=6", ["Skip to lesson 06"]),
-        (FIRST_PATH, range(1, 8), "Task 8", "build.html?task=8", ["Skip to the last step"]),
-        (FIRST_PATH, [*range(1, 8), "pay"], "Task 8", "build.html?task=8", []),
-        (FIRST_PATH, range(1, 9), "Last step: pay once", "build.html?task=pay", []),
+        (FIRST_PATH, range(1, 8), "Task 8", "build.html?task=8", ["Skip to the last step, pay once"]),
+        (FIRST_PATH, [*range(1, 8), "pay"], "Task 8", "build.html?task=8", ["Skip to lesson 02b"]),
+        (FIRST_PATH, range(1, 9), "Last step: pay once", "build.html?task=pay", ["Skip to lesson 02b"]),
     ],
 )
 def test_continue_leads_to_the_task_that_is_due(new_context, lite_top, *, lessons, tasks, title, target, skip):
@@ -229,7 +233,7 @@ def test_continue_leads_to_the_task_that_is_due(new_context, lite_top, *, lesson
     expect(page.locator(".continue .primary")).to_have_js_property("href", f"{lite_top}/{target}")
     expect(page.locator(".continue footer a:visible")).to_have_text(skip)
     expect(page.locator(".idea.next a:has(+ .pill.now)")).to_contain_text(title)
-    expect(page.locator("a.item.done[data-task]")).to_have_count(len(tasks))
+    expect(page.locator("a.item.done[data-key*=task]")).to_have_count(len(tasks))
     page.goto(f"{lite_top}/index.html")
     expect(page.locator(".onward")).to_have_js_property("href", f"{lite_top}/{target}")
 
@@ -241,7 +245,26 @@ def test_paying_once_ends_the_path(new_context, lite_top):
     note = "async () => (await import('./static/js/site/visitor.js')).note({done: ['exercises/ex18#task-pay']})"
     page.evaluate(note)
     expect(page.locator(".continue b")).to_have_text("✓ “Build a queue” is done.")
-    expect(page.locator("a.item.done[data-task=pay]")).to_be_visible()
+    expect(page.locator("a.item.done[data-key$=pay]")).to_have_count(1)
+
+
+def test_an_undecided_race_holds_up_no_visitor_who_has_gone_on(new_context, lite_top):
+    page = new_context().new_page()
+    store_progress(page, lite_top, [*FIRST_PATH, "02b"], [*range(1, 8), "pay"])
+    expect(page.locator(".continue .primary")).to_have_text("Go on to lesson 07 →")
+    expect(page.locator(".idea.next")).to_be_visible()
+
+
+def test_another_paths_map_has_only_the_tasks_that_are_done(new_context, lite_top):
+    page = new_context().new_page()
+    store_progress(page, lite_top, tasks=[1, 2], path="safe")
+    expect(page.locator("[data-key*=task]:visible")).to_have_text(["✓ Task 2: leases expire your own queue"])
+
+
+def test_the_whole_course_is_done_with_its_lessons(new_context, lite_top):
+    page = new_context().new_page()
+    store_progress(page, lite_top, IDEAS, path="all")
+    expect(page.locator(".continue b")).to_have_text("✓ “Understand queues” is done.")
 
 
 @pytest.mark.parametrize(
@@ -249,8 +272,8 @@ def test_paying_once_ends_the_path(new_context, lite_top):
     [
         ("", [1, 2], "Finish lesson and open task 3 →", "build.html?task=3"),
         ("first", [1], "Finish lesson and open task 2 →", "build.html?task=2"),
-        ("first", [1, 2, 3], "Finish lesson", "course.html"),
-        ("safe", [], "Finish lesson", "paths/safe.html"),
+        ("first", [1, 2, 3], "Finish lesson and open lesson 04 →", "lessons/04_backoff_and_jitter.html"),
+        ("safe", [], "Finish lesson and open lesson 04 →", "lessons/04_backoff_and_jitter.html"),
     ],
 )
 def test_a_lessons_end_opens_the_first_open_task(new_context, lite_top, *, path, tasks, words, target):
@@ -276,7 +299,7 @@ def test_only_the_front_pages_form_is_kept(new_context, lite_top):
 
 
 def test_the_sites_map_shows_what_was_done_beyond_the_path(page, publish):
-    page.goto(f"{publish('/course')}/course.html")
+    page.goto(f"{publish('/paths/safe')}/paths/safe.html")
     expect(page.get_by_text("Beyond this path")).to_be_hidden()
     progress = '{"version": 1, "done": ["scenarios/aging", "scenarios/zombie"]}'
     page.evaluate("text => localStorage.setItem('progress /a/b/', text)", progress)

@@ -185,7 +185,7 @@ def test_a_passed_task_of_the_own_queue_links_to_the_next_lesson(lessons, in_the
 def test_the_finished_own_queue_names_its_last_step_and_without_a_board_links_to_the_lesson(in_the_lab):
     report = in_the_lab.exercise("ex18", f"{after_task(8)}\nMINE = True\n")
     assert "Last step, pay once: jobkit build" in report.text
-    assert re.findall(r'href="(.*?)"', report.html) == ["08b_is_your_job_safe.ipynb"]
+    assert re.findall(r'href="(.*?)"', report.html) == ["02b_heartbeats.ipynb"]
     assert "Compare it" not in report.html + report.text
 
 

@@ -10,7 +10,7 @@ from lesson.questions import written
 
 import exercises.course
 from exercises.course import FIRST_HOUR, IDEAS, PATHS
-from exercises.course.pace import WORDS_A_MINUTE, exercise_minutes, lesson_minutes
+from exercises.course.pace import WORDS_A_MINUTE, exercise_minutes, lesson_minutes, path_duration
 from exercises.grader.judging.catalogue import folders
 from exercises.grader.progress.standing import Standing
 from tests.notebooks.conftest import NOTEBOOKS, code_cells, prose, read
@@ -26,7 +26,7 @@ def all_needs(number):
 @pytest.mark.parametrize("path", PATHS)
 def test_a_path_has_every_lesson_that_its_lessons_need(path):
     numbers = [idea.number for idea in PATHS[path].ideas]
-    assert numbers == sorted(numbers)
+    assert len(numbers) == len(set(numbers))
     for place, number in enumerate(numbers):
         assert all_needs(number) <= set(numbers[:place]), number
 
@@ -80,6 +80,18 @@ def worked_minutes():
     stages = tomllib.loads(WORKED.read_text("utf-8"))["stages"]
     words = " ".join(point["text"] for stage in stages for point in stage["points"]).split()
     return 5 * round(len(words) / WORDS_A_MINUTE / 5)
+
+
+def test_the_whole_course_has_every_lesson_and_begins_with_the_first_path():
+    first = PATHS[FIRST_HOUR].steps
+    assert sorted(idea.number for idea in PATHS["all"].ideas) == list(IDEAS)
+    assert PATHS["all"].steps[: len(first)] == first
+
+
+def test_a_paths_time_includes_its_exercises_and_no_practice():
+    minutes = sum(idea.minutes for idea in PATHS["safe"].ideas)
+    minutes += sum(exercise_minutes(folder) for folder in folders() if folder.name[2:4] in {"14", "15", "16"})
+    assert float(path_duration(PATHS["safe"]).split()[0]) * 60 == pytest.approx(minutes, abs=15)
 
 
 def test_the_whole_queue_takes_longer_than_its_first_part():

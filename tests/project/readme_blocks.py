@@ -10,7 +10,8 @@ from tempfile import TemporaryDirectory
 from types import FrameType
 
 import jobqueue
-from exercises.course import IDEAS, PATHS, idea_of
+from exercises.course import IDEAS, PATHS, idea_of, task_words
+from exercises.course.pace import path_duration
 from exercises.grader.judging.catalogue import catalogue
 from jobqueue import JobQueue, ManualClock, RetryPolicy, open_queue
 from jobqueue.lifecycle import Lifecycle
@@ -47,8 +48,7 @@ def blocks() -> dict[str, str]:
         "notebooks": _notebooks(),
         "exercises": _exercises(),
         "paths": "".join(
-            f"- **{path.title}.** {path.for_whom} Lessons {', '.join(idea.number for idea in path.ideas)}: "
-            f"about {path.duration}{f', plus {path.ends_with}' if path.ends_with else ''}.\n"
+            f"- **{path.title}.** {path.for_whom} {len(path.ideas)} lessons, about {path_duration(path)}.\n"
             for path in PATHS.values()
         ),
         "stories": _other_queues(),
@@ -153,22 +153,21 @@ def _indented(text: str) -> str:
 
 def _course() -> str:
     """Return the course's ideas, each with its lesson and exercises."""
-    titles = {exercise.short: exercise.title for exercise in catalogue()}
-    rows = [
-        (
-            idea.question,
-            f"[{idea.number} {idea.title}](../notebooks/{idea.lesson}.ipynb)",
-            "; ".join(f"`{name}` {titles[name]}" for name in idea.exercises if name in titles),
-        )
-        for idea in IDEAS.values()
-    ]
-    return reference.table(("The idea", "Lesson", "Exercises"), rows) + "\n"
+    path = PATHS["all"]
+    rows = []
+    for idea in path.ideas:
+        work = dict.fromkeys(step.exercise for step in path.steps if step.idea == idea and step.exercise)
+        lesson = f"[{idea.number} {idea.title}](../../notebooks/{idea.lesson}.ipynb)"
+        tasks = idea.tasks or idea.part_two
+        then = ", ".join([*work, task_words(tasks)] if tasks else work)
+        rows.append((lesson, then, ", ".join(path.practice(idea))))
+    return reference.table(("Lesson", "Then", "Optional practice"), rows) + "\n"
 
 
 def _notebooks() -> str:
     """Return the lessons, for the README in their folder."""
     return "".join(
-        f"- [{idea.number} {idea.title}]({idea.lesson}.ipynb): {idea.question}\n" for idea in IDEAS.values()
+        f"- [{idea.number} {idea.title}]({idea.lesson}.ipynb): {idea.question}\n" for idea in PATHS["all"].ideas
     )
 
 

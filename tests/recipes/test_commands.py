@@ -194,7 +194,7 @@ def test_the_readmes_build_serves_a_board_or_finds_it_and_pytest_checks_the_answ
 def test_an_exercise_is_checked_with_pytest(shell):
     shell.run("jobkit start ex01")
     (shell.folder / "answers/ex01_who_is_next.py").write_text(RIGHT)
-    said = shell.run(printed(page("docs/learning.md"), "pytest answers"))
+    said = shell.run(printed(page("docs/reference/course.md"), "pytest answers"))
     assert len(re.findall(r"\d+ passed", said)) == 2
 
 

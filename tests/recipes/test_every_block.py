@@ -19,7 +19,8 @@ RUN_BY = {
     "docs/crash-test.md": {r"\A# [\w/]+\.py\n": "tests/testing/conftest.py"},
     "docs/for-teachers.md": dict.fromkeys(["--dry-run", "jobkit new-exercise", "jobkit site"], COMMANDS)
     | {"splits_evenly": "tests/exercises/test_own_exercises.py"},
-    "docs/learning.md": {"jobkit hint": COMMANDS, "pytest answers": COMMANDS},
+    "docs/learning.md": {"jobkit hint": COMMANDS},
+    "docs/reference/course.md": {"pytest answers": COMMANDS},
     "docs/other-queues.md": {"jobkit compare": COMMANDS, "autoretry_for": "tests/recipes/test_stated_facts.py"}
     | dict.fromkeys(['"visibility_timeout"', '"confirm_publish"', "KillMode", "stop_grace_period"], CELERY),
     "docs/running.md": dict.fromkeys(

@@ -264,7 +264,7 @@ def test_in_a_site_a_lesson_leads_to_its_own_task_on_the_build_page(in_a_site):
     assert "separate answer" in ending
 
     in_a_site.course("safe")
-    assert BUILD_PAGE not in in_a_site.finish("05").html
+    assert BUILD_PAGE not in in_a_site.finish("06").html
 
 
 @pytest.mark.parametrize("has_page", [True, False])

@@ -73,7 +73,7 @@ def test_an_exercise_shows_the_score_and_leads_on_after_a_pass(own, tmp_path):
     assert "Your best: 5 of" in words(own.get("/exercises/ex03").text)
     save_score(tmp_path, 39)
     assert "Passed: 39 of" in words(own.get("/exercises/ex03").text)
-    assert set(buttons(own, "/exercises/ex03")) == {"/course"}
+    assert set(buttons(own, "/exercises/ex03")) == {"/lessons/00_start_here"}
     assert set(buttons(own, "/exercises/ex18")) == {"/build"}
 
 

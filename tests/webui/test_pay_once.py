@@ -314,8 +314,8 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     tab = Tab(tmp_path, "/build?task=pay")
     play_to_the_end(tab)
     tab.wait_for("You built a job queue")
-    assert "Your next path is Make my jobs safe" in words(tab.html)
-    assert "Next path: Make my jobs safe" in tab.client.get("/course").text
+    assert "Your next path is Understand queues" in words(tab.html)
+    assert "Go on to lesson 02b" in tab.client.get("/course").text
     assert "pay once" not in CliRunner().invoke(main, ["progress"]).output
     Tab(tmp_path, "/build?task=pay").wait_for("You built a job queue")  # with no press
 

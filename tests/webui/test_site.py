@@ -175,6 +175,7 @@ def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
     assert f"index.html?path={OWN_QUEUE_ID}.ipynb" in page
     assert re.findall("jobkit build|install|get the kit|needs threads", page) == []
     assert "you need Python" not in client.get("/course").text
+    assert "exercise=" not in client.get("/course").text + client.get("/lessons/02b_heartbeats").text
     assert "Open ex03" in client.get("/lessons/03_zombies_and_fencing").text
 
 
@@ -191,6 +192,7 @@ def test_no_page_leads_to_a_build_page_that_the_site_lacks(tmp_path, monkeypatch
         response = client.get(address)
         assert (response.status_code, f"{ROOT}/build" in response.text) == (200, False), address
     assert "in lesson 08b" in client.get("/course").text
+    assert ("/exercises/ex18" in client.get("/course").text) is not has_own_ex18
 
 
 def test_a_recorded_lesson_names_no_folder_of_this_machine(tmp_path, monkeypatch):

@@ -12,7 +12,7 @@ from contextlib import suppress
 
 import click
 
-from exercises.course import OWN_QUEUE_ID
+from exercises.course import OWN_QUEUE_ID, QUEUE_IDS
 from exercises.grader.checking import Checked, check_answer
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, workplace
@@ -164,7 +164,8 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
         failed = checked.result.reported_check
         if failed and failed.trace:  # no stub was reached, so nothing shows whether the task is written
             yield Line(f"If you have written task {number} already, check again to see what fails.", "quiet")
-        if exercise.id == OWN_QUEUE_ID and (lesson := lesson_before_task(checked.progress, number)):
+        is_own_queue = exercise.id in QUEUE_IDS.values()
+        if is_own_queue and (lesson := lesson_before_task(checked.progress, number, exercise.short)):
             yield Line(f"Your next lesson is {lesson.number}, “{lesson.title}”: jobkit lab")
         yield Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")
         if checked.hints:

@@ -102,8 +102,7 @@ def exercise_to_go_on_with() -> Exercise | None:
     if last and not _still_passes(last, progress):
         return last
 
-    passed = {name for name, state in progress.exercises.items() if state.has_passed}
-    left = [name for name in ids if name not in passed]
+    left = progress.open_ids(ids)
     if not left:
         say(progress.closing_words(ids))
         return None

@@ -9,13 +9,20 @@ from pathlib import Path
 
 import click
 
-from exercises.course import PATHS, READ_AT_THE_END, RELEASED_FIRST, Idea, task_words
+from exercises.course import (
+    PATHS,
+    PAY_ONCE,
+    READ_AT_THE_END,
+    RELEASED_FIRST,
+    Idea,
+    task_words,
+)
 from exercises.grader.checking import is_rehearsed
 from exercises.grader.judging.answers import workplace
 from exercises.grader.judging.catalogue import catalogue
 from exercises.grader.lines import Line
 from exercises.grader.progress import portable
-from exercises.grader.progress.outlook import Outlook, outlook
+from exercises.grader.progress.outlook import Outlook, in_a_terminal, outlook, work_shown
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.progress_table import progress_table
 from webui.cli.common import one_line_errors, warn
@@ -67,17 +74,18 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
     # The exercises that the learner is doing right now against the clock, with --no-hints.
     rehearsed = [exercise.id for exercise in catalogue() if is_rehearsed(saved, exercise)]
     show(progress_table(catalogue(), saved, rehearsed))
-    show(_lessons(saved))
-    show(_next_step(outlook(saved)))
-    if saved.is_at_last_step():
+    ahead = outlook(saved)
+    show(_lessons(saved, ahead))
+    show(_next_step(ahead))
+    if saved.is_at_last_step() and not any(step.task == PAY_ONCE for step in ahead.work):
         show([Line("Your own queue has one step left, pay once: jobkit build", "strong")])
     warn(saved.warning)
 
 
-def _lessons(saved: Progress) -> Iterator[Line]:
+def _lessons(saved: Progress, ahead: Outlook) -> Iterator[Line]:
     """List the lessons of the learner's path, each with its state and its exercises."""
     standing = saved.course
-    path = standing.chosen
+    path = standing.chosen if ahead.path is RELEASED_FIRST else ahead.path
     yield Line()
     yield Line(f"Your path: {path.title}. {standing.done_of(path)} of {len(path.ideas)} lessons.", "strong")
     for lesson in path.ideas:
@@ -95,28 +103,32 @@ def _lessons(saved: Progress) -> Iterator[Line]:
 
 def _to_build(lesson: Idea, saved: Progress) -> str:
     """Name what follows a lesson on the learner's path: its exercises, or tasks of their own queue."""
-    exercises = " ".join(lesson.exercises)
-    if not (saved.course.chosen.builds_queue and lesson.tasks):
-        return exercises
+    work = [step for step in work_shown(saved, lesson) if step.task != PAY_ONCE]
+    practice = " ".join(saved.course.way.practice(lesson))
+    optional = f"optional: {practice}" if practice else ""
+    if not work:
+        return optional
     state = "-"
-    if saved.has_built(lesson.tasks[-1]):
+    if all(map(saved.has_done, work)):
         state = "done"
-    elif saved.has_built(lesson.tasks[0]):
+    elif any(map(saved.has_done, work)):
         state = "begun"
-    return f"{task_words(lesson.tasks):<14}{state:<7}optional: {exercises}"
+    tasks = [int(step.task) for step in work if step.task]
+    words = f"{work[0].exercise} {task_words(tasks)}" if tasks else " ".join(step.exercise for step in work)
+    return f"{words:<19}{state:<7}{optional}"
 
 
 def _next_step(ahead: Outlook) -> Iterator[Line]:
-    """Say what comes next: a task, a lesson, the path's last exercise, or what to do after the path."""
-    if ahead.tasks:
-        yield Line(f"Continue with {task_words(ahead.tasks)} of your own queue: jobkit build", "strong")
-        return
-    if ahead.has_lessons_left and ahead.lesson:
-        yield Line(f"Continue with lesson {ahead.lesson.number}, {ahead.lesson.title}: jobkit lab", "strong")
-        return
-    if ahead.exercise:
-        yield Line(f"Your path ends with one exercise: jobkit start {ahead.exercise}", "strong")
-        return
+    """Say whether the path is done, and what comes next: a step, or another path."""
+    if ahead.is_done:
+        yield from _path_done(ahead)
+    if ahead.step:
+        yield Line(in_a_terminal(ahead.work or [ahead.step]), "strong")
+    elif ahead.then:
+        yield Line(f"Take “{PATHS[ahead.then].title}” next: jobkit progress --path {ahead.then}", "strong")
+
+
+def _path_done(ahead: Outlook) -> Iterator[Line]:
     if ahead.path is RELEASED_FIRST:
         yield Line("The path above has replaced the one that you took. To try it: jobkit build")
         yield Line(f"Your path is done: “{ahead.path.title}”. You can now:", "good")
@@ -124,5 +136,3 @@ def _next_step(ahead: Outlook) -> Iterator[Line]:
         yield Line("Your path is done. You can now:", "good")
     yield from (Line(f"  - {skill}") for skill in ahead.path.can_now)
     yield from (Line(f"Read “{title}” in the manual.") for title in READ_AT_THE_END.values())
-    if ahead.then:
-        yield Line(f"Take “{PATHS[ahead.then].title}” next: jobkit progress --path {ahead.then}", "strong")

@@ -22,7 +22,7 @@ from webui.app import create_app
 from webui.auth import Role
 from webui.cli.terminal import examples, say
 from webui.jupyter.copies import copy_lessons
-from webui.jupyter.exercise_notebooks import write_exercise_notebooks, write_own_queue_notebook
+from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks, write_own_queue_notebook
 from webui.jupyter.lab import JupyterFailedError, Links, is_installed, jupyter
 from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.live.opening import Rules, own_token_file
@@ -105,6 +105,7 @@ def _copy_lessons(folder: Path) -> None:
     try:
         outdated = copy_lessons(folder)
         write_exercise_notebooks(folder)
+        write_contents(folder)
     except OSError as error:
         raise click.ClickException(f"your copies of the lessons cannot be written: {error}") from error
     if outdated:

@@ -19,8 +19,9 @@ from threading import Lock
 
 from flask import Response, abort, after_this_request, current_app, request
 
-from exercises.course import FIRST_HOUR, CoursePath
+from exercises.course import FIRST_HOUR, CoursePath, Idea
 from exercises.grader import ExerciseError
+from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
@@ -46,6 +47,11 @@ def progress() -> Progress:
     if is_shared():
         return Progress(Path(), missions=_cookie_wins(), course=_cookie_course())
     return Progress.read(Path(current_app.config["WORK_FOLDER"]))
+
+
+def ahead(after: Idea | None = None) -> Outlook:
+    """Return what comes next for the current learner, from the map or from the end of the lesson `after`."""
+    return outlook(progress(), after, sees_answers=not is_shared())
 
 
 def chosen_path() -> CoursePath | None:

@@ -4,6 +4,8 @@ An `Idea` is a lesson's entry in the course, and a *path* is a list of them (`ex
 is the part of a learner's progress that is about the course. `learner.py` loads and saves it.
 """
 
+from itertools import chain
+
 from flask import Blueprint, Response, abort, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response as BaseResponse
 
@@ -11,14 +13,15 @@ from exercises.course import (
     FEW_GUESSES,
     IDEAS,
     OWN_QUEUE,
-    OWN_QUEUE_ID,
     PATHS,
     READ_AT_THE_END,
-    idea_for_task,
+    WHOLE_COURSE,
+    CourseStep,
     idea_of,
-    task_words,
+    work_words,
 )
-from exercises.grader.progress.outlook import outlook
+from exercises.course.pace import path_duration
+from exercises.grader.progress.outlook import exercise_groups, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
@@ -27,22 +30,27 @@ from webui.course import learner
 from webui.course.map import (
     BEGUN,
     DONE,
+    Item,
     beyond_path,
     can_build,
+    can_take,
+    chapters,
     exercise_address,
     exercise_item,
     exercises,
     lesson_item,
     own_queue_address,
-    row_of,
-    task_item,
+    step_address,
+    step_item,
     where_to_build,
 )
 from webui.course.questions import Question, find_question, missed_questions
 from webui.reading.prose import prose
 
 course = Blueprint("course", __name__)
-course.add_app_template_global(task_words)
+course.add_app_template_global(work_words)
+course.add_app_template_global(can_take)
+course.add_app_template_global(step_address)
 course.add_app_template_global(can_build)
 course.add_app_template_global(own_queue_address)
 course.add_app_template_global(exercise_address)
@@ -58,11 +66,10 @@ def pages_at_the_end() -> dict[str, str]:
 
 
 @course.app_template_global()
-def next_task() -> int | None:
-    """Return the task of the learner's own queue that comes before their next lesson, if there is one."""
-    if learner.is_shared():  # it never learns that a task is done, so only the lessons lead on
-        return None
-    return next(iter(outlook(learner.progress()).tasks), None)
+def onward_address() -> str:
+    """Return the address of the learner's next step; at the end of their path, the map's."""
+    step = learner.ahead().step
+    return step_address(step) if step else url_for("course.home")
 
 
 @course.get("/course", strict_slashes=False)
@@ -74,20 +81,17 @@ def home() -> str:
 def render_map(progress: Progress) -> str:
     """Render the course's map for a learner's progress, as HTML."""
     standing = progress.course
-    rows = [row_of(idea, progress) for idea in standing.chosen.ideas]
-    ahead = outlook(progress)
-    task = next_task()
+    rows = chapters(progress)
+    ahead = outlook(progress, sees_answers=not learner.is_shared())
     return render_template(
         "course/home.html",
         standing=standing,
         paths=PATHS,
-        rows=rows,
-        beyond=beyond_path(rows, progress),
-        following=ahead.lesson if ahead.has_lessons_left else None,
-        task=task_item(task, progress) if task else None,
-        task_idea=idea_for_task(task) if task else None,
+        path_duration=path_duration,
+        chapters=rows,
+        beyond=beyond_path(list(chain(*rows.values())), progress),
         ahead=ahead,
-        is_at_last_step=progress.is_at_last_step(),
+        following=step_item(ahead.step, progress) if ahead.step else None,
         missed=len(missed_questions(standing)),
         few=FEW_GUESSES,
         is_shared=learner.is_shared(),
@@ -98,16 +102,17 @@ def render_map(progress: Progress) -> str:
 
 @course.get("/lessons", strict_slashes=False)
 def lessons() -> str:
-    """List all lessons."""
+    """List all lessons, in the course's order."""
     progress = learner.progress()
     entries = [
-        (idea.number, lesson_item(idea, progress), f"{idea.teaser} {idea.question}") for idea in IDEAS.values()
+        (idea.number, lesson_item(idea, progress), f"{idea.teaser} {idea.question}")
+        for idea in PATHS[WHOLE_COURSE].ideas
     ]
     idea = outlook(progress).lesson
     return render_template(
         "course/list.html",
         column="learn",
-        entries=entries,
+        groups={"": entries},
         following=lesson_item(idea, progress) if idea else None,
         has_begun=progress.course.begun or progress.course.finished,
     )
@@ -117,23 +122,28 @@ def lessons() -> str:
 def all_exercises() -> str:
     """List all exercises, the learner's own queue first. Each has what you build, and the lesson before it."""
     progress = learner.progress()
-    entries = []
-    for name, exercise in sorted(exercises().items(), key=lambda entry: entry[1].id != OWN_QUEUE_ID):
-        idea = idea_of(name)
-        after = f" After lesson {idea.number}, {idea.title}" if idea else ""
-        entries.append((name, exercise_item(exercise, progress), exercise.summary + after))
+    groups: dict[str, list[tuple[str, Item, str]]] = {}
+    for heading, folders in exercise_groups().items():
+        groups[heading] = [_entry(folder.name.partition("_")[0], progress) for folder in folders]
 
-    # An exercise that is begun comes first, then the learner's own queue, then the others in their order.
-    unfinished = {name: item for name, item, _ in entries if item.state != DONE}
-    first = min(unfinished, key=lambda name: (unfinished[name].state != BEGUN, name != OWN_QUEUE), default="")
+    items = [item for _, item, _ in chain(*groups.values())]
+    begun = [item for item in items if item.state == BEGUN]
+    required = [item for _, item, _ in next(iter(groups.values())) if item.state != DONE]
+    is_finished = not progress.open_ids([exercise.id for exercise in exercises().values()])
     return render_template(
         "course/list.html",
         column="build",
-        entries=entries,
-        following=unfinished.get(first),
+        groups=groups,
+        following=None if is_finished else next(iter(begun + required), None),
         has_begun=progress.exercises,
-        leads=entries[0][0] == OWN_QUEUE,
     )
+
+
+def _entry(name: str, progress: Progress) -> tuple[str, Item, str]:
+    exercise = exercises()[name]
+    idea = None if exercise.is_own else idea_of(name)
+    after = f" After lesson {idea.number}, {idea.title}" if idea else ""
+    return name, exercise_item(exercise, progress), exercise.summary + after
 
 
 @course.get("/review")
@@ -213,14 +223,16 @@ def watched() -> Response:
 
 @course.post("/progress/finished")
 def finished() -> BaseResponse:
-    """Record that a lesson is finished. Redirect to the form's `task` or `next` lesson, or else to the map."""
+    """Finish a lesson. Redirect to the form's `exercise`, `task` or `next` lesson, or the map."""
     idea = IDEAS.get(request.form.get("lesson", ""))
     if idea is None:
         abort(422, "There is no such lesson.")
     with learner.changing(f"Lesson {idea.number}") as progress:
         progress.course.note_finished(idea.number)
-    if task := request.form.get("task", type=int):
-        return redirect(own_queue_address(task), 303)
+    task = request.form.get("task", type=int)
+    name = request.form.get("exercise", OWN_QUEUE if task else "")
+    if name in exercises():
+        return redirect(step_address(CourseStep(idea, name, task)), 303)
     if following := IDEAS.get(request.form.get("next", "")):
         return redirect(url_for("texts.lesson", name=following.lesson), 303)
     return redirect(url_for("course.home"), 303)

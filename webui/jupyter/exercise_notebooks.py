@@ -8,10 +8,11 @@ from pathlib import Path
 from typing import Any
 
 from exercises.cell_starter import for_a_cell
-from exercises.course import OWN_QUEUE_ID
+from exercises.course import IDEAS, OWN_QUEUE_ID, PARTS, PATHS, WHOLE_COURSE, work_words
 from exercises.files import write_new
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders, load
+from exercises.grader.progress.outlook import exercise_groups, steps_of
 from exercises.grader.reports import tasks
 from webui.jupyter.proxy import lessons_folder
 
@@ -48,6 +49,11 @@ _TRY = """\
 
 After your answer's cell has run, you can call your code from any cell. This one tries {example},
 and its comments say what it should print. Change it as you like: it isn't part of your answer."""
+_CONTENTS = """\
+# Contents
+
+Begin with lesson 00. Each lesson ends with a button that opens your next step.
+The files are sorted by number, but the course takes this order, and most exercises are optional."""
 _LATER_TASKS = "When a task is done, the next one appears below your answer's cell."
 
 EXAMPLES: dict[str, str] = tomllib.loads((files("exercises.course") / "examples.toml").read_text("utf-8"))
@@ -58,6 +64,28 @@ def write_exercise_notebooks(lessons: Path) -> None:
     """Write the notebooks that are missing. One that is there stays as the learner left it."""
     for folder in folders():
         _write_if_missing(folder, lessons)
+
+
+def write_contents(lessons: Path) -> None:
+    """Write the notebook at the top of the folder, which puts the others in order, unless it's there."""
+    lines = [_CONTENTS]
+    steps = steps_of(PATHS[WHOLE_COURSE])
+    for title, numbers in PARTS.items():
+        lines.append(f"\n## {title}\n")
+        for idea in (IDEAS[number] for number in numbers):
+            line = f"- [{idea.number} {idea.title}]({idea.lesson}.ipynb)"
+            if tasks := [step for step in steps if step.idea == idea and step.task]:
+                line += f", then {work_words(tasks)}"
+            elif idea.requires_exercises:
+                line += f", then {', '.join(idea.exercises)}"
+            lines.append(line)
+
+    lines.append("\n## The exercises")
+    for heading, group in exercise_groups().items():
+        lines.append(f"\n### {heading}\n")
+        lines += [f"- [{folder.name.replace('_', ' ')}]({folder.name}.ipynb)" for folder in group]
+    notebook = _notebook([_text_cell("contents", "\n".join(lines))])
+    write_new(lessons / "00_contents.ipynb", json.dumps(notebook, indent=1))
 
 
 def write_own_queue_notebook() -> None:
@@ -102,7 +130,10 @@ def exercise_notebook(folder: Path, *, has_board: bool = True, has_build_page: b
     if example:
         cells.append(_text_cell("example-intro", _TRY.format(example=example_name)))
         cells.append(_code_cell("example", f"# The worked example from the task.\n{example.strip()}"))
+    return _notebook(cells)
 
+
+def _notebook(cells: list[dict[str, object]]) -> dict[str, Any]:
     kernel = {"name": "python3", "display_name": "Python 3", "language": "python"}
     metadata = {"kernelspec": kernel, "language_info": {"name": "python"}}
     return {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}

@@ -6,18 +6,16 @@ itself. An `Idea` is a lesson's entry in the course.
 """
 
 import json
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
 
-from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, idea_of
+from exercises.course import IDEAS, OWN_QUEUE_ID, idea_of
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import folders, load
-from exercises.grader.progress.outlook import outlook
 from jobqueue.simulation import Scenario
 from webui.course import learner
-from webui.course.map import task_item
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.proxy import running_lesson
 from webui.jupyter.terms import as_link, with_terms_marked
@@ -68,11 +66,7 @@ def lesson(name: str) -> Response:
     if name not in _LESSONS:
         abort(404, "There is no such lesson.")
     idea = _LESSONS[name]
-    progress = learner.progress()
-    standing = progress.course
-    ahead = outlook(progress, after=idea)
-    if ahead.tasks and learner.is_shared():  # it can't see which earlier tasks are done
-        ahead = replace(ahead, tasks=tuple(idea.tasks))
+    standing = learner.progress().course
     run = _run_of(name)
 
     cells = json.loads((NOTEBOOKS / f"{name}.ipynb").read_text(encoding="utf-8"))["cells"]
@@ -92,9 +86,7 @@ def lesson(name: str) -> Response:
         jupyter=running_lesson(name),
         is_finished=idea.number in standing.finished,
         path=standing.path,
-        all_paths=PATHS,
-        ahead=ahead,
-        task=task_item(ahead.tasks[0], progress) if ahead.tasks else None,
+        ahead=learner.ahead(after=idea),
         is_shared=learner.is_shared(),
         prose=prose,
     )
@@ -153,7 +145,7 @@ def exercise(name: str) -> str:
         title=title,
         task=html,
         about=first_words(html),
-        idea=idea_of(name),
+        idea=None if shown.is_own else idea_of(name),
         is_own_queue=path.parent.name == OWN_QUEUE_ID,
         is_shared=learner.is_shared(),
     )

@@ -9,13 +9,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import NamedTuple
 
 from flask import Blueprint, Flask, render_template, request, url_for
 
-from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, CoursePath, Idea
+from exercises.course import OWN_QUEUE_ID, PATHS, CourseStep, Idea
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders
 from exercises.grader.judging.in_browser import missing_feature
+from exercises.grader.progress.outlook import steps_of
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
@@ -25,6 +25,7 @@ from webui.background import Background
 from webui.board.boards import Board
 from webui.board.drawers import TITLES, render_drawer
 from webui.board.story_page import render_story
+from webui.course.map import can_take, step_address
 from webui.course.pages import render_map
 from webui.jupyter.lite import NEEDS
 from webui.reading.outputs import Outputs
@@ -61,13 +62,6 @@ _INTERACTIVE = {
 site_pages = Blueprint("site", __name__)
 
 
-class NextStep(NamedTuple):
-    """A lesson that comes next, or None at a path's end, with the learning paths on which it does."""
-
-    following: Idea | None
-    paths: dict[str, CoursePath]
-
-
 @dataclass(frozen=True, slots=True)
 class Site:
     """The options of a static site. Templates see it as `site`; on a served board that name is undefined.
@@ -98,25 +92,14 @@ class Site:
 
     def paths(self) -> dict[str, object]:
         """Return each learning path as JSON values, from which the browser picks the next lesson or task."""
-        lessons = {
-            idea.number: {
-                "href": url_for("texts.lesson", name=idea.lesson),
-                "number": idea.number,
-                "tasks": idea.tasks,
-                "about": f"Next · lesson {idea.number} · {idea.minutes} min",
-                "title": idea.title,
-                "teaser": idea.teaser,
-            }
-            for idea in IDEAS.values()
-        }
-        paths = {
-            name: {
+        paths = {}
+        for name, path in PATHS.items():
+            steps = [step for step in steps_of(Standing(name).way) if can_take(step)]
+            paths[name] = {
                 "href": url_for("site.path", name=name),
-                "lessons": [lessons[idea.number] for idea in path.ideas],
-                "build": url_for("workbench.page") if path.builds_queue and self.can_build else "",
+                "steps": [_as_json(step) for step in steps],
+                "length": sum(step.idea in path.ideas for step in steps),  # the default path's steps go on
             }
-            for name, path in PATHS.items()
-        }
         return {"paths": paths, "usual": Standing().path}
 
     def lite_address(self, idea: Idea) -> str:
@@ -132,17 +115,18 @@ class Site:
             return ""
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={exercise.id}.ipynb"
 
-    def next_steps(self, idea: Idea) -> list[NextStep]:
-        """Return each lesson that can follow this one. A static page can't know the reader's path."""
-        steps: dict[str | None, NextStep] = {}  # by the following lesson's number
-        for name, path in PATHS.items():
-            if idea not in path.ideas:
-                continue
-            later = path.ideas[path.ideas.index(idea) + 1 :]
-            following = later[0] if later else None
-            number = following.number if following else None
-            steps.setdefault(number, NextStep(following, {})).paths[name] = path
-        return list(steps.values())
+
+def _as_json(step: CourseStep) -> dict[str, object]:
+    idea = step.idea
+    return {
+        "key": step.key,
+        "href": step_address(step),
+        "name": step.name,
+        "task": step.task,
+        "lesson": CourseStep(idea).key,
+        "about": "your own queue" if step.task else f"{step.name} · {idea.minutes} min",
+        "teaser": "Write a few lines, and watch them run." if step.task else idea.teaser,
+    }
 
 
 def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:

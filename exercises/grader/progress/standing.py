@@ -7,7 +7,7 @@ renamed.
 """
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Self
 
@@ -57,6 +57,11 @@ class Standing:
         """The path through the course that the learner has chosen."""
         return PATHS[self.path]
 
+    @property
+    def way(self) -> CoursePath:
+        """The path that the map shows. The default path is the whole course's first part, and goes on in it."""
+        return PATHS[WHOLE_COURSE] if self.path == FIRST_HOUR else self.chosen
+
     def note_guess(self, question: str, *, is_right: bool) -> None:
         """Remember a wrong guess for review, or forget it after a right one."""
         if question in self.missed:
@@ -96,15 +101,14 @@ class Standing:
     def next_idea(self, after: Idea | None = None) -> Idea | None:
         """Return the first unfinished topic on the path, or None. With `after`, try later topics first."""
         return next(
-            (idea for idea in _ideas_after(self.chosen, after) if idea.number not in self.finished), None
+            (idea for idea in _ideas_after(self.chosen.ideas, after) if idea.number not in self.finished), None
         )
 
     def next_exercise(self, after: str, left: Collection[str]) -> str | None:
         """Return the exercise to do after `after`, among those `left`, or None. Names look like "ex03"."""
         current = idea_of(after)
-        # A path that has only one exercise has none to go on with, so use the whole course.
-        path = PATHS[WHOLE_COURSE] if self.chosen.builds_queue else self.chosen
-        ideas = list(_ideas_after(path, current))
+        # Practice exercises build on each other in the order of their lessons' numbers.
+        ideas = _ideas_after(sorted(self.way.ideas, key=lambda idea: idea.number), current)
         if current is not None:
             ideas.insert(0, current)
         for idea in ideas:
@@ -121,12 +125,14 @@ class Standing:
         return idea
 
 
-def _ideas_after(path: CoursePath, after: Idea | None) -> Iterator[Idea]:
-    """Yield a course path's topics that come after `after`, then wrap around to the earlier ones."""
+def _ideas_after(ideas: Sequence[Idea], after: Idea | None) -> list[Idea]:
+    """Return the topics that come after `after`, then wrap around to the earlier ones."""
+    if after in ideas:
+        position = ideas.index(after)
+        return [*ideas[position + 1 :], *ideas[:position]]
     # Lesson numbers sort as text: "02" < "02b" < "03", and "" comes before all.
     number = after.number if after else ""
-    yield from (idea for idea in path.ideas if idea.number > number)
-    yield from (idea for idea in path.ideas if idea.number < number)
+    return sorted(ideas, key=lambda idea: idea.number < number)
 
 
 def _add_new(names: list[str], *more: str) -> None:

@@ -22,6 +22,7 @@ from exercises.grader.judging.records import (
     Result,
     Verdict,
 )
+from exercises.grader.reports import own_queue_in_ex07
 
 LONGEST_VALUE = 160  # characters, in a headline
 MOST_REPAIRED_LINES = 2
@@ -100,6 +101,8 @@ class Explanation:
 def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
     """Explain a result's reported check. Without `hints`, as in a rehearsal, say only what went wrong."""
     explanation = _what_went_wrong(check, result, exercise)
+    if hints and own_queue_in_ex07.explains(check, exercise):
+        return replace(explanation, lead=own_queue_in_ex07.LEAD, details=own_queue_in_ex07.CHANGES)
     if hints and result.closer_look:
         explanation = _with_closer_look(explanation, result.closer_look, check)
         explanation = replace(explanation, hinted_task=_task_to_hint_at(result, exercise))
@@ -141,6 +144,8 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
     check = result.reported_check
     if check is None or (result.diagnosis and result.diagnosis.is_proved):
         return []
+    if own_queue_in_ex07.explains(check, exercise):
+        return [own_queue_in_ex07.LEAD, *own_queue_in_ex07.CHANGES]
     if check.how == How.STUB_LEFT and not result.setback_in:
         return ["Once that line is gone, the checks can judge the rest."]
     if check.verdict is Verdict.NOT_ATTEMPTED and check.trace and not result.setback_in:

@@ -35,8 +35,8 @@ function change(how) {
 
 const finish = () => change(({ done }) => ({ done: [...new Set([...done, here])] }));
 const isDone = (address) => read().done.includes(nameOf(address));
-/** A task of the visitor's own queue is a number, or "pay". It has this name wherever it was done. */
-const isBuilt = (task) => read().done.includes(`exercises/ex18#task-${task}`);
+/** A step of the course has the same key wherever it was done. `Site.paths` lists each path's steps. */
+const isOpen = ({ key }) => !read().done.includes(key);
 
 /** Add what a Python reports: a notebook's kernel (lesson/browser.py), or the one that checks the visitor's own queue. */
 export function note(news) {
@@ -46,7 +46,7 @@ export function note(news) {
 
 function showMarks() {
   for (const link of document.querySelectorAll("a.item:not(.done), .mission-list a:not(.done)")) {
-    if (!(link.dataset.task ? isBuilt(link.dataset.task) : isDone(link.href))) continue;
+    if (isOpen({ key: link.dataset.key ?? nameOf(link.href) })) continue;
     link.classList.add("done");
     link.querySelector("b, span").insertAdjacentHTML("afterbegin", '<span class="tick" role="img" aria-label="Done:">✓</span> ');
   }
@@ -69,34 +69,38 @@ function showPassed(template) {
 
 /** Point a list's button past the items that are done. */
 function showNextInList(button) {
-  const next = find(".listed a.item:not(.done)");
+  const next = find(".listed").querySelector("a.item:not(.done)");
   if (next) Object.assign(button, { href: next.href, text: `Next: ${next.querySelector("span").firstChild.data.trim()} →` });
   else Object.assign(button, { href: `${TOP}course.html`, text: "Back to the course →" });
 }
 
-const taskAddress = (path, task) => `${path.build}?task=${task}`;
-/** Return the first open task that follows one of these lessons, if the path leads to the page "Build your own queue". */
-const openTask = (path, lessons) => (path.build ? lessons.flatMap(({ tasks }) => tasks).find((task) => !isBuilt(task)) : undefined);
-
-/** Return the task that comes before the next lesson, as outlook.py does on a board. "Pay once" follows all the rest. */
-function dueTask(path, nextLesson) {
-  const unread = path.lessons.findIndex(({ href, tasks }) => tasks.length && !isDone(href)),
-    task = openTask(path, unread < 0 ? path.lessons : path.lessons.slice(0, unread));
-  return task ?? (path.build && !nextLesson && !isBuilt("pay") ? "pay" : undefined);
+/** Return the open steps, the next one first, as outlook.py does on a board. */
+function dueSteps({ steps, length }) {
+  // Some browsers can't decide the race before "Pay once", so it doesn't hold up a visitor who has gone on.
+  const pay = steps.findIndex(({ task }) => task === "pay"),
+    hasGoneOn = pay > 0 && !isOpen(steps[pay]) && !isOpen(steps[pay + 1]),
+    open = steps.filter((step, place) => isOpen(step) && !(hasGoneOn && place === pay - 1));
+  if (length === steps.length && open.every(({ task }) => task)) return []; // such a path ends with its lessons
+  // A lesson without a task, such as the first, holds up no task of a later lesson.
+  const first = open.find((step) => steps.some(({ task, lesson }) => task && lesson === step.lesson));
+  return first?.task ? [first, ...open.filter((step) => step !== first)] : open;
 }
 
-/** Point a lesson's last button to the first open task up to this lesson, or else to the map. */
-function showLessonsEnd(button, path) {
-  const task = openTask(path, path.lessons.slice(0, path.lessons.findIndex(({ href }) => nameOf(href) === here) + 1));
-  if (task) Object.assign(button, { href: taskAddress(path, task), text: `Finish lesson and open task ${task} →` });
-  else Object.assign(button, { href: `${TOP}course.html`, text: "Finish lesson" });
+/** Point a lesson's last button to the next open step. A task waits for the tasks before it. */
+function showLessonsEnd(button, { steps, href }) {
+  const place = steps.findIndex(({ key }) => key === here);
+  let next = place < 0 ? undefined : steps.slice(place + 1).find(isOpen);
+  if (next?.task) next = steps.find((step) => step.task && isOpen(step));
+  const name = Number.isInteger(next?.task) ? `task ${next.task}` : next?.name;
+  if (next) Object.assign(button, { href: next.href, text: `Finish lesson and open ${name} →` });
+  else Object.assign(button, { href, text: "Finish lesson" });
 }
 
-/** Offer a way past a task that is due. Some browsers can't check the last one, so "Pay once" doesn't wait for it. */
-function showSkip(link, path, task, nextLesson) {
-  link.hidden = !task || (!nextLesson && (task === "pay" || isBuilt("pay")));
-  if (nextLesson) Object.assign(link, { href: nextLesson.href, text: `Skip to lesson ${nextLesson.number}` });
-  else Object.assign(link, { href: taskAddress(path, "pay"), text: "Skip to the last step" });
+/** Offer a way past a task that is due: to the next lesson, or to "Pay once". */
+function showSkip(link, [next, ...later]) {
+  const target = next?.task && later.find(({ task }) => !task || task === "pay");
+  link.hidden = !target;
+  if (target) Object.assign(link, { href: target.href, text: `Skip to ${target.name}` });
 }
 
 function fillCard(card, words, button) {
@@ -107,28 +111,28 @@ function fillCard(card, words, button) {
 /** Point Continue to the task that is due, or else to the first lesson of the visitor's path that isn't finished. */
 function showContinue(path) {
   const { begun } = read(),
-    next = path.lessons.find(({ href }) => !isDone(href)),
-    task = dueTask(path, next),
+    due = dueSteps(path),
+    [next] = due,
     [front, card] = [find(".onward"), find(".continue")];
   if (front) {
-    front.href = task ? taskAddress(path, task) : (next ?? path).href;
+    front.href = (next ?? path).href;
     if (begun) front.firstChild.textContent = "Continue ";
     return;
   }
   const end = card.querySelector("template"),
-    link = task
-      ? find(`a.item[data-task="${task}"]`)
-      : next && [...document.querySelectorAll(".cell.learn a.item")].find(({ href }) => nameOf(href) === nameOf(next.href));
-  if (end && task) {
-    const title = link.querySelector("span").firstChild.data.trim();
-    fillCard(card, ["Next · your own queue", title, "Write a few lines, and watch them run."], { href: link.href, text: "Build →" });
-  } else if (end && next) {
-    fillCard(card, [next.about, next.title, next.teaser], { href: next.href, text: `${begun ? "Continue" : "Start"} →` });
-  } else if (end) {
+    link = next && find(`a.item[data-key="${next.key}"]`),
+    hasEnded = !next || path.steps.indexOf(next) >= path.length;
+  if (end && hasEnded) {
     card.classList.add("ended");
     card.replaceChildren(end.content, card.querySelector("footer"));
+  } else if (end) {
+    const title = link.querySelector("span").firstChild.data.trim(),
+      verb = begun ? "Continue" : "Start";
+    fillCard(card, [`Next · ${next.about}`, title, next.teaser], { href: next.href, text: `${next.task ? "Build" : verb} →` });
   }
-  if (find("#skip-task")) showSkip(find("#skip-task"), path, task, next);
+  if (next && hasEnded) Object.assign(card.querySelector(".primary"), { href: next.href, text: `Go on to ${next.name} →` });
+  showSkip(find("#skip-task"), due);
+  for (const part of document.querySelectorAll("[data-folds]")) part.open = part.contains(link ?? null);
   const pill = find(".pill.now");
   find(".idea.next")?.classList.remove("next");
   link?.closest(".idea").classList.add("next");
@@ -150,7 +154,7 @@ function showNextStep({ paths, usual }) {
   const chosen = Object.hasOwn(paths, read().path) ? read().path : usual;
   if (here === "course" && chosen !== usual) return location.replace(paths[chosen].href);
   if (here.startsWith("paths/")) showContinue(paths[here.slice("paths/".length)]);
-  else if (find("#to-task")) showLessonsEnd(find("#to-task"), paths[chosen]);
+  else if (find("#after-lesson")) showLessonsEnd(find("#after-lesson"), paths[chosen]);
   else if (find(".onward, .continue")) showContinue(paths[chosen]);
 }
 

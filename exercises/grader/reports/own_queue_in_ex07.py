@@ -1,0 +1,23 @@
+"""What to tell a learner who has pasted their own queue into ex07, whose interface differs."""
+
+import re
+
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import CheckResult
+
+LEAD = "Is this your queue from ex18? ex07 has another constructor, so no check can start. Change these:"
+CHANGES = (
+    "- Write __init__(self, clock, max_attempts, base_backoff, max_backoff). Make your RetryPolicy in it.",
+    '- Give the payload of submit the default "".',
+    "- Add the field worker_id to Lease.",
+    "- Define StaleTokenError, a subclass of IllegalStateError. Raise it for any token that isn't current.",
+    "- Expire leases in every method that looks at a job, including view (rule 5).",
+    "- Add renew (rule 6).",
+    "ex07 is optional practice. To reuse your queue as it is, paste it into ex17.",
+)
+_TWO_ARGUMENTS = re.compile(r"__init__\(\) takes (from \d to )?3 positional arguments but 5 were given")
+
+
+def explains(check: CheckResult, exercise: Exercise) -> bool:
+    """Return whether a check of ex07 has failed on a constructor that takes two arguments, as ex18's does."""
+    return exercise.id == "ex07_whole_queue" and _TWO_ARGUMENTS.search(check.got) is not None

@@ -1,0 +1,188 @@
+"""One way leads through the kit, and nobody on it writes the same queue twice."""
+
+import re
+import shutil
+from pathlib import Path
+
+import nbformat
+import pytest
+
+from exercises.course import IDEAS, PATHS
+from exercises.course.pace import exercise_minutes
+from exercises.grader.judging.catalogue import find
+from exercises.grader.progress.outlook import after_pass
+from exercises.grader.progress.progress_file import Progress
+from tests.released.sources import KEPT
+from tests.webui.test_course import FIRST_PATH, build_up_to, continues_with, ending, jobkit, lesson
+from webui import create_app
+from webui.jupyter.copies import copy_lessons
+from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks
+
+
+@pytest.fixture(autouse=True)
+def own(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("answers").mkdir()
+    return create_app({"WORK_FOLDER": str(tmp_path)}).test_client()
+
+
+def finish(client, *numbers):
+    """Press each lesson's last button, and return where the last one leads."""
+    for number in numbers:
+        fields = dict(re.findall(r'name="(\w+)"\s+value="(\w+)"', ending(client, number)))
+        address = client.post("/progress/finished", data=fields).location
+    return address
+
+
+def test_a_lesson_opens_the_first_open_task_of_either_part(own):
+    assert finish(own, "08") == "/build?task=1"
+    build_up_to(8)
+    assert finish(own, "08") == "/build?exercise=ex19&task=1"
+    build_up_to(4, "ex19")
+    assert finish(own, "08") == "/build?exercise=ex19&task=5"
+    build_up_to(6, "ex19")
+    assert finish(own, "08") == "/lessons/08b_is_your_job_safe"
+    assert finish(own, "08b") == "/build?exercise=ex14"
+
+
+def test_a_notebooks_button_opens_part_two_on_the_board(monkeypatch):
+    monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
+    monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")
+    build_up_to(8)
+    assert 'href="BOARD/build?exercise=ex19&amp;task=1"' in lesson.finish("02b").html
+    monkeypatch.setattr("lesson.progress.IN_BROWSER", True)
+    assert re.search("(?s)needs the kit.*Next: Lesson 07", lesson.finish("02b").text)
+
+
+def test_a_story_leads_to_part_two_only_after_part_one(own):
+    assert "exercise=ex19" not in own.get("/scenarios/heartbeat", follow_redirects=True).text
+    build_up_to(8)
+    assert "exercise=ex19" in own.get("/scenarios/heartbeat", follow_redirects=True).text
+
+
+def test_another_path_ticks_what_the_queue_does_and_gives_no_points(own):
+    own.post("/progress/path", data={"path": "safe"})
+    build_up_to(3)
+    tasks = re.findall(r'class="item (\w+)" href="/build\?task=(\d)"', own.get("/course").text)
+    assert tasks == [("done", "2"), ("done", "3")]
+    assert re.search(r"(?s)\n0 of \d+ points.*ex18 task 3 +done +optional: ex03", jobkit("progress"))
+
+
+def test_after_its_last_lesson_a_path_leads_to_its_closing_exercise(own):
+    own.post("/progress/path", data={"path": "interview"})
+    finish(own, *(idea.number for idea in PATHS["interview"].ideas))
+    assert continues_with(own) == "/build?exercise=ex17"
+
+
+@pytest.mark.parametrize(
+    ("done", "number", "exercise"),
+    [
+        ("ex18", "02b", "ex19"),
+        ("ex03", "02b", "ex19"),
+        ("ex19", "08b", "ex14"),
+        ("ex14", None, "ex15"),
+        ("ex16", "08c", ""),
+    ],
+)
+def test_a_report_leads_a_learner_with_a_queue_along_the_way(own, done, number, exercise):
+    finish(own, *FIRST_PATH)
+    build_up_to(8)
+    build_up_to(None, done)
+    offer = after_pass(Progress.read(Path()), find(done))
+    assert (offer.lesson, offer.exercise[:4]) == (IDEAS.get(number), exercise)
+
+
+def add_teachers_exercise(monkeypatch, name):
+    shutil.copytree(find("ex01").folder, Path("mine", name))
+    monkeypatch.setenv("JOBKIT_EXERCISES", str(Path("mine").resolve()))
+
+
+def test_with_a_teachers_ex19_part_two_has_only_its_lessons(own, monkeypatch):
+    add_teachers_exercise(monkeypatch, "ex19_mine")
+    build_up_to(8)
+    assert finish(own, *FIRST_PATH, "02b") == "/lessons/07_priorities_and_fairness"
+    assert "ex19" not in own.get("/course").text
+    assert "From your teacher:\nex19" in jobkit("list")
+
+
+def test_practice_doesnt_lead_back_to_a_teachers_ex18(own, monkeypatch):
+    build_up_to(1)
+    add_teachers_exercise(monkeypatch, "ex18_mine")
+    assert finish(own, "00", "01", "02") == "/build?task=2"
+    offer = after_pass(Progress.read(Path()), find("ex02"))
+    assert (offer.exercise, offer.closing_words) == ("", "Continue with task 2 of your own queue: jobkit build")
+
+
+def test_a_shared_board_leads_through_the_lessons_and_links_to_texts():
+    shared = create_app().test_client()
+    assert finish(shared, *FIRST_PATH) == continues_with(shared) == "/lessons/02b_heartbeats"
+    assert 'href="/exercises/ex19"' in ending(shared, "02b")
+    assert finish(shared, "02b", "07", "08", "08b") == "/lessons/08c_submitting_safely"
+
+
+def test_a_first_path_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
+    shutil.copy(KEPT / "10c8dc71/progress_first_path.json", "answers/progress.json")
+    assert "“Build a queue” is done" in own.get("/course").text
+    assert "Your path is done" in jobkit("progress")
+    assert continues_with(own) == "/build?task=pay"
+    build_up_to(0, "ex19")
+    assert continues_with(own) == "/lessons/02b_heartbeats"
+    assert "Understand queues. 7 of 19" in jobkit("progress")
+
+
+@pytest.mark.parametrize("path", PATHS)
+def test_everything_that_was_finished_with_0_8_0_stays_done(own, path):
+    shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
+    assert "Your path is done" in jobkit("progress", "--path", path)
+    assert f"“{PATHS[path].title}” is done" in own.get("/course").text
+    assert jobkit("start") == "All exercises are done.\n"
+    assert "Back to the course" in own.get("/exercises").text
+
+
+def test_part_twos_time_leaves_out_what_part_one_has_written():
+    alone = shutil.copytree(find("ex19").folder, Path("alone").resolve())
+    assert exercise_minutes(find("ex19").folder) < exercise_minutes(alone)
+
+
+def test_a_work_folder_begins_with_its_contents(tmp_path):
+    copy_lessons(tmp_path)
+    write_exercise_notebooks(tmp_path)
+    write_contents(tmp_path)
+    first, *others = sorted(path.name for path in tmp_path.glob("*.ipynb"))
+    text = nbformat.read(first, as_version=4).cells[0].source
+    assert sorted([*re.findall(r"\((\w+\.ipynb)\)", text), "playground.ipynb"]) == others
+    assert re.search("(?s)06_.*02b_.*task 1 of part two.*ex18_.*ex14_.*Optional practice.*ex01_", text)
+
+
+def test_ex07_says_all_that_a_queue_from_ex18_has_to_change():
+    answer = Path("answers/ex07_whole_queue.py")
+    source = find("ex18").text("solution.py")
+    answer.write_text(source, encoding="utf-8")
+    assert "Is this your queue from ex18?" in jobkit("check", "ex07")
+    assert "StaleTokenError" in jobkit("hint", "ex07")
+
+    renew = """def renew(self, job_id, token, lease_millis):
+        with self.lock:
+            now = self._expire_due()
+            job = self._held(job_id, token)
+            job.lease_until = max(job.lease_until, now + lease_millis)
+            return Lease(job.id, token, job.type, job.payload, job.attempts, job.lease_until, job.worker)
+
+    """
+    changes = {
+        "policy: RetryPolicy) ->": "*numbers) ->",
+        "= policy": "= RetryPolicy(*numbers)",
+        "payload: str | None,": 'payload="",',
+        "lease_until: int\n": "lease_until: int\n    worker_id: str\n",
+        "job.attempts, job.lease_until)": "job.attempts, job.lease_until, worker_id)",
+        "job.attempts += 1": "job.attempts += 1; job.worker = worker_id",
+        "class JobStatus": "class StaleTokenError(IllegalStateError): pass\nclass JobStatus",
+        'IllegalStateError(f"{token}': 'StaleTokenError(f"{token}',
+        "if job_id not in": "self._expire_due()\n        if job_id not in",
+        "return [self.view": "self._expire_due(); return [self.view",
+        "def cancel": f"{renew}def cancel",
+    }
+    for old, new in changes.items():
+        source = source.replace(old, new)
+    answer.write_text(source, encoding="utf-8")
+    assert "54 of 54" in jobkit("check", "ex07")
