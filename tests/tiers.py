@@ -64,6 +64,7 @@ SLOW = {
         "test_front_tour.py::test_a_",
         "test_one_way.py::test_a",
         "test_own_board.py",
+        "test_part_two.py::test_the_lanes_",
         "test_pay_once.py::test_a_handler_that_only_happens_",
         "test_pay_once.py::test_only_a_pay_",
         "test_security.py",

@@ -5,14 +5,17 @@ import threading
 from functools import cache
 from pathlib import Path
 
-from exercises.course import OWN_QUEUE_ID, PAY_ONCE
+from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, PAY_ONCE
+from exercises.grader import ExerciseError
 from exercises.grader.checking import is_rehearsed, save
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
-from exercises.grader.progress.progress_file import Progress
+from exercises.grader.judging.records import Verdict
+from exercises.grader.progress.progress_file import Progress, mark
 from webui.cli.pytest_setup import write_conftest
 from webui.workbench import pay_once
 from webui.workbench.editing import OpenAnswer
+from webui.workbench.part_two.recording import FINALE
 from webui.workbench.plays import Plays
 from webui.workbench.revisions import Content, Revision, Starter, in_a_thread
 from webui.workbench.world import Frame
@@ -38,7 +41,9 @@ class Workbench:
         self.exercise = exercise
         self.folder = folder
         self.file = AnswerFile.of(exercise, folder)
-        self.has_scenes = exercise.folder == EXERCISES / OWN_QUEUE_ID
+        self.is_part_one = exercise.folder == EXERCISES / OWN_QUEUE_ID
+        self.is_part_two = exercise.folder == EXERCISES / PART_TWO_ID
+        self.has_scenes = self.is_part_one or self.is_part_two
         self.plays = Plays()
         self.editing = threading.Lock()
         self._start = start
@@ -55,6 +60,21 @@ class Workbench:
         """Return whether there is no answer, and no first pass to go back to."""
         return not os.path.lexists(self.file.path) and not self.file.first_passes()
 
+    def waits_for_part_one(self) -> bool:
+        """Return whether part two can't begin yet, because the queue to copy hasn't passed its checks."""
+        if not self.is_part_two or not self.is_unbegun():
+            return False
+        part_one = own_queue()
+        state = self.progress().of(part_one.id)
+        try:
+            is_checked = state.answer == mark(AnswerFile.of(part_one, self.folder).read(part_one))
+        except ExerciseError:
+            return True
+        lacks_only_races = (
+            state.open_task == part_one.tasks[-1].number and state.verdict == Verdict.INCONCLUSIVE
+        )
+        return not (is_checked and (state.passed or lacks_only_races))
+
     def create_files(self) -> bool:
         """Write the starter, the text and pytest's set-up, where missing. Return whether the answer is new."""
         is_new = self.file.start(self.exercise)
@@ -63,14 +83,14 @@ class Workbench:
 
     def begin(self) -> None:
         """Begin with the starter and fresh progress, unless there is an answer."""
-        if self.create_files():
+        if not self.waits_for_part_one() and self.create_files():
             progress = self.progress()
             progress.note_reset(self.exercise.id)
             save(progress)
 
     def add_pay(self, answer: OpenAnswer) -> None:
         """Add the stub of `pay` to the learner's own queue, unless that has a `pay`."""
-        if self.has_scenes:
+        if self.is_part_one:
             answer.save(pay_once.with_stub(answer.text), answer.version)
 
     def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
@@ -98,7 +118,8 @@ class Workbench:
         has_hints = not is_rehearsed(self.progress(), self.exercise)
         if self.file.path.exists():
             text = self.file.read(self.exercise)
-            return Content(text, self.file.helpers(text), has_hints)
+            part_one = self.file.starter(self.exercise) if self.is_part_two else ""
+            return Content(text, self.file.helpers(text), has_hints, part_one=part_one)
         if self.is_unbegun() and not self.has_scenes:  # a look leaves no file for pytest or a teacher to find
             return Content(self.exercise.text("starter.py").encode(), {}, has_hints, is_saved=False)
         return None
@@ -113,13 +134,15 @@ class Workbench:
     def steps(self) -> list[str]:
         """What an address can name: the tasks' numbers, and the steps after them."""
         numbers = [str(task.number) for task in self.exercise.tasks]
-        return [*numbers, PAY_ONCE, FREE_PLAY] if self.has_scenes else numbers
+        if self.is_part_one:
+            return [*numbers, PAY_ONCE, FREE_PLAY]
+        return [*numbers, FINALE] if self.is_part_two else numbers
 
     def current_step(self) -> str:
         """Return the furthest step so far."""
         state = self.progress().of(self.exercise.id)
         if state.passed:
-            return PAY_ONCE if self.has_scenes else self.steps[-1]
+            return PAY_ONCE if self.is_part_one else self.steps[-1]
         furthest = max(state.task_shown, state.open_task)
         reached = [str(task.number) for task in self.exercise.tasks if task.number <= furthest]
         return reached[-1] if reached else self.steps[0]

@@ -5,6 +5,7 @@ import re
 from collections.abc import Callable
 from typing import NamedTuple
 
+from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
 from exercises.playback.payers import Fate
 from jobqueue import JobStatus
@@ -65,6 +66,12 @@ def line_of_pay(source: str) -> int:
                 continue
         waiting += ast.iter_child_nodes(node)
     return 0
+
+
+def with_own_pay(*answers: Answer) -> Answer | None:
+    """Return the first answer that has a `pay`. The unchanged stub counts only if there is no other."""
+    paying = [answer for answer in answers if line_of_pay(answer.source)]
+    return min(paying, key=lambda answer: STUB in answer.source, default=None)
 
 
 def with_stub(text: str) -> str:

@@ -155,7 +155,7 @@ class PayingWorld(World):
     workers: dict[str, PayingWorker]  # type: ignore[assignment]
 
     def __init__(self, queue: AnswerCalls, clock: ManualClock) -> None:
-        queue.load_pay()
+        queue.load_pay(queue.session.answer)
         super().__init__(queue, clock, KeyedBank(), PayingWorker)
         self.held = 0  # how many of a scene's parts have ended well
         self.has_paid_once = False

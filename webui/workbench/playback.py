@@ -16,7 +16,9 @@ class Playback(NamedTuple):
     position: int = 0
     is_paused: bool = False
     followed: JobView | None = None  # the job that the learner has clicked
-    pressed: int | None = None  # in "Pay once": how many buttons the learner has pressed, which a save replays
+    pressed: int | None = (
+        None  # from "Pay once" on: how many buttons the learner has pressed, which a save replays
+    )
     is_replaying: bool = False
 
 
@@ -46,7 +48,7 @@ def after_move(form: Form, frames: list[Frame], pressed: int | None) -> Playback
             position = int(index) + 1
             is_paused = False
             if pressed is not None:
-                pressed = max(pressed, buttons.index(int(index)) + 1)
+                pressed = buttons.index(int(index)) + 1
         case ["again"]:
             position = 0
             is_paused = False

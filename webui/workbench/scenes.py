@@ -43,7 +43,7 @@ def six_jobs(world: World) -> Caption:
     world.wait_for("Start workers", "Your submit has taken six jobs.", "Can three workers get them?")
 
     world.say("Each worker polls, works and reports.")
-    _stagger(world)
+    stagger(world)
     if world.run(8000, until=lambda: all(world.status(job) is JobStatus.SUCCEEDED for job in jobs)):
         completed = {hand_out.lease.job_id for hand_out in world.queue.hand_outs if hand_out.accepted}
         if undone := [job for job in jobs if job not in completed]:
@@ -160,7 +160,7 @@ def broken_job(world: World) -> Caption:
 
 def urgent_job(world: World) -> Caption:
     """Task 6: a mail with a higher priority joins a line of photos."""
-    _stagger(world)
+    stagger(world)
     for _ in world.workers:
         world.submit("photo")
     world.run(1400)
@@ -244,14 +244,20 @@ def record_scene(
         try:
             session.begin_check(scene.__name__)
             world = world_class(AnswerCalls(session, clock, policy), clock)
-            try:
-                world.caption = scene(world)
-            except CallError as error:
-                end_with(error, world)
-            world.add_frame()
-            return [*world.frames[:-1], replace(world.frames[-1], printed=session.printed())]
+            play(scene, world)
         except CANNOT_RUN as problem:
             return [Frame(why_it_cannot_run(problem, session), printed=session.printed())]
+    return world.frames
+
+
+def play(scene: Callable[[W], Caption], world: W) -> None:
+    """Run a scene to its last frame, which also gets the answer's prints."""
+    try:
+        world.caption = scene(world)
+    except CallError as error:
+        end_with(error, world)
+    world.add_frame()
+    world.frames[-1] = replace(world.frames[-1], printed=world.queue.session.printed())
 
 
 def why_it_cannot_run(problem: Exception, session: AnswerSession) -> Caption:
@@ -278,7 +284,7 @@ def end_with(error: CallError, world: World) -> None:
     world.queue.calls = calls
 
 
-def _stagger(world: World) -> None:
+def stagger(world: World) -> None:
     """Let the workers begin one after another, so that one thing happens at a time."""
     for position, worker in enumerate(world.workers.values()):
         worker.polls_at = world.clock.now() + 600 * position
@@ -287,11 +293,16 @@ def _stagger(world: World) -> None:
 def give_a_an_invoice(world: World, payload: str = "fine") -> tuple[str, Worker]:
     """Submit an invoice, and let A poll first. Return the job's id, and A."""
     invoice = world.submit("invoice", payload)
+    return invoice, give_a_a_job(world, invoice)
+
+
+def give_a_a_job(world: World, job_id: str) -> Worker:
+    """Let A poll first for the only ready job, and return A."""
     worker = world.workers["A"]
     world.run(TICK)
     if not worker.lease:
-        raise CallError("Your poll gave A no job.", f"But {invoice} had just been submitted.")
-    return invoice, worker
+        raise CallError("Your poll gave A no job.", f"But {job_id} had just been submitted.")
+    return worker
 
 
 def wait_for_rival(world: World, job_id: str) -> Worker:

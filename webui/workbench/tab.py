@@ -9,7 +9,7 @@ import secrets
 from dataclasses import dataclass, field
 from typing import Any
 
-from exercises.course import PATHS, PAY_ONCE, CoursePath, idea_for_task, idea_of
+from exercises.course import PART_TWO, PATHS, PAY_ONCE, CoursePath, idea_for_task, idea_of
 from exercises.grader import ExerciseError
 from exercises.grader.checking import Checked, now
 from exercises.grader.judging.answer_session import can_race
@@ -29,6 +29,9 @@ from webui.workbench.bench import FREE_PLAY, Workbench
 from webui.workbench.editing import ChangedElsewhereError
 from webui.workbench.free_play import GOALS, MINUTE
 from webui.workbench.given_types import types_of
+from webui.workbench.part_two import bad_day
+from webui.workbench.part_two.picture import grown_picture_of
+from webui.workbench.part_two.recording import FINALE
 from webui.workbench.paying import key_words
 from webui.workbench.picture import picture_of
 from webui.workbench.playback import Form, Playback, after_move, number_in
@@ -124,6 +127,9 @@ class Tab:
             return self._play_back(
                 revision, revision.pay_frames() if revision else None, STARTING_FRAME, pressed
             )
+        if self.bench.is_part_two:
+            frames = revision.part_two_frames(self.step) if revision else None
+            return self._play_back(revision, frames, STARTING_FRAME, number_in(self.form, "pressed", 0))
         task = int(self.step)
         waiting = STARTING_FRAME if task in SCENES else RaceFrame(Caption("Looking for a race…"))
         return self._play_back(revision, revision.frames(task) if revision else None, waiting)
@@ -142,7 +148,7 @@ class Tab:
             "scene_id": scene_id,
             "frames": frames,
             **playback._asdict(),
-            **picture_of(frames, playback.position),
+            **grown_picture_of(frames, playback.position),
         }
 
     def _play_freely(self, revision: Revision | None) -> View:
@@ -178,6 +184,8 @@ class Tab:
             step = self._last_step()
         elif self.step == FREE_PLAY:
             step = {"task": exercise.tasks[0], "first_method": "pay"}
+        elif self.step == FINALE:
+            step = self._finale()
         else:
             step = self._task(revision, checked, progress)
 
@@ -185,9 +193,11 @@ class Tab:
         return {
             "exercise": exercise,
             "has_scenes": bench.has_scenes,
-            "named": None if bench.has_scenes else exercise.short,  # in the page's addresses
+            "is_part_two": bench.is_part_two,
+            "waits_for_part_one": bench.waits_for_part_one(),
+            "named": None if bench.is_part_one else exercise.short,  # in the page's addresses
             "step": self.step,
-            "kind": _PAGE_KINDS.get(self.step, "workbench"),
+            "kind": _PAGE_KINDS.get(self.step, "workbench part-two" if bench.is_part_two else "workbench"),
             "is_bare": self.in_cell,
             "file": bench.file,
             "has_file": bench.file.path.exists(),
@@ -227,7 +237,10 @@ class Tab:
             "types": revision.types if revision else types_of(exercise),
             "first_method": first_method(exercise, task),
         }
-        if self.bench.has_scenes:
+        if self.bench.is_part_two:
+            view["idea"] = idea_for_task(task.number, PART_TWO)
+            view["types"] = []  # the learner knows them by now, and the lanes need their room
+        elif self.bench.is_part_one:
             idea = idea_for_task(task.number)
             view["idea"] = idea if task.number == idea.tasks[0] else None
             view["next_lesson"] = lesson_before_task(progress, following.number) if following else None
@@ -257,6 +270,16 @@ class Tab:
             "pay_hints": pay_once.HINTS,
             "cures": pay_once.CURES,
             "key_words": key_words,
+        }
+
+    def _finale(self) -> View:
+        return {
+            "task": self.bench.exercise.tasks[-1],
+            "is_finale": True,
+            "first_method": "pay",
+            "troubles": bad_day.TROUBLES,
+            "outcome_titles": bad_day.OUTCOME_TITLES,
+            "safe_jobs": idea_of("ex14"),
         }
 
     def _clock_note(self, progress: Progress) -> str:

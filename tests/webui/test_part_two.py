@@ -1,0 +1,222 @@
+"""Part two's page: its beginning as a copy, each scene's two acts, and the finale."""
+
+import re
+from operator import attrgetter
+from pathlib import PurePath
+from textwrap import indent
+
+import pytest
+
+import jobqueue
+from exercises.grader.checking import save
+from exercises.grader.judging.answer_session import Answer
+from exercises.grader.judging.catalogue import find
+from exercises.grader.progress.progress_file import Progress, mark
+from tests.webui.exercise_tab import Page, right
+from tests.webui.pages import words
+from webui.workbench.part_two import bad_day
+from webui.workbench.part_two.herd import Wave
+from webui.workbench.part_two.picture import grown_picture_of
+from webui.workbench.part_two.recording import SCENES, record_step
+from webui.workbench.pay_once import STUB, with_own_pay
+
+EXERCISE = find("ex19")
+KEYED_PAY = "\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
+
+
+def answer_of(source):
+    return Answer(source, PurePath("answer.py"))
+
+
+def frames_of(source, step):
+    answer = answer_of(source)
+    return record_step(EXERCISE, answer, step, with_own_pay(answer))
+
+
+def ending(source, step):
+    caption = frames_of(source, step)[-1].caption
+    return f"{caption.hue}: {caption.headline} {caption.text}"
+
+
+def overriding(method, *lines):
+    """Return a right answer whose `method` has this body. `inherited()` passes `args` and `options` on."""
+    return f"""{right("ex19")}
+import dataclasses
+class JobQueue(JobQueue):
+    def {method}(self, *args, **options):
+        method = super().{method}
+        inherited = lambda: method(*args, **options)
+{indent(chr(10).join(lines), " " * 8)}
+"""
+
+
+def ignoring(method, option):
+    return overriding(method, f"options.pop({option!r}, None)", "return inherited()")
+
+
+def drawing(wait):
+    """Return a right answer with another jitter, from its `backoff`."""
+    stand_in = f"types.SimpleNamespace(randint=lambda _, backoff: {wait})"
+    return f"{right('ex19')}\nimport random as real, types\nrandom = {stand_in}\n"
+
+
+def bars(frames, title):
+    (run,) = [run for run in grown_picture_of(frames, len(frames) - 1)["runs"] if run.title == title]
+    return run.bars
+
+
+TROUBLES = {
+    "1": "J1 was handed out 3 times, and is DEAD.",
+    "2": "L starves.",
+    "3": "Ann was served 6 times while Cy got no turn.",
+    "4": "The bank fell over 5 times.",
+    "5": "Ann's order 7 is paid twice.",
+    "6": "Your queue has lost 5 of 5 jobs.",
+    "day": "6 of 6 troubles did harm.",
+}
+
+
+@pytest.mark.parametrize("step", SCENES)
+def test_part_ones_queue_meets_each_trouble(step):
+    assert ending(right("ex18"), step).startswith(f"dead: {TROUBLES[step]}")
+
+
+@pytest.mark.parametrize("step", SCENES)
+def test_each_design_holds_in_both_acts_below_its_own_trouble(step):
+    for file in [EXERCISE.folder / "solution.py", *sorted(EXERCISE.folder.glob("alternatives/*.py"))]:
+        frames = frames_of(file.read_text(encoding="utf-8"), step)
+        assert frames[-1].caption.hue == "ok", (file.name, frames[-1].caption)
+        assert frames[-1].before.caption.headline == TROUBLES[step]
+        assert len([frame for frame in frames if frame.button]) == (1 if step == "day" else 2)
+
+
+def test_the_lanes_show_heartbeats_and_end_without_red():
+    frames = frames_of(right("ex19"), "1")
+    assert [bar.words for bar in bars(frames, "Before")] == ["✕ J1"] * 3
+    slow, _, frozen, taken_over = bars(frames, "Now")
+    assert slow == (0, 200, 3000, "J1", "ok", (600, 1000, 1400, 1800, 2200, 2600, 3000))
+    assert (frozen.words, frozen.end, taken_over.hue) == ("frozen", 6000, "ok")
+
+
+def test_the_lanes_show_each_call_to_the_bank_a_second_payment_and_a_cut():
+    assert [bar.dots for bar in bars(frames_of(right("ex18"), "4"), "Now")[:4]] == [(800,)] * 3 + [(2400,)]
+    assert [bar.words for bar in bars(frames_of(right("ex18"), "5"), "Now")] == ["J1", "again"]
+    assert [bar.end for bar in bars(frames_of(right("ex18"), "6"), "Now")] == [1600] * 3
+
+
+@pytest.mark.parametrize(
+    "wait",
+    [
+        "real.randint(backoff // 2, backoff)",
+        "int(backoff * real.uniform(0.9, 1.1))",
+        "backoff - real.randint(0, 20)",
+        "2 * backoff - real.randint(0, 20)",
+    ],
+)
+def test_no_jitter_that_meets_the_text_loses(wait):
+    assert ending(drawing(wait), "4").startswith("ok: The retries are spread out")
+    assert ending(drawing(wait), "day").startswith("ok: ")
+
+
+def test_three_equal_waits_by_chance_do_not_lose_the_day():
+    source = drawing("next(first_draws, real.randint(0, backoff))") + "first_draws = iter([500] * 3)"
+    assert frames_of(source, "day")[-1].notes.outcomes["A herd"] == ("equal waits, only by chance", True)
+
+
+def test_a_quarter_may_share_one_wait():
+    assert Wave("", [0] * 50 + list(range(1, 151))).is_spread
+    assert not Wave("", [0] * 51 + list(range(1, 150))).is_spread
+    assert Wave("", [0, 99, 100, 2000]).columns == [2, 1, *[0] * 18, 1]
+
+
+WITHOUT_ONE_CURE = {
+    "heartbeats": overriding("renew", "raise NotImplementedError"),
+    "tenants": ignoring("submit", "tenant"),
+    "tenants, fair shares": ignoring("__init__", "cycle"),
+    "jitter": ignoring("__init__", "jitter"),
+    "request keys": ignoring("submit", "request_key"),
+    "a store": ignoring("__init__", "store"),
+}
+
+
+@pytest.mark.parametrize("cure", WITHOUT_ONE_CURE)
+def test_the_finale_names_each_missing_cure_and_no_other(cure):
+    assert ending(WITHOUT_ONE_CURE[cure], "day").endswith(f"troubles did harm. Still needed: {cure}.")
+
+
+def test_the_finale_pays_with_the_learners_function():
+    assert ending(right("ex19") + STUB, "day").startswith(
+        "dead: Your queue held, but the bank has 1 paid twice"
+    )
+    by_amount = KEYED_PAY.replace("job_id", "payload")
+    assert "0 paid twice, 4 unpaid" in ending(right("ex19") + by_amount, "day")
+    assert ending(right("ex19") + KEYED_PAY, "day").startswith("ok: ")
+
+
+def test_the_last_screens_names_are_the_kits():
+    assert all(callable(attrgetter(trouble.in_the_kit)(jobqueue)) for trouble in bad_day.TROUBLES)
+
+
+def play_to_the_end(page):
+    page.result()
+    page.html = re.sub(r'name="position" value="\d+"', 'name="position" value="9999"', page.html)
+    return page.result()
+
+
+def test_part_two_waits_for_part_one_and_then_begins_as_its_copy(tmp_path):
+    page = Page(tmp_path, "ex19")
+    part_one = Page(tmp_path, "ex18")
+    part_one.run(right("ex18").replace("now >= job.lease_until", "now > job.lease_until"))
+    page.post("start")
+    assert "First, part one has to pass its checks." in page.result()
+    assert not page.file.exists()
+
+    part_one.run(right("ex18"))
+    finished = Progress.read(tmp_path).of(part_one.exercise.id)
+    assert "Copy my queue" in page.result()
+    part_one.file.write_text("An edit that no check has seen")
+    assert "First, part one" in page.result()
+
+    part_one.file.write_text(right("ex18"))
+    copy = page.edit("open", creates="yes")["text"]
+    assert copy.partition("\n")[2] == right("ex18").partition("\n")[2]
+    assert "Read the rule, write it" in play_to_the_end(page)
+
+    page.run("broken = ")
+    assert page.edit("go-back", name="starter")["text"] == copy
+    assert part_one.file.read_text() == right("ex18")
+    assert Progress.read(tmp_path).of(part_one.exercise.id) == finished
+
+
+@pytest.mark.parametrize(
+    ("task", "verdict", "waits"), [(8, "inconclusive", False), (8, "fail", True), (7, "inconclusive", True)]
+)
+def test_only_an_undecided_race_lets_an_unfinished_queue_through(tmp_path, task, verdict, waits):
+    part_one = Page(tmp_path, "ex18")
+    progress = Progress.read(tmp_path)
+    state = progress.of(part_one.exercise.id)
+    state.answer, state.open_task, state.verdict = mark(part_one.file.read_bytes()), task, verdict
+    save(progress)
+    assert Page(tmp_path, "ex19").file.exists() is not waits
+
+
+def test_no_scene_ends_green_while_a_check_of_its_task_fails(tmp_path):
+    page = Page(tmp_path, "ex19", task=1)
+    page.run(overriding("renew", "return dataclasses.replace(inherited(), attempt=0)"))
+    assert play_to_the_end(page).startswith("This run went well, but a check doesn't pass.")
+    assert 'class="caption ok"' not in page.html
+
+    page.run(right("ex19"))
+    assert play_to_the_end(page).startswith("Slow A kept its job")
+    assert 'class="caption ok"' in page.html
+
+
+def test_a_pay_that_part_one_got_later_serves_the_finale(tmp_path):
+    page = Page(tmp_path, "ex19", task="day")
+    page.run(right("ex19") + STUB)
+    assert "The bank ✕ 1 paid twice, 0 unpaid ✕ 1 paid twice, 0 unpaid" in play_to_the_end(page)
+    assert "fair and durable." not in page.html
+
+    page.file.with_name("ex18_your_own_queue.py").write_text(right("ex18") + KEYED_PAY)
+    assert play_to_the_end(page).startswith("Your queue came through the day.")
+    assert "Your queue is fair and durable." in words(page.html)

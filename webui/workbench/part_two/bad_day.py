@@ -1,0 +1,154 @@
+"""The finale: each trouble of part two in one day. Each gets its own outcome, whatever the others did."""
+
+from typing import NamedTuple
+
+from jobqueue import JobStatus
+from jobqueue.wording import plural
+from webui.front.workers import PAYS_AFTER, TICK
+from webui.workbench.part_two.calls import CYCLE
+from webui.workbench.part_two.herd import run_herd
+from webui.workbench.part_two.scenes import LEASE_IN_A_CUT
+from webui.workbench.part_two.world import GrownWorld, Outcome
+from webui.workbench.paying import AMOUNT
+from webui.workbench.scenes import POLICY
+from webui.workbench.world import Caption
+
+
+class Trouble(NamedTuple):
+    """A row of the result, and of the last screen."""
+
+    title: str
+    cure: str
+    in_the_kit: str  # a name in `jobqueue`
+
+
+HERD = Trouble("A herd", "jitter", "Jitter")
+SLOW_JOB = Trouble("A slow job", "heartbeats", "JobQueue.renew")
+LOST_REPLY = Trouble("A lost reply", "request keys", "JobQueue.submit_once")
+ALBUM = Trouble("An album", "tenants", "RoundRobin")
+FLOOD = Trouble("A flood", "fair shares", "WeightedBands")
+POWER_CUT = Trouble("A power cut", "a store", "open_queue")
+TROUBLES = (HERD, SLOW_JOB, LOST_REPLY, ALBUM, FLOOD, POWER_CUT)
+PAYMENTS = "The bank"
+OUTCOME_TITLES = (*(trouble.title for trouble in TROUBLES), PAYMENTS)
+_PATIENCE = 20_000  # for one trouble
+
+
+def bad_day(world: GrownWorld) -> Caption:
+    """Play the troubles, and count those that did harm."""
+    outcomes = world.notes.outcomes
+    world.lease_for(LEASE_IN_A_CUT)
+    pays_with = "your own `pay`" if world.paying else "the job's id as their key, since you have no `pay`"
+    world.wait_for("Begin the day", "Everything goes wrong today.", f"The workers pay with {pays_with}.")
+
+    outcomes[HERD.title] = _herd(world)
+    slow_photo = world.add("photo", "slow", "slow")
+    outcomes[LOST_REPLY.title] = _lost_reply(world)
+    outcomes[SLOW_JOB.title] = _slow_job(world, slow_photo)
+    outcomes[ALBUM.title] = _album(world)
+    outcomes[FLOOD.title] = _flood(world)
+    outcomes[POWER_CUT.title] = _power_cut(world)
+    twice, unpaid = world.bank.paid_twice, len(world.bank.unpaid)
+    outcomes[PAYMENTS] = Outcome(f"{twice} paid twice, {unpaid} unpaid", not twice and not unpaid)
+
+    if not outcomes[HERD.title].is_cured and "jitter" in world.queue.features:
+        world.queue.is_running = False
+        if run_herd(world.queue.session, jitter=True).is_spread:
+            outcomes[HERD.title] = Outcome("equal waits, only by chance", is_cured=True)
+
+    if harmful := [trouble for trouble in TROUBLES if not outcomes[trouble.title].is_cured]:
+        text = f"Still needed: {', '.join(trouble.cure for trouble in harmful)}."
+        return Caption(f"{len(harmful)} of {len(TROUBLES)} troubles did harm.", text, "dead")
+    if not outcomes[PAYMENTS].is_cured:
+        text = "Your `pay` needs a key that is the same in each attempt, and differs for each invoice."
+        return Caption(f"Your queue held, but the bank has {outcomes[PAYMENTS].words}.", text, "dead")
+    done = world.having(JobStatus.SUCCEEDED)
+    text = f"{len(done)} of {len(world.views)} jobs are done, and each invoice is paid once."
+    return Caption("Your queue came through the day.", text, "ok")
+
+
+def _herd(world: GrownWorld) -> Outcome:
+    world.say("Three invoices call the bank in one moment.")
+    world.is_fragile = True
+    invoices = [world.add("invoice", payload=AMOUNT) for _ in world.workers]
+    world.run(_PATIENCE, until=lambda: world.knock_outs)
+    waits = [world.views[job_id].next_run_at - world.clock.now() for job_id in invoices]
+    has_retries = world.having(JobStatus.PENDING) != []
+
+    # The bank takes the last attempts in any case: three jobs can meet again by chance.
+    world.run(_PATIENCE, until=lambda: world.is_quiet() or len(world.knock_outs) == POLICY.max_attempts - 1)
+    world.is_fragile = False
+    world.run(_PATIENCE, until=world.is_quiet)
+    if not has_retries:  # a `pay` can swallow the error, and the bank's row shows that
+        return Outcome("no job was retried", is_cured=True)
+    return Outcome(f"waits of {', '.join(map(str, waits))} ms", len(set(waits)) > 1)
+
+
+def _lost_reply(world: GrownWorld) -> Outcome:
+    world.say("A photo is slow, and the shop submits one order twice.")
+    first = world.order("Ann", 7)
+    world.run(1000)
+    again = world.order("Ann", 7)
+    world.run(2000)
+    jobs = len({first.job_id, again.job_id})
+    return Outcome(f"{plural(jobs, 'job')} for one order", jobs == 1)
+
+
+def _slow_job(world: GrownWorld, photo: str) -> Outcome:
+    world.run(_PATIENCE, until=lambda: world.is_quiet() or world.queue.hand_outs_of(photo)[1:])
+    if world.status(photo) is JobStatus.SUCCEEDED:
+        return Outcome("done once", is_cured=True)
+    is_repeated = world.queue.hand_outs_of(photo)[1:]
+    return Outcome("lost its lease, and ran again" if is_repeated else "not done", is_cured=False)
+
+
+def _album(world: GrownWorld) -> Outcome:
+    world.say("Ann uploads an album, and Bo wants one mail.")
+    for _ in range(6):
+        world.add("photo", "Ann", tenant="Ann")
+    world.run(TICK)
+    mail = world.watch(world.add("mail", "Bo", tenant="Bo"))
+    world.run(_PATIENCE, until=lambda: not world.waiting("Bo"))
+    if world.waiting("Bo"):
+        return Outcome("Bo got no turn", is_cured=False)
+    photos = world.served_before(mail).count("Ann")
+    return Outcome(f"{plural(photos, 'photo')} went before Bo" if photos else "Bo was next", photos <= 1)
+
+
+def _flood(world: GrownWorld) -> Outcome:
+    world.say("Urgent mails pour in.", "One mail has a low priority.")
+    mail = world.watch(world.add("mail", "L"))
+    last_turn = len(world.queue.hand_outs) + len(CYCLE)
+    for _ in range(_PATIENCE // TICK):
+        if len(world.queue.hand_outs) >= last_turn:
+            break
+        for _ in range(len(world.workers) - len(world.waiting("H"))):
+            world.add("mail", "H")
+        world.run(TICK)
+    others = len(world.served_before(mail))
+    if world.waiting("L"):
+        return Outcome(f"L got none of {plural(others, 'turn')}", is_cured=False)
+    return Outcome(f"L got turn {others + 1}", others < len(CYCLE))
+
+
+def _power_cut(world: GrownWorld) -> Outcome:
+    world.say("An urgent invoice comes.", "The power will fail between its payment and its report.")
+    world.add("invoice", "H", AMOUNT)
+    for _ in range(4):
+        world.add("mail", "N")
+    world.run(_PATIENCE, until=lambda: _has_just_paid(world))
+    world.cut_the_power()
+    world.run(1000)
+    world.run(_PATIENCE, until=world.is_quiet)
+    if lost := world.notes.lost:
+        return Outcome(f"{plural(len(lost), 'job')} lost", is_cured=False)
+    if forgotten := world.notes.forgotten:
+        return Outcome(f"{plural(len(forgotten), 'job')} forgotten", is_cured=False)
+    if stuck := world.having(JobStatus.PENDING, JobStatus.RUNNING):
+        return Outcome(f"{plural(len(stuck), 'job')} stuck", is_cured=False)
+    return Outcome("nothing lost", is_cured=True)
+
+
+def _has_just_paid(world: GrownWorld) -> bool:
+    payers = [worker for worker in world.workers.values() if worker.lease and worker.lease.type == "invoice"]
+    return any(worker.worked == PAYS_AFTER for worker in payers)

@@ -1,0 +1,289 @@
+"""The world of part two: part one's workers and bank, with tenants, a shop and power cuts."""
+
+from dataclasses import dataclass, field, fields, replace
+from typing import NamedTuple
+
+from exercises.grader.judging.answer_session import Answer
+from jobqueue import JobStatus, Lease, ManualClock
+from webui.front.options import NewJob
+from webui.front.workers import FAILS_AFTER, TICK, Cure, Worker
+from webui.workbench.answer_calls import Call, CallError
+from webui.workbench.part_two.calls import GrownCalls
+from webui.workbench.part_two.herd import Herd
+from webui.workbench.paying import AMOUNT, KeyedBank, PayingWorker
+from webui.workbench.world import Frame, World
+
+PRIORITIES = {"H": 5, "N": 0, "L": -1}
+BANK_RECOVERS = 800
+SLOWER_BY = 2400
+CUT_MILLIS = 1400
+
+
+class Arrival(NamedTuple):
+    """When a job was submitted, and how many hand-outs there had been by then."""
+
+    at: int
+    turn: int
+
+
+class Request(NamedTuple):
+    """A submit of the shop. The order's number is its request key."""
+
+    tenant: str
+    number: int
+    job_id: str
+    remark: str = ""
+    is_wrong: bool = False
+
+    @property
+    def order(self) -> str:
+        """The order's name."""
+        return f"{self.tenant}'s order {self.number}"
+
+
+class Outcome(NamedTuple):
+    """How one trouble of the finale has ended."""
+
+    words: str
+    is_cured: bool
+
+
+@dataclass
+class Notes:
+    """What part two's picture shows beyond part one's. Each field is a list or a dict."""
+
+    marks: dict[str, str] = field(default_factory=dict)  # by job id: its band, tenant or order
+    watched: dict[str, int] = field(default_factory=dict)  # by job id: since when it waits
+    idle: list[tuple[str, int]] = field(default_factory=list)  # who polled in vain beside a ready job, and when
+    frozen: dict[str, int] = field(default_factory=dict)  # by a lease's token: when its worker froze
+    bank_calls: dict[str, int] = field(default_factory=dict)  # likewise: when it called a fragile bank
+    herds: dict[str, Herd] = field(default_factory=dict)  # "Before" and "Now"
+    requests: list[Request] = field(default_factory=list)
+    cuts: list[int] = field(default_factory=list)  # when the power failed
+    lost: list[str] = field(default_factory=list)  # the unfinished jobs that a new queue doesn't know
+    forgotten: list[str] = field(default_factory=list)  # and the finished ones
+    outcomes: dict[str, Outcome] = field(default_factory=dict)  # by trouble
+
+    def copy(self) -> "Notes":
+        """Return the notes so far."""
+        return Notes(*(getattr(self, each.name).copy() for each in fields(self)))
+
+
+@dataclass(frozen=True)
+class GrownFrame(Frame):
+    """One instant of a scene of part two. `before` is the same scene's end without the cure."""
+
+    bank: KeyedBank = field(default_factory=KeyedBank)
+    notes: Notes = field(default_factory=Notes)
+    before: "GrownFrame | None" = None
+
+
+class OrderBank(KeyedBank):
+    """Counts two jobs for one order as one invoice."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.orders: dict[str, str] = {}  # by job id
+
+    def pay(self, lease: Lease, key: str | None) -> None:
+        """Take the payment of a worker without the learner's `pay`."""
+        self.connect(lease.job_id)
+        self.receive(lease, key, now=0)  # part two shows no times of payments
+
+    def receive(self, lease: Lease, key: str | None, now: int) -> None:
+        """Pay, unless any earlier payment had this key."""
+        for job_id, earlier in list(self.payments.items()):
+            if self.orders[job_id] == self.orders[lease.job_id]:
+                self.payments.setdefault(lease.job_id, earlier)
+        super().receive(lease, key, now)
+
+
+@dataclass
+class GrownWorker(PayingWorker):
+    """Pays with the job's id as its key, unless it has the learner's `pay`. A "slow" job takes it longer."""
+
+    has_own_pay: bool = False
+    polled_at: int = 0
+
+    def poll(self) -> None:
+        """Ask the queue for a job."""
+        super().poll()
+        self.polled_at = self.clock.now()
+        if self.lease and self.lease.payload == "slow":
+            self.worked = -SLOWER_BY
+
+    def handle(self, lease: Lease) -> None:
+        """Do the job itself."""
+        if self.has_own_pay:
+            super().handle(lease)
+        else:
+            Worker.handle(self, lease)
+
+    @property
+    def progress(self) -> float:
+        """The share of its job that is done."""
+        return max(super().progress, 0)
+
+
+class GrownWorld(World):
+    """One run of a scene. `paying` is an answer whose `pay` the workers use."""
+
+    queue: GrownCalls
+    bank: OrderBank
+    workers: dict[str, GrownWorker]  # type: ignore[assignment]
+    frames: list[GrownFrame]  # type: ignore[assignment]
+
+    def __init__(self, queue: GrownCalls, clock: ManualClock, paying: Answer | None = None) -> None:
+        super().__init__(queue, clock, OrderBank(), GrownWorker)
+        self.paying = paying
+        self.notes = Notes()
+        self.arrivals: dict[str, Arrival] = {}  # by job id
+        self.is_fragile = False  # whether three calls at once knock the bank over
+        self.knock_outs: list[int] = []  # when they have
+        for worker in self.workers.values():
+            worker.cures = {Cure.KEY, Cure.HEARTBEATS} if "renew" in queue.features else {Cure.KEY}
+            worker.has_own_pay = paying is not None
+        self._load_pay()
+
+    # -- what a scene does --------------------------------------------------------------------------------
+
+    def add(self, type: str, mark: str = "", payload: str = "fine", **options: str) -> str:
+        """Submit a job, and return its id. A band's letter as its `mark` also sets its priority."""
+        job_id = self.queue.request(NewJob(type, payload, PRIORITIES.get(mark, 0)), **options)
+        self.notes.marks.setdefault(job_id, mark)
+        self.arrivals.setdefault(job_id, Arrival(self.clock.now(), len(self.queue.hand_outs)))
+        self.views[job_id] = self.queue.view(job_id)
+        if type == "invoice":
+            self.bank.orders.setdefault(job_id, job_id)
+        return job_id
+
+    def order(self, tenant: str, number: int, remark: str = "") -> Request:
+        """Let the shop submit an order's invoice. Each is for the same amount."""
+        job_id = self.add("invoice", payload=AMOUNT, tenant=tenant, request_key=str(number))
+        request = Request(tenant, number, job_id, remark)
+        same_order = [other for other in self.notes.requests if other.order == request.order]
+        same_job = [other for other in self.notes.requests if other.job_id == job_id]
+        if not same_job:
+            self.bank.orders[job_id] = request.order
+        self.notes.requests.append(request._replace(is_wrong=same_order[:1] != same_job[:1]))
+        return self.notes.requests[-1]
+
+    def watch(self, job_id: str) -> str:
+        """Make a job stand out, with the time that it has waited."""
+        self.notes.watched[job_id] = self.clock.now()
+        return job_id
+
+    def lease_for(self, millis: int) -> None:
+        """Set the lease that workers ask for without heartbeats."""
+        for worker in self.workers.values():
+            worker.lease_millis = millis
+
+    def cut_the_power(self) -> None:
+        """Stop everything for a while, and then ask a new queue about each job."""
+        self.say("The power is off.", "Only what is in the store will be left.")
+        self.notes.cuts.append(self.clock.now())
+        for worker in self.workers.values():
+            worker.crash()
+        for _ in range(CUT_MILLIS // TICK):
+            self.add_frame()
+            self.clock.advance(TICK)
+
+        self.say("The power is back.", "This is a new JobQueue.")
+        for worker in self.workers.values():
+            worker.state = "awake"
+        self.queue.restart()
+        self._load_pay()
+        for job_id in self.views:
+            try:
+                self.views[job_id] = self.queue.view(job_id)
+            except CallError as error:
+                if "UnknownJobError" not in error.raised:
+                    raise
+                self._note_unknown(job_id)
+
+    # -- what a scene asks --------------------------------------------------------------------------------
+
+    def having(self, *statuses: JobStatus) -> list[str]:
+        """Return the ids of the jobs that have one of these statuses."""
+        return [job.id for job in self.views.values() if job.status in statuses]
+
+    def waiting(self, mark: str) -> list[str]:
+        """Return the ids of the pending jobs with this mark."""
+        return [job_id for job_id in self.having(JobStatus.PENDING) if self.notes.marks[job_id] == mark]
+
+    def served(self) -> list[str]:
+        """Return the mark of each hand-out's job."""
+        return [self.notes.marks[hand_out.lease.job_id] for hand_out in self.queue.hand_outs]
+
+    def served_before(self, job_id: str) -> list[str]:
+        """Return the marks of the jobs that were handed out while this one waited for its first turn."""
+        own = self.queue.hand_outs_of(job_id)
+        end = self.queue.hand_outs.index(own[0]) if own else None
+        return self.served()[self.arrivals[job_id].turn : end]
+
+    def wait_of(self, job_id: str) -> int:
+        """Return how long a job has waited for its first turn."""
+        own = self.queue.hand_outs_of(job_id)
+        end = own[0].at if own else self.clock.now()
+        return end - self.arrivals[job_id].at
+
+    def is_quiet(self) -> bool:
+        """Return whether nothing is left to do."""
+        is_busy = any(worker.lease for worker in self.workers.values())
+        return not is_busy and not self.having(JobStatus.PENDING, JobStatus.RUNNING)
+
+    # -- one tick -----------------------------------------------------------------------------------------
+
+    def tick(self) -> None:
+        """Let each worker act once."""
+        now = self.clock.now() + TICK
+        if self.is_fragile:
+            self._call_the_bank(now)
+        self.bank.is_up = not self.knock_outs or now >= self.knock_outs[-1] + BANK_RECOVERS
+        super().tick()
+
+        if any(self.views[job_id].next_run_at < now for job_id in self.having(JobStatus.PENDING)):
+            idle = [
+                name for name, worker in self.workers.items() if worker.polled_at == now and not worker.lease
+            ]
+            self.notes.idle += [(name, now) for name in idle]
+
+    def look(self) -> None:
+        """Ask only about the jobs that can have changed: a view of each, in each tick, takes too long."""
+        now = self.clock.now()
+        touched = [out.lease.job_id for out in self.queue.hand_outs if now in {out.at, out.reported_at}]
+        for job_id in dict.fromkeys([*self.having(JobStatus.RUNNING), *touched]):
+            self.views[job_id] = self.queue.view(job_id)
+
+    def add_frame(self, button: str = "") -> None:
+        """Record how things stand."""
+        orders = {*self.bank.orders.values(), *(request.order for request in self.notes.requests)}
+        paid = {self.bank.orders[job_id] for job_id in self.bank.payments}
+        self.bank.unpaid = sorted(orders - paid)
+        self.bank.lost = self.bank.unpaid if self.is_quiet() else []
+        self.frames.append(GrownFrame(**vars(self.frame(button)), notes=self.notes.copy()))
+
+    def _call_the_bank(self, now: int) -> None:
+        """Note who is about to call the bank. If all workers are, it falls over."""
+        workers = self.workers.values()
+        leases = [worker.lease for worker in workers if worker.lease and worker.worked + TICK == FAILS_AFTER]
+        for lease in leases:
+            self.notes.bank_calls[lease.token] = now
+        if len(leases) == len(workers):
+            self.knock_outs.append(now)
+
+    def _note_unknown(self, job_id: str) -> None:
+        self.queue.calls[-1] = Call(f"view {job_id}", "unknown", "dead")
+        if self.status(job_id) in {JobStatus.PENDING, JobStatus.RUNNING}:
+            self.notes.lost.append(job_id)
+        else:
+            self.notes.forgotten.append(job_id)
+        # No count and no place of the picture has this status.
+        self.views[job_id] = replace(self.views[job_id], status=JobStatus.CANCELLED)
+        for hand_out in self.queue.hand_outs_of(job_id):
+            if hand_out.is_valid(self.clock.now()):
+                hand_out.lease = replace(hand_out.lease, lease_until=self.clock.now())
+
+    def _load_pay(self) -> None:
+        if self.paying:
+            self.queue.load_pay(self.paying)
