@@ -8,6 +8,7 @@ oracle.py          a simple, correct queue that answers are compared with
 interleaving.py    runs other clients' calls between two SQL statements of one client
 statement_log.py   SQL statements with their results, for a picture
 new_process.py     what a restart changes, such as `hash`
+disk.py            the store of ex19, which survives a power cut
 queues/            for answers that are a queue in memory
 databases/         for answers that are a queue in a database
 jobs/              for answers that are a job, judged by the crash test

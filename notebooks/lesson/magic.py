@@ -16,6 +16,7 @@ from exercises.cell_starter import for_a_cell
 from exercises.course import QUEUE_IDS
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
+from exercises.grader.checking import about_the_copy
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.catalogue import Exercise, find
@@ -91,6 +92,12 @@ def exercise(line: str, cell: str) -> Shown:
             return Shown(card([listing(words), browser.site_link("get", "Get the kit")]), words)
         answer = AnswerFile.of(chosen, folder())
         is_empty = not cell.strip()
+        if chosen.grows_from and (is_empty or _is_starter(cell, chosen)):
+            return (
+                _fill_cell(answer, chosen, with_task=True)
+                if answer.work(chosen)
+                else _fill_with_copy(answer, chosen)
+            )
         if is_empty or (_is_starter(cell, chosen) and _has_other_work(answer, chosen)):
             return _fill_cell(answer, chosen, with_task=is_empty)
         notes = _write_answer(answer, cell, chosen)
@@ -206,6 +213,21 @@ def _text_of(answer: AnswerFile) -> str:
         return source_of(content)
     except ValueError:  # its coding line is wrong, which the check reports
         return content.decode()
+
+
+def _fill_with_copy(answer: AnswerFile, exercise: Exercise) -> Shown:
+    """Fill the cell with the answer that this one grows from. If there is none, a later run tries again."""
+    text = answer.starter(exercise)
+    message = about_the_copy(exercise, answer, in_cell=True)
+    if _is_starter(text, exercise):
+        return Shown(card([rendered(message)]), message)
+    shell = kernel.shell()
+    if shell is None:
+        words = f"{message} Put this into the cell:\n\n{text}"
+        return Shown(card([listing(words)]), words)
+    shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
+    message += f"\n\nWrite this task in the cell, then run it again.\n\n{tasks.as_markdown(exercise, 1)}"
+    return Shown(card([rendered(message)]), message)
 
 
 def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Shown:

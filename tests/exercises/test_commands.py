@@ -108,7 +108,7 @@ def test_without_a_name_the_last_exercise_is_meant() -> None:
             ("check", "ex51"),
             "Error: There is no exercise 'ex51'. For a teacher's exercise, add --exercises with its folder.\n",
         ),
-        (("start", "ex99"), "Error: There is no exercise 'ex99'. There are ex01 to ex18.\n"),
+        (("start", "ex99"), "Error: There is no exercise 'ex99'. There are ex01 to ex19.\n"),
         (("start", "zebra"), "Error: There is no exercise 'zebra'. `jobkit list` shows all.\n"),
     ],
 )

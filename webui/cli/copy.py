@@ -30,11 +30,11 @@ def copy(*, name: str, folder: Path | None, replace: bool) -> None:
     """
     exercise = named_or_last(name)
     target = folder if folder is not None else Path(exercise.id)
+    answer = AnswerFile.of(exercise, workplace())
     contents = {
         target / f"{exercise.id}.md": exercise.text("task.md").encode(),
-        target / f"{exercise.id}_starter.py": exercise.text("starter.py").encode(),
+        target / f"{exercise.id}_starter.py": answer.starter(exercise).encode(),
     }
-    answer = AnswerFile.of(exercise, workplace())
     if answer.path.exists():
         contents[target / answer.path.name] = answer.read(exercise)
 

@@ -21,6 +21,9 @@ _HOW = """\
 
 Run the next two cells with Shift+Enter, or the toolbar's ▶. The second one is your answer. Each time you run
 it, it's saved as `answers/{name}.py` and checked, and the report appears below it."""
+_HOW_IT_GROWS = """
+
+Its first run fills it with a copy of your answer to {origin}, so finish that first."""
 _OWN_QUEUE_IN_BROWSER = """\
 # ex18: build your own queue
 
@@ -110,11 +113,15 @@ def exercise_notebook(folder: Path, *, has_board: bool = True, has_build_page: b
     short = folder.name.partition("_")[0]
     example = EXAMPLES.get(short, "")
     example_name = "the worked example"
+    how = _HOW.format(name=folder.name)
     with suppress(BadExerciseError):  # a teacher's draft gets its whole text, and the check says what's wrong
         if (exercise := load(folder)).task_by_task:
             task = _first_task(exercise, has_build_page=has_build_page)
             example = tasks.example(exercise, 1)
             example_name = "the example of task 1"
+        if origin := exercise.origin:  # the notebook is made before there is an answer to copy
+            starter = ""
+            how += _HOW_IT_GROWS.format(origin=origin.short)
     if folder.name == OWN_QUEUE_ID and has_board:
         cells = [
             _text_cell("how", _HOW_TO_BUILD.format(name=folder.name)),
@@ -123,7 +130,7 @@ def exercise_notebook(folder: Path, *, has_board: bool = True, has_build_page: b
     else:
         cells = [
             _text_cell("task", task),
-            _text_cell("how", _HOW.format(name=folder.name)),
+            _text_cell("how", how),
             _code_cell("import", "import lesson  # turns on %%exercise"),
         ]
     cells.append(_code_cell("answer", f"%%exercise {short}\n{for_a_cell(starter)}"))

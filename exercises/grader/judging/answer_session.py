@@ -70,6 +70,7 @@ class AnswerSession:
         self._host = host
         self._process_starts = 0
         self.has_stray_threads = False  # whether a call has left threads running in the current process
+        self._is_racing = False  # whether the latest command was the race finder's
 
         self.used_seconds = 0.0
         net = NET * CALL_SLOWDOWN if IN_BROWSER else NET  # the checks themselves are slower there, too
@@ -104,7 +105,8 @@ class AnswerSession:
             OutOfTime: The time for all checks has run out.
             Undecided: The command needs threads, and this is a browser.
         """
-        if command["do"] == "meet" and not can_race():
+        self._is_racing = command["do"] == "meet"
+        if self._is_racing and not can_race():
             raise Undecided(PAGE.no_races)
         if command["do"] == "crash_test" and IN_BROWSER:
             raise Undecided(needs_the_kit("This check", "threads"))
@@ -112,6 +114,11 @@ class AnswerSession:
         if reply["threads"] > 1:  # the one is the grader's own listener
             self.has_stray_threads = True
         return reply
+
+    @property
+    def waives_this_race(self) -> bool:
+        """Whether the check is in a race test that counts as passed if it can't be decided."""
+        return IN_BROWSER and self._is_racing and self.exercise.waives_races
 
     def seconds_left(self) -> float:
         """Return the seconds left for all checks; at most 0 once the wall-clock limit has passed."""

@@ -4,7 +4,7 @@ import json
 import tomllib
 from typing import Any
 
-from exercises.grader.judging.catalogue import Exercise, check_files
+from exercises.grader.judging.catalogue import Exercise, check_files, folders
 
 _NO_SOLUTION = "# Your teacher's solution isn't published on this site.\n"
 _QUOTES_OF_THE_SOLUTION: dict[str, object] = {
@@ -21,7 +21,9 @@ def missing_feature(exercise: Exercise) -> str:
     """Return what an exercise needs and a browser lacks; empty if it can be done there."""
     if exercise.server:
         return "a PostgreSQL server"
-    if exercise.races_last:
+    if (origin := exercise.origin) and origin.folder not in folders():  # a teacher's has taken its place there
+        return f"the kit's own {origin.short}"
+    if exercise.races_last or exercise.waives_races:
         return ""
     checks = "".join(exercise.text(path.name) for path in check_files(exercise.folder))
     uses_crash_test = "exercises.harness.jobs" in checks  # which runs each attempt in a thread

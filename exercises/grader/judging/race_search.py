@@ -92,7 +92,8 @@ class RaceSearch:
     def _begin(self, bounds: Mapping[str, int]) -> None:
         """Set the race test up in the answer's process."""
         self._case.retell((f"{' and '.join(self.test.threads)} at the same time -> no answer",))
-        reply = self._case.meet("begin", self.test.kind, self.test.made_with, self.test.packed(), bounds)
+        test = self.test
+        reply = self._case.meet("begin", test.kind, test.made_with, test.packed(), bounds, test.packed_options)
         if reply.get("blind"):  # a race that is found still counts
             self._doubts.append(BLIND.format(python=python_version(), access=reply["blind"][0]))
 

@@ -27,6 +27,7 @@ from exercises.grader.races.schedules import Schedule
 
 BEFORE = "before"
 AFTER = "after"
+RESTART = "(restart)"  # in place of a method's name: replace the shared object with a new one
 UNFINISHED = {"kind": "unfinished"}  # the run ended before this call returned
 PASSED_OVER = {"kind": "passed over"}  # skipped: an earlier call didn't give its argument
 MADE_CODE = "your code makes code out of a text while it runs, and the checker cannot see inside it"
@@ -79,6 +80,7 @@ class RaceRunner:
         value_reply: Converts a call's return value to a reply.
         is_immutable: Returns whether a value can never change, so that it can be converted after the run.
         error_reply: Converts a call's exception to a reply.
+        make_again: Creates another object from the very same arguments, such as a store, for a `RESTART`.
     """
 
     make: Callable[[], Any]
@@ -87,6 +89,7 @@ class RaceRunner:
     value_reply: Callable[[Any], Reply]
     is_immutable: Callable[[Any], bool]
     error_reply: Callable[[BaseException], Reply]
+    make_again: Callable[[], Any] = object
 
     @property
     def threads(self) -> str:
@@ -191,7 +194,10 @@ class _Caller:
         except LookupError:
             return PASSED_OVER
         try:
-            value = getattr(self._shared, call["method"])(*args)
+            if call["method"] == RESTART:
+                self._shared = self._runner.make_again()
+                return _Unconverted(None)
+            value = getattr(self._shared, call["method"])(*args, **call.get("options", {}))
         except Abort:
             raise
         except BaseException as error:

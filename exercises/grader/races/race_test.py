@@ -53,13 +53,14 @@ class Call:
     words: str
     method: str
     args: tuple[Any, ...] = ()
+    options: Mapping[str, Any] = field(default_factory=dict, hash=False)  # keyword arguments, as plain values
 
     def packed(self) -> dict[str, Any]:
         """Return the call as JSON values, which `play.py` reads in the answer's process."""
         args = [
             {"take": [arg.thread, arg.number, arg.field]} if isinstance(arg, Take) else arg for arg in self.args
         ]
-        return {"method": self.method, "args": args}
+        return {"method": self.method, "args": args, "options": dict(self.options)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,6 +131,7 @@ class RaceTest:
     after: tuple[Call, ...] = ()
     tell: Callable[[Got], str] = field(default=in_words)
     make: tuple[Any, ...] = ()
+    options: Mapping[str, Any] = field(default_factory=dict)  # the constructor's keyword arguments
 
     def __post_init__(self) -> None:
         """Require single-letter thread names, since a schedule's id is made of them."""
@@ -145,6 +147,11 @@ class RaceTest:
     def made_with(self) -> list[Any]:
         """The shared object's constructor arguments, as JSON values for the answer's process."""
         return [asdict(arg) if isinstance(arg, Library) else arg for arg in self.make]
+
+    @property
+    def packed_options(self) -> dict[str, Any]:
+        """The constructor's keyword arguments, as JSON values for the answer's process."""
+        return {name: asdict(arg) if isinstance(arg, Library) else arg for name, arg in self.options.items()}
 
     def packed(self) -> dict[str, Any]:
         """Return all calls by thread name, as JSON values for the answer's process."""

@@ -64,17 +64,24 @@ class RaceService:
         self._value_reply = value_reply
         self._error_reply = error_reply
         self._needs_fresh_module = keeps_state(module_globals, self._points.reassigned)
+        self._construct: Callable[[], object] = object  # the shared object's class, with this run's arguments
         # `begin` sets these two.
         self._runner: RaceRunner | None = None
         self._search: Exploration | None = None
 
     def begin(
-        self, class_name: str, args: list[Any], calls: dict[str, list[PackedCall]], bounds: dict[str, Any]
+        self,
+        class_name: str,
+        args: list[Any],
+        calls: dict[str, list[PackedCall]],
+        bounds: dict[str, Any],
+        options: dict[str, Any] | None = None,
     ) -> Reply:
         """Set up a race test. `bounds` has the fields of `Bounds`, or is empty if only a replay will follow."""
         blind = blind_spots()
         self._runner = RaceRunner(
-            make=partial(self._make_shared_object, class_name, args),
+            make=partial(self._make_shared_object, class_name, args, options or {}),
+            make_again=lambda: self._construct(),  # noqa: PLW0108  each run replaces it
             calls=calls,
             points=self._points,
             value_reply=self._value_reply,
@@ -126,9 +133,14 @@ class RaceService:
             return {"kind": "lost", "place": str(found)}
         return self.retell(found.order, list(found.switches))
 
-    def _make_shared_object(self, class_name: str, args: list[Any]) -> object:
+    def _make_shared_object(self, class_name: str, args: list[Any], options: dict[str, Any]) -> object:
         module_globals = self._execute_again() if self._needs_fresh_module else self._module_globals
-        return module_globals[class_name](*(_constructor_argument(arg, module_globals) for arg in args))
+        self._construct = partial(
+            module_globals[class_name],
+            *(_constructor_argument(arg, module_globals) for arg in args),
+            **{name: _constructor_argument(arg, module_globals) for name, arg in options.items()},
+        )
+        return self._construct()
 
 
 def _points_of(code: CodeType) -> Points:

@@ -109,10 +109,15 @@ class Run:
             if submission.exercise == exercise.id:
                 by_file.setdefault(str(submission.path), []).append(submission)
 
+        grown_from = {
+            submission.learner: _source(self.exercises[submission.exercise], submission)
+            for submission in self.found.submissions
+            if submission.exercise == exercise.grows_from
+        }
         answers = []
         for team in by_file.values():
             learners = tuple(submission.learner for submission in team)
-            answers.append(Answer(learners, _source(exercise, team[0])))
+            answers.append(Answer(learners, _source(exercise, team[0]), grown_from.get(learners[0], "")))
 
         similarities = similar(exercise, answers)
         self.groups[exercise.id] = similarities.groups

@@ -17,6 +17,7 @@ from exercises.grader.classroom.grading.statement_bags import (
     weight_of,
 )
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.stubs import is_only_a_copy
 
 # Answers below either of these sizes aren't compared. One that is hardly begun would be part of any other.
 SMALLEST_SHARE = 0.6  # of the kit's shortest solution
@@ -27,10 +28,14 @@ MOST_NAMED = 3  # classmates in one message
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """An answer's source, and the learners who handed it in together."""
+    """An answer's source, and the learners who handed it in together.
+
+    `grown_from` is their own answer to the exercise that this one grows from. That is their starter.
+    """
 
     learners: tuple[str, ...]
     source: str
+    grown_from: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,14 +62,16 @@ class Similarities:
 def similar(exercise: Exercise, answers: Iterable[Answer]) -> Similarities:
     """Find the answers that resemble a classmate's or the kit's."""
     starter = statements_in(exercise.text("starter.py"))
+    if origin := exercise.origin:  # what the earlier exercise asks for is compared there
+        starter |= statements_in(origin.text("solution.py"))
     paths = (exercise.folder / "solution.py", *exercise.alternatives())
     solutions = {bag_of(path.read_text(encoding="utf-8"), starter) for path in paths}
     least_weight = max(SMALLEST_SHARE * min(map(weight_of, solutions)), FEWEST_TOKENS)
 
     answers_by_bag: dict[Bag, list[Answer]] = {}
     for answer in answers:
-        bag = bag_of(answer.source, starter)
-        if weight_of(bag) >= least_weight:
+        bag = bag_of(answer.source, starter | statements_in(answer.grown_from))
+        if weight_of(bag) >= least_weight and not is_only_a_copy(exercise, answer.source):
             answers_by_bag.setdefault(bag, []).append(answer)
 
     similar_to = similar_bags({*answers_by_bag, *solutions})

@@ -38,6 +38,7 @@ from exercises.grader.judging import provenance, runner
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise, load, patient
 from exercises.grader.judging.records import Result, Verdict
+from exercises.grader.judging.stubs import is_only_a_copy
 
 READY = "ready"
 UNTOUCHED = "It's the untouched starter."
@@ -175,7 +176,8 @@ class _Grader:
         """Turn the result for a text into a grade, with a flag if its points may be unfair."""
         exercise = self.exercise
         starter_shape = provenance.shape_of(exercise.text("starter.py"))
-        is_untouched = not result.points and provenance.shape_of(source) == starter_shape
+        is_starter = provenance.shape_of(source) == starter_shape or is_only_a_copy(exercise, source)
+        is_untouched = not result.points and is_starter
         flag = missing_import_or_file(result)
         if not flag and not result.points and not is_untouched:
             flag = why_it_never_ran(result)

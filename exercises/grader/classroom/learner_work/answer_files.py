@@ -29,6 +29,7 @@ from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.file_names import NameReader, short_name
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.stubs import is_only_a_copy
 
 UPLOADED_AGAIN = r"(?:-\d+|[ ]?\(\d+\))"  # Canvas and browsers number a file that comes a second time
 # The files that jobkit itself writes: progress, task texts, backups, and the answers given in lessons.
@@ -89,7 +90,7 @@ def text_of(path: PurePosixPath, content: bytes) -> str:
 def has_work(exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
     """Return whether a file holds more of an answer than the starter does."""
     answer = answer_text(exercise, path.name, content)
-    return bool(answer.strip()) and not is_untouched(exercise, answer)
+    return bool(answer.strip()) and not is_untouched(exercise, answer) and not is_only_a_copy(exercise, answer)
 
 
 class Recogniser:
@@ -103,6 +104,9 @@ class Recogniser:
     def __init__(self, exercises: Sequence[Exercise], assigned: Collection[str] = ()) -> None:
         self.exercises = {exercise.id: exercise for exercise in exercises}
         self._assigned = assigned
+        self._unassigned_sequels = [
+            exercise for exercise in exercises if exercise.grows_from and exercise.id not in assigned
+        ]
 
         # An exercise asks either for tests, or for classes whose names are known.
         self._test_exercises: list[str] = []
@@ -147,19 +151,34 @@ class Recogniser:
                 why_not="it configures pytest", is_generated=True, holds_work_on=tuple(holds_work_on)
             )
 
-        exercise_ids = self._match_by_content(path, source)
+        # A sequel that nobody has begun must not count as assigned, which would change the class's totals.
+        not_begun = self._sequels_not_begun(path, content, source)
+        for sequel in not_begun:
+            if sequel.id in path.name:
+                return Finding(why_not=f"no task of {sequel.short} is begun", is_generated=True)
+
+        exercise_ids = self._match_by_content(path, source, without={sequel.id for sequel in not_begun})
         if exercise_ids:
             return Finding(tuple(exercise_ids), has_the_class=True)
         return self._classify_by_name(path, content, source)
+
+    def _sequels_not_begun(self, path: PurePosixPath, content: bytes, source: str) -> list[Exercise]:
+        """Return the unassigned exercises that grow from another, which a readable file names without work."""
+        named = [
+            sequel
+            for sequel in self._unassigned_sequels
+            if sequel.id in self.named(path) or sequel.short in source
+        ]
+        return [sequel for sequel in named if source and not has_work(sequel, path, content)]
 
     def _match_by_class(self, source: str) -> list[str]:
         definitions = set(DEFINITION.findall(source))
         return [exercise_id for exercise_id, classes in self._classes.items() if classes & definitions]
 
-    def _match_by_content(self, path: PurePosixPath, source: str) -> list[str]:
+    def _match_by_content(self, path: PurePosixPath, source: str, without: Collection[str]) -> list[str]:
         """Return the exercises whose classes or tests a file defines."""
         ids_in_path = self.named(path)
-        matches = self._match_by_class(source)
+        matches = [exercise_id for exercise_id in self._match_by_class(source) if exercise_id not in without]
 
         if A_TEST.search(source):
             if self.names.file(path.name).exercises:
@@ -186,7 +205,9 @@ class Recogniser:
         kept = []
         for group in groups.values():
             mentioned = [exercise_id for exercise_id in group if short_name(exercise_id) in source]
-            kept.extend(mentioned or group[:1])
+            # An answer that has grown from another can still mention that one.
+            origins = {self.exercises[exercise_id].grows_from for exercise_id in mentioned}
+            kept.extend([exercise_id for exercise_id in mentioned if exercise_id not in origins] or group[:1])
         return kept
 
     def _classify_by_name(self, path: PurePosixPath, content: bytes, source: str) -> Finding:

@@ -13,6 +13,7 @@ from typing import NamedTuple
 from exercises.grader.classroom.answer_code.answer_cells import answer_text
 from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.file_names import NameReader, Version
+from exercises.grader.classroom.learner_work.answer_files import has_work
 from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.provenance import shape_of
@@ -61,7 +62,11 @@ class Candidate:
     def is_starter(self) -> bool:
         """Whether the file is empty, or the untouched starter."""
         starter = self.exercise.text("starter.py")
-        return self.shape in {shape_of(starter), shape_of("")}
+        return self.shape in {shape_of(starter), shape_of("")} or self._is_only_a_copy
+
+    @property
+    def _is_only_a_copy(self) -> bool:
+        return bool(self.exercise.grows_from) and not has_work(self.exercise, self.upload.path, self.content)
 
     @cached_property
     def rank(self) -> Rank:

@@ -1,0 +1,124 @@
+"""The rules of ex19. Where a task leaves a choice, the model allows each option, and follows the answer's."""
+
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING
+
+DEFAULT_TENANT = "default"
+
+
+class Policy(NamedTuple):
+    """The arguments of a `RetryPolicy`."""
+
+    attempts: int = 3
+    base: int = 1_000
+    cap: int = 60_000
+
+
+@dataclass(slots=True)
+class Job:
+    """What an answer has to remember of a job."""
+
+    id: str
+    type: str
+    payload: str
+    priority: int
+    run_at: int
+    tenant: str
+    request_key: str | None
+    status: str = PENDING
+    attempts: int = 0
+    last_error: str | None = None
+    token: str = ""
+    lease_until: int = 0
+    failed_at: int = 0
+    has_expired: bool = False  # whether an expiry was its last change
+
+    @property
+    def band(self) -> str:
+        """The letter of its band."""
+        if self.priority > 0:
+            return "H"
+        return "N" if self.priority == 0 else "L"
+
+
+class Model:
+    """The jobs of one queue, and whose turn it can be."""
+
+    def __init__(self, policy: Policy, cycle: str) -> None:
+        self.policy = policy
+        self.cycle = cycle
+        self.now = 0
+        self.jobs: dict[str, Job] = {}  # by id, in the order of submission
+        self._slots = {0}  # each place in the cycle at which the answer can be
+        # By band and waiting tenant: the others that have been served during its wait.
+        self._overtakers: dict[tuple[str, str], set[str]] = {}
+
+    def advance_to(self, instant: int) -> list[Job]:
+        """Let time pass, and return the jobs whose leases expire."""
+        self.now = instant
+        due = [job for job in self.jobs.values() if job.status == RUNNING and job.lease_until <= instant]
+        for job in due:
+            self.end_attempt(job, job.lease_until, EXPIRED)
+            job.has_expired = True
+        return due
+
+    def end_attempt(self, job: Job, at: int, error: str) -> None:
+        """Fail a job's attempt. With jitter, the caller has to ask the answer for the real `run_at`."""
+        job.last_error = error
+        job.failed_at = at
+        if job.attempts >= self.policy.attempts:
+            job.status = DEAD
+        else:
+            job.status = PENDING
+            job.run_at = at + self.backoff(job)
+
+    def backoff(self, job: Job) -> int:
+        """Return the capped backoff after a job's latest attempt."""
+        return min(self.policy.base << (job.attempts - 1), self.policy.cap)
+
+    def requested(self, tenant: str, request_key: str | None) -> Job | None:
+        """Return the job that a tenant has submitted with this key, if any."""
+        if request_key is None:
+            return None
+        own = (job for job in self.jobs.values() if job.tenant == tenant)
+        return next((job for job in own if job.request_key == request_key), None)
+
+    def ready(self) -> list[Job]:
+        """Return the ready jobs in the order of part one."""
+        ready = [job for job in self.jobs.values() if job.status == PENDING and job.run_at <= self.now]
+        return sorted(ready, key=lambda job: (-job.priority, job.run_at))
+
+    def due_bands(self) -> list[str]:
+        """Return the band whose turn it is. After a restart, several can be."""
+        return sorted({self.cycle[slot] for slot in self._due_slots()})
+
+    def overtaken_twice(self, job: Job) -> str | None:
+        """Return a tenant that has been waiting in this job's band since before its tenant's last turn."""
+        for (band, tenant), overtakers in self._overtakers.items():
+            if band == job.band and job.tenant in overtakers:
+                return tenant
+        return None
+
+    def use_turn(self, job: Job) -> None:
+        """Move the cycle and the tenants' turns on, for a ready job that is about to be handed out."""
+        self._slots = {slot + 1 for slot in self._due_slots() if self.cycle[slot] == job.band}
+        for other in self.ready():
+            if other.band == job.band:
+                self._overtakers.setdefault((job.band, other.tenant), set()).add(job.tenant)
+        self.end_wait(job)
+
+    def end_wait(self, job: Job) -> None:
+        """Forget how long this job's tenant has waited in its band."""
+        self._overtakers.pop((job.band, job.tenant), None)
+
+    def restart(self) -> None:
+        """Allow the cycle and the turns to go on from anywhere."""
+        self._slots = set(range(len(self.cycle)))
+        self._overtakers.clear()
+
+    def _due_slots(self) -> set[int]:
+        bands = {job.band for job in self.ready()}
+        usable = [slot for slot, band in enumerate(self.cycle) if band in bands]
+        return {next((slot for slot in usable if slot >= start), usable[0]) for start in self._slots}

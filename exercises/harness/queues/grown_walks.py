@@ -1,0 +1,136 @@
+"""The random walks of ex19. A report shows a failing walk after it has been cut down.
+
+A step is a kind of call and a seed. It draws its arguments when it runs, from the jobs and leases that exist
+by then. So a walk is still valid without some of its steps.
+"""
+
+from collections.abc import Callable, Collection, Sequence
+from functools import partial
+from random import Random
+from typing import Any, NamedTuple, TypeVar
+
+from exercises.grader.judging.case import Broken, Case
+from exercises.harness.oracle import DEAD, PENDING
+from exercises.harness.queues.grown_model import DEFAULT_TENANT, Policy
+from exercises.harness.queues.grown_queue import GrownQueue, start_over
+
+T = TypeVar("T")
+
+STEPS = 90
+MOST_STEPS_TO_CUT = 2_500  # in all tries together
+POLICIES = (Policy(2, 1_000, 1_000), Policy(3, 0, 0), Policy(4, 500, 1_500), Policy(1, 0, 0))
+CYCLES = ("HHHNNL", "LNH", "NHLHN")
+WEIGHTS = {
+    "submit": 13,
+    "poll": 12,
+    "wait": 4,
+    "renew": 3,
+    "fail": 4,
+    "complete": 2,
+    "cancel": 1,
+    "retry_dead": 2,
+    "view": 2,
+    "dead_letters": 1,
+}
+
+
+class _Step(NamedTuple):
+    kind: str
+    seed: float
+
+
+class _Failure(NamedTuple):
+    steps: list[_Step]  # up to the one that failed
+    broken: Broken
+    trace: tuple[str, ...]
+
+
+def walks(case: Case, family: str, arguments: Collection[str], count: int) -> None:
+    """Run random walks that use these of the new arguments. Some walks go without the cycle or the jitter."""
+    chance = case.hide(family)
+    weights = WEIGHTS | {"power_cut": 2} if "store" in arguments else WEIGHTS
+    for number in range(count):
+        options: dict[str, Any] = {}
+        if "cycle" in arguments and number % 3 != 1:
+            options["cycle"] = chance.choice(CYCLES)
+        if "jitter" in arguments and number % 4 != 3:  # noqa: PLR2004  three of four
+            options["jitter"] = True
+        if "store" in arguments:
+            options["store"] = True
+
+        run = partial(_run, case, POLICIES[number % len(POLICIES)], options, arguments)
+        kinds = chance.choices(list(weights), list(weights.values()), k=STEPS)
+        if failure := run([_Step(kind, chance.random()) for kind in kinds]):
+            failure = _cut_down(failure, run)
+            case.begin_output()  # what was printed belongs to another try
+            case.retell(failure.trace)
+            case.shows_hidden = True
+            raise failure.broken
+
+
+def _cut_down(failure: _Failure, run: Callable[[list[_Step]], _Failure | None]) -> _Failure:
+    """Leave out ever smaller runs of steps, as long as the walk fails in the same way."""
+    steps_left = MOST_STEPS_TO_CUT
+    for size in (16, 8, 4, 2, 1, 1):
+        start = 0
+        while start + size < len(failure.steps) and steps_left > 0:
+            steps_left -= len(failure.steps)
+            shorter = run(failure.steps[:start] + failure.steps[start + size :])
+            if shorter and shorter.broken.how == failure.broken.how:
+                failure = shorter
+            else:
+                start += size
+    return failure
+
+
+def _run(
+    case: Case, policy: Policy, options: dict[str, Any], arguments: Collection[str], steps: list[_Step]
+) -> _Failure | None:
+    start_over(case)
+    queue = GrownQueue(case, policy, **options)
+    for count, step in enumerate(steps, start=1):
+        try:
+            _take(queue, step.kind, Random(step.seed), arguments)  # noqa: S311  a script, no secret
+        except Broken as broken:
+            return _Failure(steps[:count], broken, case.trace)
+    return None
+
+
+def _take(queue: GrownQueue, kind: str, chance: Random, arguments: Collection[str]) -> None:
+    jobs = queue.model.jobs
+    match kind:
+        case "submit":
+            _submit(queue, chance, arguments)
+        case "poll":
+            queue.poll(chance.choice("ABC"), chance.choice((1_000, 2_000, 5_000)))
+        case "wait":
+            queue.at(queue.model.now + chance.choice((500, 1_000, 1_000, 3_000)))
+        case "renew" if queue.leases:
+            queue.renew(_pick(queue.leases, queue.is_current, chance), chance.choice((500, 2_000, 6_000)))
+        case "complete" | "fail" if queue.leases:
+            getattr(queue, kind)(_pick(queue.leases, queue.is_current, chance))
+        case "cancel" | "retry_dead" | "view" if jobs:
+            status = DEAD if kind == "retry_dead" else PENDING
+            getattr(queue, kind)(_pick(list(jobs), lambda job_id: jobs[job_id].status == status, chance))
+        case "dead_letters" | "power_cut":
+            getattr(queue, kind)()
+
+
+def _pick(items: Sequence[T], suits: Callable[[T], bool], chance: Random) -> T:
+    """Return an item, mostly a suitable one. The first and the last tend to stay the same in a cut walk."""
+    suitable = list(filter(suits, items)) or items
+    return chance.choice((suitable[0], suitable[-1], suitable[-1], items[int(chance.random() * len(items))]))
+
+
+def _submit(queue: GrownQueue, chance: Random, arguments: Collection[str]) -> None:
+    options = {}
+    if "tenant" in arguments and (tenant := chance.choice(("Ann", "Ann", "Bo", "Cy", DEFAULT_TENANT, None))):
+        options["tenant"] = tenant
+    if "request_key" in arguments and (key := chance.choice(("k1", "J1", None, None))):
+        options["request_key"] = key
+    queue.submit(
+        chance.choice((0, 0, 0, 1, 7, -1, -4)),
+        chance.choice((None, None, None, 0, queue.model.now + 1_000)),
+        payload=chance.choice(("Hi", "Hi", "Hi", "", None)),
+        **options,
+    )
