@@ -189,6 +189,19 @@ def test_the_finished_own_queue_names_its_last_step_and_without_a_board_links_to
     assert "Compare it" not in report.html + report.text
 
 
+def test_the_cell_of_part_two_gets_a_copy_of_part_one_once_there_is_one(lessons, in_the_lab, monkeypatch):
+    assert "no work of yours" in in_the_lab.exercise("ex19", "").text
+    assert not list(lessons.parent.glob("ex19*"))
+
+    in_the_lab.exercise("ex18", f"{after_task(1)}# mine\n")
+    assert in_the_lab.exercise("ex19", find("ex19").text("starter.py")).text.endswith("# mine\n")
+
+    shell = Mock()
+    monkeypatch.setattr("lesson.kernel.shell", lambda: shell)
+    assert "doesn't pass ex18 yet" in in_the_lab.exercise("ex19", "").text
+    assert re.fullmatch(r"(?s)%%exercise ex19\n.*# mine\n", shell.set_next_input.call_args.args[0])
+
+
 def test_an_empty_cell_gets_an_answer_that_an_editor_saved_as_utf_16(lessons, in_the_lab):
     (lessons.parent / "ex03_tokens.py").write_bytes("name = 'Zoë'\r\n".encode("utf-16"))
     assert in_the_lab.exercise("ex03", "").text.endswith("\n\nname = 'Zoë'\n")

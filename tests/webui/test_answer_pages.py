@@ -308,6 +308,8 @@ def test_every_failure_leads_to_a_page_that_is_there(exercise: Exercise, visitor
         own = f"Watch it: {STARTED}/answers/{exercise.short}?check={check.name}"
         if exercise.short == "ex18":
             own = f"Watch your queue: {STARTED}/build?task=1"  # the task that `failed` gives each check
+        elif exercise.short == "ex19":
+            own = f"Watch your queue: {STARTED}/build?exercise=ex19&task=1"
         about = f"Watch a story about this: {STARTED}/scenarios/{{}}"
         scenario = exercise.scenarios.get(check.name, exercise.scenario)
         assert line in {own, about.format(scenario)}

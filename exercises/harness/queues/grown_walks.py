@@ -17,6 +17,7 @@ from exercises.harness.queues.grown_queue import GrownQueue, start_over
 T = TypeVar("T")
 
 STEPS = 90
+BACKLOG = 16
 MOST_STEPS_TO_CUT = 2_500  # in all tries together
 POLICIES = (Policy(2, 1_000, 1_000), Policy(3, 0, 0), Policy(4, 500, 1_500), Policy(1, 0, 0))
 CYCLES = ("HHHNNL", "LNH", "NHLHN")
@@ -60,6 +61,8 @@ def walks(case: Case, family: str, arguments: Collection[str], count: int) -> No
 
         run = partial(_run, case, POLICIES[number % len(POLICIES)], options, arguments)
         kinds = chance.choices(list(weights), list(weights.values()), k=STEPS)
+        if number % 2 == 0:  # turns matter only while several jobs wait
+            kinds = ["submit"] * BACKLOG + kinds
         if failure := run([_Step(kind, chance.random()) for kind in kinds]):
             failure = _cut_down(failure, run)
             case.begin_output()  # what was printed belongs to another try

@@ -1,0 +1,131 @@
+"""ex19 begins as a copy of the learner's ex18: in a terminal, and in what a class hands in."""
+
+import json
+import re
+import sys
+from pathlib import Path
+
+import pytest
+
+from exercises.grader.classroom.grading.similarity import Answer, similar
+from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.catalogue import find
+from exercises.grader.progress.progress_file import Progress
+from tests.exercises import own_queue_stages
+from tests.exercises.classes import jobkit, sorted_out
+from tests.exercises.grown_queue_stages import RENEW, after_task
+from webui.cli import play
+from webui.jupyter.exercise_notebooks import exercise_notebook
+
+PART_ONE = find("ex18")
+PART_TWO = find("ex19")
+ORIGINAL = AnswerFile.of(PART_ONE, Path())
+COPY = AnswerFile.of(PART_TWO, Path())
+UNFINISHED = own_queue_stages.after_task(1)
+
+
+@pytest.fixture(autouse=True)
+def work_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    ORIGINAL.start(PART_ONE)
+
+
+def said(*words):
+    return " ".join(jobkit(*words).output.split())
+
+
+@pytest.mark.slow
+def test_a_finished_queue_is_copied_and_keeps_its_points():
+    ORIGINAL.path.write_text(after_task(0))
+    assert "doesn't pass" not in said("reset", "ex19")
+    said("check", "ex18")
+    before = Progress.read(Path()).of(PART_ONE.id)
+    assert said("reset", "ex19").startswith(f"Your answer begins as a copy of {ORIGINAL.path.name}")
+    assert f" 0 of {PART_TWO.points} points" in said("check", "ex19")
+    assert before.passed
+    assert Progress.read(Path()).of(PART_ONE.id) == before
+    assert ORIGINAL.path.read_text() == after_task(0)
+
+    ORIGINAL.path.write_text(UNFINISHED)
+    assert "doesn't pass ex18 yet" in said("reset", "ex19")
+
+
+def test_an_early_start_freezes_nothing_and_a_later_one_gives_what_there_is():
+    assert "no work of yours" in said("start", "ex19")
+    assert COPY.path.read_text() == PART_TWO.text("starter.py")
+
+    Path("answers/mine.py").write_text("")
+    ORIGINAL.path.write_text(UNFINISHED + "import mine\n")
+    output = said("start", "ex19")
+    assert "doesn't pass ex18 yet" in output
+    assert "Both import mine.py" in output
+    assert COPY.path.read_text().startswith('"""ex19, ')
+
+    ORIGINAL.path.write_text(after_task(0))
+    said("start", "ex19")
+    assert COPY.path.read_text().endswith("import mine\n")
+
+
+@pytest.mark.parametrize(("opening", "encoding"), [("", "utf-16"), ("# coding: latin-1\r\n", "latin-1")])
+def test_a_copy_has_the_same_code_in_utf_8(opening, encoding):
+    ORIGINAL.path.write_bytes(f"{opening}def pay(bank, lease):\r\n    'Zoë'\r\n".encode(encoding))
+    COPY.start(PART_TWO)
+    assert COPY.path.read_text(encoding="utf-8") == "def pay(bank, lease):\n    'Zoë'\n"
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="it has no such modes")
+def test_the_copy_of_a_private_answer_is_private():
+    ORIGINAL.path.write_text(UNFINISHED)
+    ORIGINAL.path.chmod(0o600)
+    COPY.start(PART_TWO)
+    assert COPY.path.stat().st_mode & 0o777 == 0o600
+
+
+@pytest.mark.parametrize("command", ["build", "play"])
+def test_the_page_opens_part_one_until_there_is_something_to_grow(command, monkeypatch):
+    pages = []
+    monkeypatch.setattr(play, "_open", lambda _exercise, _answer, page, *_, **__: pages.append(page))
+    said(command, "ex19")
+    assert not COPY.path.exists()
+    COPY.path.write_text(after_task(1))
+    said(command, "ex19")
+    assert pages == ["build", "build?exercise=ex19"]
+
+
+def test_a_failure_leads_to_its_own_scene():
+    COPY.path.write_text(after_task(1).replace("max(job.lease_until, ", "("))
+    assert re.search(r"Watch your queue: \S+/build\?exercise=ex19&task=1 ", said("check", "ex19"))
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "counts"),
+    [
+        (COPY.path.name, after_task(0), False),
+        (COPY.path.name, PART_TWO.text("starter.py"), False),
+        (f"{PART_TWO.id}.ipynb", json.dumps(exercise_notebook(PART_TWO.folder)), False),
+        ("mine.py", after_task(0) + "# next: ex19", False),
+        (COPY.path.name, after_task(1), True),
+        (COPY.path.name, after_task(1) + "(", True),
+        (COPY.path.name, "from mine import JobQueue\ndef pay(bank, lease): ...", True),
+    ],
+    ids=["copy", "placeholder", "notebook", "mention", "begun", "unreadable", "in a helper"],
+)
+def test_part_two_counts_for_a_class_once_somebody_has_begun_it(tmp_path, name, text, counts):
+    files = {"ada/ex18.py": after_task(0), "bo/ex18.py": UNFINISHED, f"ada/{name}": text}
+    assert sorted_out(tmp_path, files).assigned == ([PART_ONE.id, PART_TWO.id] if counts else [PART_ONE.id])
+
+
+def test_a_grown_answer_can_mention_part_one(tmp_path):
+    files = {f"{name}/mine.py": after_task(1) + "# from ex18" for name in ("ada", "bo")}
+    assert sorted_out(tmp_path, files).assigned == [PART_TWO.id]
+
+
+def test_only_what_part_two_adds_is_compared():
+    together = own_queue_stages.with_a_deque(8)
+    grown = together.replace("    def view(", RENEW + "    def view(", 1)
+
+    def accused(source, grown_from=""):
+        return set(similar(PART_TWO, [Answer((name,), source, grown_from) for name in ("ada", "bo")]).whose)
+
+    assert accused(together) == accused(grown, together) == accused(after_task(1)) == set()
+    assert accused(after_task(6), after_task(0)) == {"ada", "bo"}

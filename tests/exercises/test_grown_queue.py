@@ -1,0 +1,188 @@
+"""ex19's checks: each stage passes just its tasks, unusual right designs pass, and wrong ones don't."""
+
+import re
+import sys
+from dataclasses import replace
+from pathlib import PurePosixPath
+
+import pytest
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.check_loop import RACE_WAIVED
+from exercises.grader.judging.in_browser import missing_feature
+from exercises.grader.judging.records import Verdict
+from exercises.grader.reports import tasks
+from tests.exercises.graded_answers import SEED, patient, report_text
+from tests.exercises.grown_queue_stages import LOAD, SAVED, after_task
+from tests.exercises.own_queue_stages import with_a_deque
+from tests.exercises.test_in_browser import graded_in_browser
+
+EXERCISE = find("ex19")
+
+
+def grade(source, exercise=EXERCISE):
+    return runner.run(patient(exercise), source.encode(), PurePosixPath("answers/ex19.py"), seed=SEED)
+
+
+def only(wanted):
+    """Return the exercise with one check, or with those of one task, and without diagnoses."""
+    checks = [replace(check, needs=()) for check in EXERCISE.checks if wanted in {check.name, check.task}]
+    return replace(EXERCISE, checks=tuple(checks), misconceptions=())
+
+
+def edited(edits):
+    source = after_task(6)
+    for old, new in edits.items():
+        assert old in source
+        source = source.replace(old, new)
+    return source
+
+
+@pytest.mark.parametrize("task", [0, 1, *(pytest.param(task, marks=pytest.mark.slow) for task in range(2, 7))])
+def test_a_stage_passes_exactly_its_tasks(task):
+    result = grade(after_task(task))
+    assert result.named(Verdict.PASS) == [check.name for check in EXERCISE.checks if check.task <= task]
+    assert result.named(Verdict.FAIL) == []
+
+
+def test_an_untouched_copy_is_told_how_to_begin():
+    result = grade(with_a_deque(8))
+    assert result.points == 0
+    assert result.reported_check.reason == "Still to write: the method `renew` of JobQueue."
+    assert EXERCISE.tasks[0].first_step in " ".join(report_text(result, EXERCISE).split())
+
+
+@pytest.mark.parametrize("wrap", ["", "functools.wraps(method)"])
+def test_a_decorator_that_drops_keywords_is_named(wrap):
+    decorator = f"import functools\ndef locked(method):\n    return {wrap}(lambda *args: method(*args))\n"
+    source = decorator + edited({"    def submit(": "    @locked\n    def submit("})
+    assert "Your decorator has to pass `tenant` on" in grade(source, only("turns")).checks[0].reason
+
+
+@pytest.mark.parametrize(
+    ("task", "feature", "without"),
+    [
+        (1, "max(job.lease_until, now + lease_millis)", "job.lease_until"),
+        (2, "if self.cycle:", "if False:"),
+        (3, " if job.tenant == tenant]", "]"),
+        (4, "if self.jitter:", "if False:"),
+        (5, "if request_key is None:", "if True:"),
+        (6, "saved too\n" + SAVED, "\n"),
+    ],
+)
+def test_an_example_prints_its_comments_only_with_the_feature(task, feature, without, capsys, monkeypatch):
+    example = tasks.example(EXERCISE, task)
+
+    def printed(source):
+        module = type(sys)("example")
+        monkeypatch.setitem(sys.modules, "example", module)  # a shelf looks up the class of each job
+        exec(source + example, vars(module))  # noqa: S102
+        return capsys.readouterr().out.splitlines()
+
+    comments = re.findall(r"(?m)^print\(.*  # (.*)", example)
+    assert printed(after_task(task)) == comments
+    assert printed(after_task(task).replace(feature, without)) != comments
+    assert max(map(len, example.splitlines())) <= 50
+
+
+DRAW = "random.randint(0, wait)"
+LAST_TURN = "self.last_turn.get((band, name), 0)"
+WRITE = "self.store[job.id] = job"
+READ = "self.jobs[job_id] = self.store[job_id]"
+STORE = "        self.store = {} if store is None else store\n"
+RENEWAL = 'it."""\n        with self.lock:\n            now = self._expire_due()'
+EXPIRY = '"lease expired")\n'
+SNAPSHOTS = STORE + '        self.jobs = self.store.get("all", {})\n'
+
+RIGHT = {
+    "newcomers in random order": (3, {LAST_TURN: f"({LAST_TURN}, random.random())"}),
+    "newcomers go last": (3, {LAST_TURN: "self.last_turn.setdefault((band, name), self.slot - 0.5)"}),
+    "jitter on top": (4, {DRAW: f"wait + {DRAW}"}),
+    "jitter by id": (4, {DRAW: "int(job.id[1:]) * 37 % (wait + 1)"}),
+    "only keywords": (5, {", tenant: str =": ", *, tenant: str =", ", cycle:": ", *, cycle:"}),
+    "a log of snapshots, without expiries": (
+        6,
+        {
+            WRITE: "self.store[str(len(self.store) + 1)] = self.jobs, self.slot",
+            LOAD: STORE + "        self.jobs, self.slot = self.store.get(str(len(self.store)), ({}, 0))\n",
+            f"{EXPIRY}    {SAVED}": EXPIRY,
+        },
+    ),
+    "eager expiry": (6, {LOAD: LOAD + "        self._expire_due()\n"}),
+}
+WRONG = {
+    "renew reads the clock first": (
+        "renew_is_one_step",
+        {RENEWAL: RENEWAL.replace("now = ", "").replace("with ", "now = self.time.now()\n        with ")},
+    ),
+    "renew changes the token": ("renewed", {"Lease(job.id, token,": 'Lease(job.id, token + "+",'}),
+    "the cap is lost": ("part_one_holds", {"min(backoff, self.policy.max_backoff_millis)": "backoff"}),
+    "a fixed cycle": ("any_cycle", {"self.cycle = cycle": 'self.cycle = cycle and "HHHNNL"'}),
+    "idling resets the cycle": (
+        "idle_polls",
+        {"if not ready:": "if not ready:\n                self.slot = 0"},
+    ),
+    "retries drop a band": ("any_shares", {"job.priority > 0": "job.priority > 0 and not job.attempts"}),
+    "anybody but the last": ("turns", {LAST_TURN: f"{LAST_TURN} == max(self.last_turn.values(), default=0)"}),
+    "a failure refunds the turn": (
+        "a_turn_is_a_turn",
+        {"job.last_error = error": "job.last_error = error; self.last_turn.pop((band_of(job), job.tenant), 0)"},
+    ),
+    "the pick is unlocked": (
+        "turn_is_one_step",
+        {"job = self._pick(ready)": "self.lock.release(); job = self._pick(ready); self.lock.acquire()"},
+    ),
+    "three waits": ("spread", {DRAW: "random.choice([0, wait // 2, wait])"}),
+    "an empty range": ("waits_in_range", {DRAW: "random.randrange(wait)"}),
+    "jitter from now": ("spread_after_expiry", {DRAW: f"{DRAW} + self.time.now() - at"}),
+    "a repeat sets the priority": (
+        "same_request",
+        {"return first.id": "first.priority = priority; return first.id"},
+    ),
+    "keys last a day": ("late_repeat", {"== request_key:": "== request_key and self.time.now() < 86_400_000:"}),
+    "tokens count the attempts": (
+        "tokens_stay_new",
+        {
+            LOAD: LOAD + "        self.count = sum(job.attempts for job in self.jobs.values())\n",
+            "job.token = uuid.uuid4().hex": "self.count += 1; job.token = str(self.count)",
+        },
+    ),
+    "queues share a default store": ("ids_stay_new", {"Job] | None = None": "Job] | None = {}"}),
+    "a restart extends leases": ("any_power_cuts", {READ: f"{READ}; self.jobs[job_id].lease_until += 1_000"}),
+    "the snapshot is written unlocked": (
+        "write_is_part_of_the_step",
+        {
+            LOAD: SNAPSHOTS,
+            WRITE: 'jobs = dict(self.jobs); self.lock.release(); self.store["all"] = jobs; self.lock.acquire()',
+        },
+    ),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("design", RIGHT)
+def test_an_unusual_right_design_passes(design):
+    task, edits = RIGHT[design]
+    result = grade(edited(edits), only(task))
+    assert result.passed, result.finding
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("idea", WRONG)
+def test_a_wrong_idea_fails_with_a_trace(idea):
+    name, edits = WRONG[idea]
+    (check,) = grade(edited(edits), only(name)).checks
+    assert check.verdict is Verdict.FAIL
+    assert check.expected
+    assert check.trace
+    assert not check.hidden or len(check.trace) < 20
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
+def test_a_browser_without_races_can_finish():
+    assert not missing_feature(EXERCISE)
+    result = graded_in_browser(EXERCISE, after_task(6))
+    assert result.passed, result.finding
+    assert [check.task for check in result.checks if check.note == RACE_WAIVED] == [1, 3, 5, 6]
