@@ -157,8 +157,9 @@ def test_each_report_begins_with_the_promise_and_tells_its_story_in_order(exerci
         parts = ["   <-- here"]
         if "a hidden script" not in written.report:
             parts += ["  expected   ", "; got "]
-            # A test that nobody wrote has no line.
-            parts += ["  your line  "] if exercise.kind == "code" else []
+            # A test that nobody wrote has no line, and neither has the spread of many waits.
+            has_line = exercise.kind == "code" and how not in {"all alike", "bunched"}
+            parts += ["  your line  "] if has_line else []
         places = [written.report.index(part) for part in parts]
         assert places == sorted(places)
         assert "Traceback" not in written.report

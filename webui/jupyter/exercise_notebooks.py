@@ -120,7 +120,6 @@ def exercise_notebook(folder: Path, *, has_board: bool = True, has_build_page: b
             example = tasks.example(exercise, 1)
             example_name = "the example of task 1"
         if origin := exercise.origin:  # the notebook is made before there is an answer to copy
-            starter = ""
             how += _HOW_IT_GROWS.format(origin=origin.short)
     if folder.name == OWN_QUEUE_ID and has_board:
         cells = [
