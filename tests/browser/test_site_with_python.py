@@ -277,7 +277,7 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
         else:
             expected = re.compile(rf"{exercise.short} .* {exercise.points} of {exercise.points} points")
         run_cell(lab, as_own_work(exercise), expected)
-    expect(page.locator("a.item.done[data-task]")).to_have_count(7)
+    expect(page.locator("a.item.done[data-key*=ex18]")).to_have_count(7)
 
     output = run_cell(lab, "!jobkit check ex18", "It runs on the page")
     assert "install" not in output.inner_text()
