@@ -448,7 +448,7 @@ def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_breaks_it_in_free_pl
     check_access(tab, ALL_LOOKS)
 
     tab.set_viewport_size(LAPTOP)
-    tab.get_by_role("link", name="Now try to break it").click()
+    tab.get_by_role("link", name="Free play: try to break it").click()
     tab.locator("#worker-A[data-state=working] #freeze-A").click()
     tab.locator("#freeze-A.nudge").click()
     expect(tab.locator("#card-zombie")).to_have_class("ok")

@@ -129,7 +129,8 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     shows(tab, ".won", "each invoice is paid once")
     expect(tab.locator("#still-open")).to_have_count(0)
     file = downloaded(tab, "#hand-in")
-    tab.click("#go-on")
+    expect(tab.locator("#go-on")).to_have_js_property("href", f"{top}/lessons/02b_heartbeats.html")
+    tab.get_by_role("link", name="Free play: try to break it").click()
     tab.get_by_role("button", name="Freeze").first.click()
     expect(tab.get_by_role("button", name="Wake")).to_be_visible()
 

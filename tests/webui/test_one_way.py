@@ -12,6 +12,7 @@ from exercises.course.pace import exercise_minutes
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.outlook import after_pass
 from exercises.grader.progress.progress_file import Progress
+from tests.exercises.grown_queue_stages import after_task
 from tests.released.sources import KEPT
 from tests.webui.test_course import FIRST_PATH, build_up_to, continues_with, ending, jobkit, lesson
 from webui import create_app
@@ -92,6 +93,13 @@ def test_a_report_leads_a_learner_with_a_queue_along_the_way(own, done, number, 
     assert (offer.lesson, offer.exercise[:4]) == (IDEAS.get(number), exercise)
 
 
+@pytest.mark.parametrize(("done", "number"), [("ex18", "02b"), ("ex19", "08b")])
+def test_a_part_of_the_queue_leads_on_the_same_on_any_path(own, done, number):
+    own.post("/progress/path", data={"path": "safe"})
+    build_up_to(None, done)
+    assert after_pass(Progress.read(Path()), find(done)).lesson == IDEAS[number]
+
+
 def add_teachers_exercise(monkeypatch, name):
     shutil.copytree(find("ex01").folder, Path("mine", name))
     monkeypatch.setenv("JOBKIT_EXERCISES", str(Path("mine").resolve()))
@@ -103,6 +111,7 @@ def test_with_a_teachers_ex19_part_two_has_only_its_lessons(own, monkeypatch):
     assert finish(own, *FIRST_PATH, "02b") == "/lessons/07_priorities_and_fairness"
     assert "ex19" not in own.get("/course").text
     assert "From your teacher:\nex19" in jobkit("list")
+    assert after_pass(Progress.read(Path()), find("ex19")).exercise.startswith("ex0")  # not ex14, as the kit's
 
 
 def test_practice_doesnt_lead_back_to_a_teachers_ex18(own, monkeypatch):
@@ -125,6 +134,8 @@ def test_a_first_path_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
     assert "“Build a queue” is done" in own.get("/course").text
     assert "Your path is done" in jobkit("progress")
     assert continues_with(own) == "/build?task=pay"
+    assert after_pass(Progress.read(Path()), find("ex03")).closing_words.endswith("pay once: jobkit build")
+    assert finish(own, "06") == "/lessons/02b_heartbeats"
     build_up_to(0, "ex19")
     assert continues_with(own) == "/lessons/02b_heartbeats"
     assert "Understand queues. 7 of 19" in jobkit("progress")
@@ -137,6 +148,10 @@ def test_everything_that_was_finished_with_0_8_0_stays_done(own, path):
     assert f"“{PATHS[path].title}” is done" in own.get("/course").text
     assert jobkit("start") == "All exercises are done.\n"
     assert "Back to the course" in own.get("/exercises").text
+    assert ("Continue with" in jobkit("progress")) is (path == "first")  # which goes on
+    assert after_pass(Progress.read(Path()), find("ex03")).closing_words == "All exercises are done."
+    build_up_to(0, "ex19")
+    assert "Back to the course" not in own.get("/exercises").text
 
 
 def test_part_twos_time_leaves_out_what_part_one_has_written():
@@ -152,6 +167,17 @@ def test_a_work_folder_begins_with_its_contents(tmp_path):
     text = nbformat.read(first, as_version=4).cells[0].source
     assert sorted([*re.findall(r"\((\w+\.ipynb)\)", text), "playground.ipynb"]) == others
     assert re.search("(?s)06_.*02b_.*task 1 of part two.*ex18_.*ex14_.*Optional practice.*ex01_", text)
+
+
+def test_the_terminal_leads_through_part_two(own):
+    finish(own, "02b")
+    answer = Path("answers/ex19_your_queue_grows.py")
+    answer.write_text(after_task(1), encoding="utf-8")
+    assert "Your next lesson is 07" in jobkit("check", "ex19")
+    answer.write_text(after_task(6), encoding="utf-8")
+    assert re.search(
+        r"(?s)bad day: jobkit build ex19.*lesson 08b.*jobkit start ex14\n$", jobkit("check", "ex19")
+    )
 
 
 def test_ex07_says_all_that_a_queue_from_ex18_has_to_change():

@@ -314,10 +314,12 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     tab = Tab(tmp_path, "/build?task=pay")
     play_to_the_end(tab)
     tab.wait_for("You built a job queue")
-    assert "Your next path is Understand queues" in words(tab.html)
+    assert "Go on to part two → Free play" in words(tab.html)
     assert "Go on to lesson 02b" in tab.client.get("/course").text
     assert "pay once" not in CliRunner().invoke(main, ["progress"]).output
-    Tab(tmp_path, "/build?task=pay").wait_for("You built a job queue")  # with no press
+    tab.client.post("/progress/finished", data={"lesson": "02b"})
+    Tab(tmp_path, "/build?task=pay").wait_for("Go on to task 1 of part two")  # with no press
+    Tab(tmp_path, "/build?task=play").wait_for("Go on to task 1 of part two")
 
 
 def test_the_terminal_ends_with_the_last_step_alone(tmp_path, monkeypatch):

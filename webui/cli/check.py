@@ -12,7 +12,8 @@ from contextlib import suppress
 
 import click
 
-from exercises.course import OWN_QUEUE_ID, QUEUE_IDS
+from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, QUEUE_IDS
+from exercises.grader import IN_BROWSER
 from exercises.grader.checking import Checked, check_answer
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, workplace
@@ -188,6 +189,8 @@ def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
         if checked.progress.is_at_last_step():
             yield last_step_line(checked.exercise, checked.answer)
         return
+    if checked.exercise.id == PART_TWO_ID and not IN_BROWSER:
+        yield Line("For the finale, run your queue through one bad day: jobkit build ex19")
     if line := own_queue_line(checked.exercise, checked.answer):
         yield Line(line, "link")
     if commands:

@@ -50,6 +50,7 @@ from webui.reading.prose import prose
 course = Blueprint("course", __name__)
 course.add_app_template_global(work_words)
 course.add_app_template_global(can_take)
+course.add_app_template_test(can_take)
 course.add_app_template_global(step_address)
 course.add_app_template_global(can_build)
 course.add_app_template_global(own_queue_address)

@@ -9,7 +9,7 @@ import secrets
 from dataclasses import dataclass, field
 from typing import Any
 
-from exercises.course import PART_TWO, PATHS, PAY_ONCE, CoursePath, idea_for_task, idea_of
+from exercises.course import PAY_ONCE, idea_for_task, idea_of
 from exercises.grader import ExerciseError
 from exercises.grader.checking import Checked, now
 from exercises.grader.judging.answer_session import can_race
@@ -17,7 +17,7 @@ from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES
 from exercises.grader.judging.catalogue import Task
 from exercises.grader.judging.stubs import first_method
 from exercises.grader.progress import challenge
-from exercises.grader.progress.outlook import after_pass, lesson_before_task, outlook
+from exercises.grader.progress.outlook import after_pass, lesson_before_task, steps_after
 from exercises.grader.progress.progress_file import Progress, mark
 from exercises.grader.reports import tasks
 from jobqueue.display.markup import excerpt
@@ -210,7 +210,7 @@ class Tab:
             "is_inconclusive": checked is not None and lacks_only_races,
             "earned_tasks": bench.earned_tasks(),
             "has_paid_once": progress.of(exercise.id).has_paid_once,
-            "path_to_take": _path_to_take(progress),
+            "later_steps": steps_after(progress, exercise.short),
             "clock_note": self._clock_note(progress),
             "tick": TICK,
             "coloured": coloured,
@@ -238,12 +238,12 @@ class Tab:
             "first_method": first_method(exercise, task),
         }
         if self.bench.is_part_two:
-            view["idea"] = idea_for_task(task.number, PART_TWO)
             view["types"] = []  # the learner knows them by now, and the lanes need their room
-        elif self.bench.is_part_one:
-            idea = idea_for_task(task.number)
-            view["idea"] = idea if task.number == idea.tasks[0] else None
-            view["next_lesson"] = lesson_before_task(progress, following.number) if following else None
+        if self.bench.has_scenes:
+            idea = idea_for_task(task.number, exercise.short)
+            view["idea"] = idea if task.number == idea.tasks_of(exercise.short)[0] else None
+            if following:
+                view["next_lesson"] = lesson_before_task(progress, following.number, exercise.short)
         else:
             view["idea"] = None if exercise.is_own else idea_of(exercise.short)
             view["figure"] = revision.figure(task.number) if revision else None
@@ -279,17 +279,8 @@ class Tab:
             "first_method": "pay",
             "troubles": bad_day.TROUBLES,
             "outcome_titles": bad_day.OUTCOME_TITLES,
-            "safe_jobs": idea_of("ex14"),
         }
 
     def _clock_note(self, progress: Progress) -> str:
         exercise = self.bench.exercise
         return challenge.words(progress.of(exercise.id), exercise, now())
-
-
-def _path_to_take(progress: Progress) -> CoursePath | None:
-    """Return the path that follows this one, or the learner's own if that is another and still open."""
-    ahead = outlook(progress)
-    if not ahead.path.builds_queue and not ahead.is_done:
-        return ahead.path
-    return PATHS.get(ahead.then)

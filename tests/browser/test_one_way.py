@@ -1,0 +1,76 @@
+"""A learner who presses only the main button gets from the front page to ex16."""
+
+import re
+from urllib.parse import parse_qsl, urlsplit
+
+from exercises.grader.judging.catalogue import find
+from tests.browser.conftest import served
+from tests.exercises import grown_queue_stages, own_queue_stages
+from tests.patience import PATIENCE, until
+from tests.webui.test_pay_once import KEYED, with_pay
+
+# After a pass, #next-step leads where the scene's last button would. It saves minutes of watching.
+MAIN_BUTTON = ":is(.onward, .finish .primary, #go-on, #next-step):visible"
+SCENES_BUTTON = "#press.nudge"
+WAY = (
+    "00 01 ex18:1 02 ex18:2 03 ex18:3 04 ex18:4 05 ex18:5 ex18:6 ex18:7 06 ex18:8 ex18:pay "
+    "02b ex19:1 07 ex19:2 ex19:3 ex19:4 08 ex19:5 ex19:6 ex19:day "
+    "08b ex14:1 ex14:2 ex14:3 ex15:1 ex15:2 ex15:3 ex15:4 ex16:1 ex16:2 ex16:3 08c"
+)
+
+
+def place_of(page):
+    """Name the page as `WAY` does."""
+    if lesson := re.search(r"/lessons/([^_]+)", page.url):
+        return lesson[1]
+    query = dict(parse_qsl(urlsplit(page.url).query))
+    return f"{query.get('exercise', 'ex18')}:{query.get('task', '1')}"
+
+
+def answer_for(name, task):
+    """Return what the learner pastes at this task; None if there is nothing to write."""
+    if name == "ex18":
+        return with_pay(KEYED) if task == "pay" else own_queue_stages.after_task(int(task))
+    if name == "ex19":
+        return None if task == "day" else grown_queue_stages.after_task(int(task))
+    return find(name).text("solution.py") if task == "1" else None
+
+
+def paste(page, source):
+    page.locator("#editor .cm-content").click()
+    page.keyboard.press("ControlOrMeta+a")
+    page.keyboard.insert_text(f"{source}\nMINE = True\n")  # an exact copy of a solution is refused
+    page.click("#run")
+
+
+def press_on(page):
+    """Press the scene's buttons until there is one that leads on, and then that one."""
+
+    def can_go_on():
+        page.evaluate("button => document.querySelector(button)?.click()", SCENES_BUTTON)
+        return page.locator(MAIN_BUTTON).count()
+
+    until(can_go_on)
+    with page.expect_navigation():
+        page.locator(MAIN_BUTTON).first.click()
+
+
+def test_the_main_button_leads_to_ex16_and_submit_is_written_once(new_context, tmp_path):
+    page = new_context(viewport={"width": 1366, "height": 768}).new_page()
+    page.set_default_timeout(PATIENCE * 1000)
+    with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
+        page.goto(f"{board}/#key=k")
+        for place in WAY.split():
+            press_on(page)
+            assert place_of(page) == place
+            name, _, task = place.partition(":")
+            if not task:
+                page.check("#whole")
+            elif source := answer_for(name, task):
+                page.wait_for_selector("#editor .cm-line >> nth=5")
+                if place == "ex19:1":
+                    copy = tmp_path / "answers/ex19_your_queue_grows.py"
+                    until(copy.exists)
+                    assert KEYED in copy.read_text(encoding="utf-8")
+                paste(page, source)
+        page.close()
