@@ -61,7 +61,8 @@ def _listen_at(host: str, port: int, description: str) -> socket.socket:
 @contextmanager
 def serving(app: Flask, sock: socket.socket) -> Iterator[BaseWSGIServer]:
     """Serve an application from a socket in the background, and stop at the end of the block."""
-    host, port = sock.getsockname()[:2]
+    address = sock.getsockname()
+    host, port = (f"unix://{address}", 0) if isinstance(address, str) else address[:2]
     # One thread a request: with a fixed pool, a few slow pages would hold up everybody.
     server = make_server(host, port, app, threaded=True, request_handler=_Quiet, fd=sock.fileno())
     thread = Thread(target=server.serve_forever, kwargs={"poll_interval": 0.1}, daemon=True)

@@ -22,7 +22,7 @@ from lesson.kernel import widgets_work
 from lesson.references import read_more
 from lesson.widgets import show_widget
 
-_ADDRESS = re.compile(r"http://[\w.:/?=-]+")
+_ADDRESS = re.compile(r"(?:http:/|(?<=: ))/(?:[\w.:/?=@%~-]|&amp;)+")  # or a path below Jupyter's address
 _GO_ON = "Write this in your answer's cell, and run it again. To try the example, paste it into another cell."
 _SCROLL = """
 const seen = (window.jobkitReports ??= new Set())

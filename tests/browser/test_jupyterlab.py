@@ -3,24 +3,14 @@
 from __future__ import annotations
 
 import json
-import os
 import re
-import socket
-import subprocess
-import sys
-import urllib.error
-import urllib.request
-from contextlib import suppress
-from pathlib import Path
-from time import monotonic
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
 import pytest
 from playwright.sync_api import expect
 
-from tests.children import Child
-from tests.patience import PATIENCE
+from tests.jupyter_servers import TOKEN, ask, running_jupyter
 from webui import create_app
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
@@ -31,67 +21,20 @@ if TYPE_CHECKING:
 
     from playwright.sync_api import Browser, Page
 
-ROOT = Path(__file__).parents[2]
-
-TOKEN = "secret-of-this-test"  # noqa: S105 - no secret of anybody's
-
-LONGEST_SECONDS = 200  # until Jupyter answers: it is five seconds' work, but not the only one
-
-
-def ask(url: str, data: bytes | None = None) -> tuple[int, str, str]:
-    """Return status, address and text of an answer; redirects are followed as a browser does."""
-    request = urllib.request.Request(url, data, {"Authorization": f"token {TOKEN}"})
-    try:
-        with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
-            return answer.status, answer.url, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.url, error.read().decode(errors="replace")
-
 
 @pytest.fixture(scope="module")
 def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """Return the address of a JupyterLab below /user/ada/, whose proxy finds the board among its packages."""
-    pytest.importorskip("jupyter_server_proxy")
+    """Return the address of a JupyterLab without the kit's extension, whose proxy serves a shared board."""
     folder = tmp_path_factory.mktemp("jupyter")
-    # As `jobkit lab` does: Jupyter's question about its news covers the board's buttons.
-    (folder / "labconfig").mkdir()
-    no_news = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True}}
-    (folder / "labconfig" / "page_config.json").write_text(json.dumps(no_news))
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
-    start = "import sys; sys.modules['rfc3987_syntax'] = None; from jupyterlab.labapp import main; main()"
-    command = [sys.executable, "-c", start, "--allow-root", "--no-browser", "--ip=127.0.0.1"]
-    command += [f"--port={port}", "--ServerApp.base_url=/user/ada/", f"--ServerApp.root_dir={folder}"]
-    command += ["--ServerApp.open_browser=False"]
-    places = ("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR")
-    environment = os.environ | dict.fromkeys(places, str(folder))
-    environment |= {"JUPYTER_TOKEN": TOKEN, "PYTHONPATH": os.pathsep.join(map(str, [ROOT, ROOT / "notebooks"]))}
-    with (folder / "log").open("wb") as log:
-        process = Child(command, cwd=folder, env=environment, stdout=log, stderr=log)
-        try:
-            yield wait_for(f"http://127.0.0.1:{port}/user/ada/", process, folder / "log")
-        finally:
-            # The proxy's handler of SIGTERM stops the board, and exits without Jupyter's own clean-up. Python
-            # can then wait forever for a thread of AnyIO's pool. `jobkit lab` kills it then, too.
-            process.terminate()
-            with suppress(subprocess.TimeoutExpired):
-                process.wait(20)
-            process.kill()
-            process.wait()
+    settings = {"ServerApp": {"jpserver_extensions": {"webui.jupyter.server_extension": False}}}
+    (folder / "jupyter_server_config.json").write_text(json.dumps(settings))
+    with running_jupyter(folder) as address:
+        yield address
 
 
-def wait_for(url: str, process: Child, log: Path) -> str:
-    """Return the address once it answers."""
-    end = monotonic() + LONGEST_SECONDS
-    while monotonic() < end and process.poll() is None:
-        try:
-            if ask(f"{url}api/status")[0] == 200:
-                return url
-        except OSError:
-            with suppress(subprocess.TimeoutExpired):
-                process.wait(0.1)
-    raise AssertionError(log.read_text(errors="replace")[-2000:])
+def test_without_the_extension_the_board_is_shared(jupyter):
+    assert "it runs nobody's code" in ask(f"{jupyter}jobkit/build")[2]
+    assert ask(f"{jupyter}api/jobkit/editor-key", b"")[0] == 404
 
 
 def test_the_board_is_whole_below_jupyters_address(jupyter: str) -> None:

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 import click
 from click.core import ParameterSource
@@ -24,7 +25,7 @@ from webui.cli.terminal import examples, say
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks, write_own_queue_notebook
 from webui.jupyter.lab import JupyterFailedError, Links, is_installed, jupyter
-from webui.jupyter.proxy import LESSONS_VARIABLE
+from webui.jupyter.proxy import LESSONS_VARIABLE, is_in_a_notebook
 from webui.live.opening import Rules, own_token_file
 from webui.live.own_queue import load_queue, queue_flag, rules_in_force
 from webui.live.rule_flags import rule_flags
@@ -85,7 +86,16 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
         if opens_browser:
             running.enter_context(browser.opening_secretly(links.front_page, folder.resolve()))
             say("Opening your browser. If nothing opens, use the first link.")
+        _say_how_to_forward(board_url, links)
         until_stopped()
+
+
+def _say_how_to_forward(board_url: str, links: Links) -> None:
+    ports = [urlsplit(address).port for address in (board_url, links.lessons)]
+    forwards = " ".join(f"-L {port}:127.0.0.1:{port}" for port in ports)
+    say(f"From another computer, first run there: ssh -N {forwards} USER@HOST")
+    editor = own_link(f"{board_url}build").removeprefix(board_url)
+    say(f"If your forward changes the board's port, add this to the board's address: {editor}")
 
 
 @contextmanager
@@ -239,8 +249,7 @@ def serving_board(
 
 def own_link(address: str) -> str:
     """Return a page's address with the editor's key, except in a notebook, which would save the key."""
-    is_in_a_notebook = "JPY_PARENT_PID" in os.environ  # Jupyter sets this for a kernel, and not for a terminal
-    return address if is_in_a_notebook else with_key(address)
+    return address if is_in_a_notebook() else with_key(address)
 
 
 def _board_url(host: str, port: int, prefix: str) -> str:

@@ -17,14 +17,16 @@ from dataclasses import asdict
 from pathlib import Path
 from threading import Lock
 
-from flask import Response, abort, after_this_request, current_app, request
+from flask import Response, abort, after_this_request, current_app, g, request
 
 from exercises.course import FIRST_HOUR, CoursePath, Idea
 from exercises.grader import ExerciseError
+from exercises.grader.progress.mission_wins import note_win
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
+from webui.jupyter.proxy import running_lesson
 
 WINS_COOKIE = "won"
 COURSE_COOKIE = "course"
@@ -42,11 +44,38 @@ def is_shared() -> bool:
     return current_app.config["WORK_FOLDER"] is None
 
 
+def notebook_address(exercise_id: str) -> str:
+    """Return the URL that opens an exercise's notebook in the learner's Jupyter; "" if there is none."""
+    lessons = current_app.config["LESSONS_FOLDER"]
+    is_missing = lessons is not None and not (lessons / f"{exercise_id}.ipynb").exists()
+    return "" if is_shared() or is_missing else running_lesson(exercise_id)
+
+
 def progress() -> Progress:
     """Return the current learner's progress."""
     if is_shared():
         return Progress(Path(), missions=_cookie_wins(), course=_cookie_course())
-    return Progress.read(Path(current_app.config["WORK_FOLDER"]))
+    saved = Progress.read(Path(current_app.config["WORK_FOLDER"]))
+    if g.get("has_old_cookies"):
+        saved.course.take_in(_cookie_course())
+        for name, moves in _cookie_wins().items():
+            note_win(saved.missions, name, moves)
+    return saved
+
+
+def carry_cookies_over() -> None:
+    """Count the progress that a shared board at this address has left in cookies. A POST saves it."""
+    g.has_old_cookies = COURSE_COOKIE in request.cookies or WINS_COOKIE in request.cookies
+    if not g.has_old_cookies or request.method != "POST":
+        return
+    try:
+        with _writing:
+            progress().write()
+    except (ExerciseError, OSError):
+        return  # the cookies stay
+    g.has_old_cookies = False
+    for name in COURSE_COOKIE, WINS_COOKIE:
+        _set_cookie(name, "", seconds=0)
 
 
 def ahead(after: Idea | None = None) -> Outlook:
@@ -109,11 +138,11 @@ def _set_cookies(current: Progress) -> None:
     _set_cookie(COURSE_COOKIE, course)
 
 
-def _set_cookie(name: str, text: str) -> None:
+def _set_cookie(name: str, text: str, seconds: int = _A_YEAR) -> None:
     @after_this_request
     def set_it(response: Response) -> Response:
         path = f"{request.script_root}/"
-        response.set_cookie(name, text, max_age=_A_YEAR, path=path, httponly=True, samesite="Lax")
+        response.set_cookie(name, text, max_age=seconds, path=path, httponly=True, samesite="Lax")
         return response
 
 

@@ -7,7 +7,8 @@ copies.py   the learner's copies of the lessons
 terms.py    marks each glossary term's first use, in those copies and on the lessons' pages
 exercise_notebooks.py  a notebook for each exercise, beside those copies
 embed.py    finds a board for a notebook, or starts one
-proxy.py    the board below Jupyter's own address
+proxy.py    a shared board below Jupyter's own address
+server_extension.py  the learner's own board in its place; own_board.py is its program
 lite.py     the lessons as a site whose Python runs in the browser; with lite_python.py and lite_tools.py
 
 `board(queue)` shows a notebook's own queue; its code is in `webui/own/`. It's imported at its first use,

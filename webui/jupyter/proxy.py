@@ -2,6 +2,7 @@
 
 import os
 import sys
+from glob import glob
 from pathlib import Path
 from typing import Any
 
@@ -15,12 +16,22 @@ LESSONS_VARIABLE = "JOBKIT_LESSONS"
 SIGN_IN_PATH = "start-jobkit"
 """Where the Jupyter of `jobkit lab` signs a browser in, and sends it to the board."""
 
+ROOT_VARIABLE = "JOBKIT_JUPYTER_ROOT"
+BASE_VARIABLE = "JOBKIT_JUPYTER_BASE"
+"""These have Jupyter's root folder and base URL, if `server_extension.py` serves the learner's own board."""
+
+# Between that extension and its board. The header has no hyphen, which an underscore could pass for.
+KEY_VARIABLE = "JOBKIT_EDITOR_KEY"
+KEY_PATH = "api/jobkit/editor-key"
+ROLE_HEADER = "Jobkitrole"
+LEARNER = "learner"
+
 FIRST_LESSON = "00_start_here.ipynb"
 _USUAL_FOLDERS = ("", "lessons/", "answers/lessons/", "notebooks/")
 
 
 def server() -> dict[str, Any]:
-    """Return the jupyter-server-proxy configuration that starts the board at `jobkit/` below Jupyter's URL.
+    """Return the jupyter-server-proxy configuration for a shared board at `jobkit/` below Jupyter's URL.
 
     Jupyter checks its own token before it forwards a request.
     """
@@ -36,14 +47,40 @@ def server() -> dict[str, Any]:
         # already.
         "absolute_url": True,
         "timeout": 90,  # seconds; on a busy machine, the board can take more than 20 to start
-        "new_browser_tab": False,
+        "new_browser_tab": ROOT_VARIABLE in os.environ,  # a framed page has no editor
         "launcher_entry": {"title": "jobkit home", "icon_path": str(icon)},
     }
 
 
-def lessons_folder() -> str | None:
-    """Return the lessons' path from the current folder, such as "notebooks/"; None if they aren't there."""
-    return next((usual for usual in _USUAL_FOLDERS if Path(usual, FIRST_LESSON).is_file()), None)
+def lessons_folder(root: Path = Path()) -> str | None:
+    """Return the lessons' path from `root`, such as "notebooks/"; None if they aren't there."""
+    for above in "", "*/":  # a class often gets its files as a clone in the home folder
+        for usual in _USUAL_FOLDERS:
+            if found := glob(above + usual + FIRST_LESSON, root_dir=root):  # noqa: PTH207 - it raises no errors
+                return Path(min(found)).as_posix().removesuffix(FIRST_LESSON)
+    return None
+
+
+def work_folder_below(root: Path) -> Path:
+    """Return the work folder of the lessons below Jupyter's root, as their kernels find it."""
+    from exercises.grader.judging.answers import work_folder  # noqa: PLC0415 - Jupyter's server needs no grader
+
+    lessons = (root / (lessons_folder(root) or "")).resolve()
+    is_in_the_kit = (lessons / "lesson" / "workplace.py").is_file()
+    return lessons.parent if is_in_the_kit else work_folder(lessons)
+
+
+def own_board_path(work: Path) -> str:
+    """Return the path of the board that this process's Jupyter serves, if that has this work folder; or ""."""
+    root = os.environ.get(ROOT_VARIABLE)
+    if root is None or ADDRESS_VARIABLE in os.environ or work_folder_below(Path(root)) != work.resolve():
+        return ""
+    return os.environ[BASE_VARIABLE] + NAME
+
+
+def is_in_a_notebook() -> bool:
+    """Return whether this process is a kernel or its child. A terminal in Jupyter is neither."""
+    return "JPY_PARENT_PID" in os.environ
 
 
 def running_lesson(name: str) -> str:

@@ -140,7 +140,7 @@ def exercise(name: str) -> str:
         record=learner.progress().exercises.get(shown.id),
         starter=shown.text("starter.py"),
         coloured=coloured,
-        jupyter="" if learner.is_shared() else running_lesson(path.parent.name),
+        jupyter=learner.notebook_address(path.parent.name),
         name=name,
         title=title,
         task=html,

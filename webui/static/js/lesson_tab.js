@@ -12,6 +12,8 @@ function isOwn(tab) {
   }
 }
 
+const hasExtension = (tab) => isOwn(tab) && Boolean(tab._JUPYTERLAB?.["jobkit-tabs"]);
+
 let fallback;
 addEventListener("message", ({ data }) => data?.hasOpenedNotebook && clearTimeout(fallback));
 
@@ -19,7 +21,7 @@ document.addEventListener("click", (event) => {
   const link = event.target.closest?.('a[href*="/lab/tree/"][href$=".ipynb"]');
   if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
   if (window === top) window.name = BOARD_TAB;
-  const tab = window.open("", LESSON_TAB);
+  const tab = hasExtension(top) ? top : window.open("", LESSON_TAB); // a sandboxed frame can't find its top by name
   if (!tab) return;
 
   event.preventDefault();
@@ -28,7 +30,7 @@ document.addEventListener("click", (event) => {
   // Firefox lets a page find and raise another origin's tab only if it has opened that tab. So each opens the other.
   if (window === top && isOwn(tab)) tab.open("", BOARD_TAB);
   tab.focus();
-  if (isOwn(tab)) return load();
+  if (isOwn(tab) && !hasExtension(tab)) return load();
   clearTimeout(fallback);
   fallback = setTimeout(load, REPLY_MILLIS);
   tab.postMessage({ openNotebook: href }, origin);

@@ -5,7 +5,7 @@
 (() => {
   const [BOARD_TAB, LESSON_TAB] = ["jobkit-board", "jobkit-lessons"];
   const { baseUrl, jobkitBoard, jobkitSignIn } = JSON.parse(document.getElementById("jupyter-config-data").textContent);
-  const board = new URL(jobkitBoard);
+  const board = new URL(jobkitBoard ?? baseUrl, location); // only `jobkit lab` has a board with a port of its own
 
   /** Open the notebook that the board asks for, beside those that are open. */
   function onMessage(app, { origin, source, data }) {
@@ -15,13 +15,14 @@
     app.restored.then(() => app.commands.execute("docmanager:open", { path: decodeURIComponent(path) }));
   }
 
-  /** Open a task in the board's tab, by way of the sign-in. That adds the editor's key, and knows today's port. */
+  /** Open a task in the board's tab. Under `jobkit lab`, the sign-in adds the editor's key, and knows today's port. */
   function onClick(event) {
     const link = event.target.closest?.(`a[target=${BOARD_TAB}]`);
     if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
+    event.stopPropagation();
     const page = new URLSearchParams({ page: link.pathname.slice(1) + link.search });
-    window.open(`${baseUrl}${jobkitSignIn}?${page}`, BOARD_TAB)?.focus();
+    window.open(jobkitSignIn ? `${baseUrl}${jobkitSignIn}?${page}` : link.href, BOARD_TAB)?.focus();
   }
 
   const plugin = {

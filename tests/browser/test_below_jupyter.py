@@ -1,0 +1,78 @@
+"""The editor below Jupyter's address, as in a hub, and what a page says when it's refused."""
+
+import os
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.conftest import served
+from tests.jupyter_servers import TOKEN, running_jupyter
+from tests.patience import PATIENCE
+from webui.jupyter.copies import copy_lessons
+
+
+@pytest.fixture
+def tab(browser):
+    """A page whose refused requests are no complaints."""
+    with browser.new_context() as context:
+        context.set_default_timeout(PATIENCE * 1000)
+        yield context.new_page()
+
+
+@pytest.mark.skipif(os.name != "posix", reason="needs Unix sockets")
+def test_the_tile_opens_a_tab_whose_editor_stores_no_key(tab, tmp_path):
+    copy_lessons(tmp_path / "lessons")
+    with running_jupyter(tmp_path) as jupyter:
+        tab.goto(f"{jupyter}lab?token={TOKEN}")
+        with tab.context.expect_page() as opened:
+            tab.locator(".jp-LauncherCard", has_text="jobkit home").click()
+        board = opened.value
+        board.wait_for_selector("#scene")
+        with board.expect_response("**/editor-key") as given:
+            board.goto(f"{jupyter}jobkit/build")
+        board.locator(".cm-content").fill("# typed")
+        board.click("#run")
+        expect(board.locator("#code-state")).to_have_text("Saved")
+        assert "# typed" in (tmp_path / "lessons" / "answers" / "ex18_your_own_queue.py").read_text()
+        stored = f"{tab.context.storage_state()} {board.evaluate('JSON.stringify(sessionStorage)')}"
+        assert given.value.json()["key"] not in stored
+        assert board.wait_for_event("request").headers["hx-source"] in {"i#ticker", "i#watcher"}
+
+        tab.evaluate("window.isNotReloaded = true")
+        board.get_by_role("link", name="Lesson 01").click()
+        tab.wait_for_selector(".jp-Notebook")
+        assert tab.evaluate("window.isNotReloaded")
+
+        tab.context.clear_cookies()
+        board.click("#run")
+        expect(board.locator("#code-problem")).to_contain_text("sign in")
+
+
+def test_a_page_names_a_proxy_that_changes_the_host(tab, tmp_path):
+    with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "key"}) as address:
+
+        def as_nginx_does(route):
+            route.fulfill(
+                response=route.fetch(headers=route.request.headers | {"origin": "http://proxy.invalid"})
+            )
+
+        tab.route("**/build/*", as_nginx_does)
+        tab.goto(f"{address}/build#key=key")
+        expect(tab.locator("#code-problem")).to_contain_text("A proxy must pass on")
+        expect(tab.locator("#lost")).to_contain_text("A proxy must pass on")
+        tab.unroute_all(behavior="ignoreErrors")
+
+
+@pytest.mark.parametrize(("prefix", "rests"), [("/user/ada/jobkit", True), ("", False)])
+def test_only_a_hubs_page_rests_after_ten_idle_minutes(tab, prefix, rests):
+    with served({"PREFIX": prefix}) as address:
+        tab.clock.set_fixed_time(0)
+        tab.goto(f"{address}{prefix}/")
+        tab.clock.set_fixed_time(600)
+        tab.wait_for_event("request")
+        tab.clock.set_fixed_time(601)
+        if rests:
+            expect(tab.locator("#lost")).to_contain_text("resting")
+            tab.keyboard.press("Shift")
+        tab.wait_for_event("request")
+        expect(tab.locator("#lost")).not_to_contain_text("resting")

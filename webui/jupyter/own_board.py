@@ -1,0 +1,72 @@
+"""The program of the learner's own board below Jupyter's address. `server_extension.py` starts it.
+
+It has no port. Only Jupyter and this user's other programs can reach its socket.
+"""
+
+import os
+import socket
+import sys
+import time
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+from urllib.parse import quote
+from wsgiref.types import StartResponse, WSGIEnvironment
+
+from flask import Flask, request
+
+from webui.app import create_app
+from webui.course.learner import carry_cookies_over
+from webui.jupyter import proxy
+from webui.server import serving
+from webui.stopping import stop_politely
+
+
+def own_board(root: Path, base_url: str, key: str) -> Flask:
+    """Return the board for the lessons below Jupyter's `root`. It passes a guest on to a shared one."""
+    config: dict[str, object] = {
+        "PREFIX": base_url + proxy.NAME,
+        "KEY_ADDRESS": base_url + proxy.KEY_PATH,
+        "ALLOWED_HOSTS": None,  # Jupyter checks the name, and its cookie goes to no other
+        "FRAME_ANCESTORS": [],  # only Jupyter's own origin
+    }
+    app = create_app(config | {"EDITOR_KEY": key})
+    for_the_learner = app.wsgi_app
+    for_guests = create_app(config).wsgi_app
+
+    @app.before_request
+    def find_the_lessons() -> None:
+        # For each page: a class's files can arrive after the board has started.
+        if app.config["WORK_FOLDER"] is None or (request.method == "GET" and request.endpoint != "static"):
+            app.config["WORK_FOLDER"] = str(proxy.work_folder_below(root))
+            if (lessons := proxy.lessons_folder(root)) is not None:
+                os.environ[proxy.LESSONS_VARIABLE] = f"{base_url}lab/tree/{quote(lessons)}"
+                app.config["LESSONS_FOLDER"] = root / lessons
+
+    app.before_request(carry_cookies_over)
+
+    def by_role(environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
+        is_learner = environ.get(f"HTTP_{proxy.ROLE_HEADER.upper()}") == proxy.LEARNER
+        board = for_the_learner if is_learner else for_guests
+        return board(environ, start_response)
+
+    app.wsgi_app = by_role  # type: ignore[method-assign]
+    return app
+
+
+def serve(socket_file: Path) -> None:
+    """Serve the board until Jupyter stops it, or is killed."""
+    stop_politely()
+    jupyter = os.getppid()
+    key = os.environ.pop(proxy.KEY_VARIABLE)  # so that no answer or lesson can print it
+    app = own_board(Path(os.environ[proxy.ROOT_VARIABLE]), os.environ[proxy.BASE_VARIABLE], key)
+
+    socket_file.unlink(missing_ok=True)  # the proxy restarts a killed board with the same path
+    sock = socket.create_server(str(socket_file), family=socket.AF_UNIX)
+    with serving(app, sock), suppress(KeyboardInterrupt):
+        while os.getppid() == jupyter:
+            time.sleep(0.5)
+
+
+if __name__ == "__main__":
+    serve(Path(sys.argv[1]))

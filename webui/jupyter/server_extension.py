@@ -1,0 +1,107 @@
+"""An extension of Jupyter's server: serves the learner's own board below Jupyter's address, as in a hub.
+
+Installing the kit enables it; see `enable.json`. Without it, that address has the shared board of `proxy.py`.
+
+That board runs the learner's files, but jupyter-server-proxy checks no XSRF token, and asks no `Authorizer`:
+
+- Only a user with the right to run kernels reaches it. Any other is a *guest*, and gets a shared board.
+- Its editor needs a key as well, which only a POST can get, through all of Jupyter's own checks.
+"""
+
+import os
+import secrets
+import sys
+from typing import Any
+
+from jupyter_core.utils import ensure_async
+from jupyter_server.auth.decorator import authorized
+from jupyter_server.base.handlers import APIHandler, JupyterHandler
+from jupyter_server.serverapp import ServerApp
+from tornado.web import authenticated
+
+from webui.jupyter import proxy
+from webui.jupyter.lab_settings import EXTENSIONS
+
+_RIGHT = ("execute", "kernels")
+_POLLS = {"i#ticker", "i#watcher"}  # as htmx names the elements that ask by themselves
+
+
+class _EditorKey(APIHandler):
+    _track_activity = False
+
+    def initialize(self, key: str) -> None:
+        self._key = key
+
+    @authenticated
+    @authorized(*_RIGHT)  # type: ignore[untyped-decorator]
+    def post(self) -> None:
+        self.set_header("Cache-Control", "no-store")
+        self.finish({"key": self._key})
+
+
+class _WithRole(JupyterHandler):
+    """Tells the board who is asking, once the proxy has checked the sign-in."""
+
+    async def prepare(self, *args: Any, **options: Any) -> None:
+        await super().prepare(*args, **options)
+        user = self.current_user
+        is_learner = user and await ensure_async(self.authorizer.is_authorized(self, user, *_RIGHT))
+        self.request.headers[proxy.ROLE_HEADER] = proxy.LEARNER if is_learner else "guest"
+        if is_learner and self.request.path.endswith("/build"):
+            _ = self.xsrf_token  # sets Jupyter's cookie, for a browser that has seen none of Jupyter's pages
+
+
+def _is_activity(handler: JupyterHandler) -> bool:
+    """Return whether a person has caused a request. A page that is left open mustn't keep a server alive."""
+    return handler.request.headers.get("HX-Source") not in _POLLS
+
+
+def _board_handler(key: str) -> tuple[type, dict[str, Any]]:
+    """Return the handler that starts `own_board.py` and forwards to it, with its arguments."""
+    from jupyter_server_proxy.config import ServerProcess  # type: ignore[import-untyped]  # noqa: PLC0415 - an extra
+
+    settings = proxy.server() | {
+        "command": [sys.executable, "-P", "-m", "webui.jupyter.own_board", "{unix_socket}"],
+        "unix_socket": True,  # in a folder that only this user can enter
+        "environment": {proxy.KEY_VARIABLE: key},
+        "update_last_activity": _is_activity,
+    }
+    handler, arguments = ServerProcess(name=proxy.NAME, **settings).make_proxy_handler()
+    return type("OwnBoardHandler", (_WithRole, handler), {}), arguments
+
+
+def _link_jupyter_server_extension(server: ServerApp) -> None:
+    """Decide whether to serve the board. Jupyter calls a function of this name before it loads extensions."""
+    os.environ.pop(proxy.ROOT_VARIABLE, None)  # a terminal of another Jupyter can have started this one
+    forwarder = server.extension_manager.extensions.get("jupyter_server_proxy")
+    has_a_board = proxy.ADDRESS_VARIABLE in os.environ  # as under `jobkit lab`
+    # On Windows, asyncio has no Unix sockets.
+    if os.name != "posix" or has_a_board or not forwarder or not forwarder.enabled:
+        return
+    os.environ[proxy.ROOT_VARIABLE] = server.root_dir
+    for lab in server.extension_manager.extension_apps.get("jupyterlab", ()):
+        lab.extra_labextensions_path = [*lab.extra_labextensions_path, str(EXTENSIONS)]
+
+
+def _load_jupyter_server_extension(server: ServerApp) -> None:
+    """Add the two handlers. Jupyter calls a function of this name."""
+    if not os.environ.pop(proxy.ROOT_VARIABLE, ""):
+        return
+    key = secrets.token_urlsafe(32)
+    handlers = [
+        (f"{server.base_url}{proxy.KEY_PATH}", _EditorKey, {"key": key}),
+        (f"{server.base_url}{proxy.NAME}/(.*)", *_board_handler(key)),
+    ]
+    server.web_app.add_handlers(".*$", handlers)  # type: ignore[no-untyped-call]
+    # Tornado has put them last but one, behind the shared board's handler.
+    rules = server.web_app.default_router.rules
+    rules.insert(0, rules.pop(-2))
+
+    # For the board and the kernels. A hub has set both values by now.
+    os.environ[proxy.ROOT_VARIABLE] = server.root_dir
+    os.environ[proxy.BASE_VARIABLE] = server.base_url
+
+
+def _jupyter_server_extension_points() -> list[dict[str, str]]:
+    """Tell Jupyter that this module is a server extension. Jupyter calls a function of this name."""
+    return [{"module": __name__}]
