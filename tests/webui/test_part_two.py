@@ -90,6 +90,57 @@ def test_each_design_holds_in_both_acts_below_its_own_trouble(step):
         assert len([frame for frame in frames if frame.button]) == (1 if step == "day" else 2)
 
 
+WRONG_IDEAS = {
+    "1 renewals_pile_up": "Frozen A keeps J2 until 5.2 s after its last heartbeat.",
+    "1 anybody_renews": "Your renew didn't refuse the zombie.",
+    "2 idles_on_an_empty_band": "A worker stood idle beside waiting jobs.",
+    "3 turns_lose_their_place": "Bo was served 4 times while Cy got no turn.",
+    "3 fewest_turns_first": "Cy was served 3 times while Ann got no turn.",
+    "4 same_jitter_for_all": "The herd stays together. 200 of 200",
+    "4 capped_after_the_draw": "At the cap, the herd is back.",
+    "4 jitter_without_a_cap": "One of 200 failed invoices got a wait of",
+    "5 equal_content_is_a_repeat": "Ann's order 8 is never paid.",
+    "5 key_ends_with_its_job": "Ann's order 7 is paid twice.",
+    "5 keys_of_all_tenants": "Bo's order 7 is never paid.",
+    "6 success_not_written": "J4 came back.",
+    "6 ids_start_over": "Your submit returned J1 twice.",
+    "6 tokens_start_over": "Your poll gave out one token twice.",
+}
+
+
+@pytest.mark.parametrize("idea", WRONG_IDEAS)
+def test_a_tempting_wrong_idea_fails_in_the_scene(idea):
+    step, mistake = idea.split()
+    assert ending(EXERCISE.mistake(mistake).applied_to(right("ex19")), step).startswith(
+        f"dead: {WRONG_IDEAS[idea]}"
+    )
+
+
+ODD_ANSWERS = {
+    "Your renew returned another token.": (
+        "1",
+        "renew",
+        "return dataclasses.replace(inherited(), token='new')",
+    ),
+    "No poll has returned J2 again.": (
+        "1",
+        "renew",
+        "lease = inherited()",
+        "method(*args[:2], 99_000)",
+        "return dataclasses.replace(lease, lease_until=self.time.now() + args[2])",
+    ),
+    "Your polls served HNLHNLHNL.": ("2", "__init__", "options['cycle'] = 'HNL'", "inherited()"),
+    "Your __init__ raised AssertionError.": ("6", "__init__", "assert not options.get('store')", "inherited()"),
+    "Your queue has forgotten J1.": ("6", "complete", "inherited()", "del self.store[args[0]]"),
+}
+
+
+@pytest.mark.parametrize("headline", ODD_ANSWERS)
+def test_an_odd_answer_gets_a_true_caption(headline):
+    step, *change = ODD_ANSWERS[headline]
+    assert ending(overriding(*change), step).startswith(f"dead: {headline}")
+
+
 def test_the_lanes_show_heartbeats_and_end_without_red():
     frames = frames_of(right("ex19"), "1")
     assert [bar.words for bar in bars(frames, "Before")] == ["✕ J1"] * 3

@@ -24,6 +24,10 @@ it, it's saved as `answers/{name}.py` and checked, and the report appears below 
 _HOW_IT_GROWS = """
 
 Its first run fills it with a copy of your answer to {origin}, so finish that first."""
+_OWN_QUEUE_IN_HUB = """\
+# ex18: build your own queue
+
+You write one queue, a few lines at a time. All eight tasks run here."""
 _OWN_QUEUE_IN_BROWSER = """\
 # ex18: build your own queue
 
@@ -92,21 +96,24 @@ def write_contents(lessons: Path) -> None:
 
 
 def write_own_queue_notebook() -> None:
-    """Write ex18's notebook beside the lessons here. A JupyterHub has no `jobkit lab` for that."""
+    """Write ex18's notebook beside the lessons here. It's for a hub whose board runs no answers."""
     if (lessons := lessons_folder()) is not None:
         with suppress(OSError):  # `%%exercise ex18` works in any other notebook
-            _write_if_missing(EXERCISES / OWN_QUEUE_ID, Path(lessons))
+            _write_if_missing(EXERCISES / OWN_QUEUE_ID, Path(lessons), has_board=False, has_threads=True)
 
 
-def _write_if_missing(folder: Path, lessons: Path) -> None:
+def _write_if_missing(folder: Path, lessons: Path, **surroundings: bool) -> None:
     if not (file := lessons / f"{folder.name}.ipynb").exists():
-        write_new(file, json.dumps(exercise_notebook(folder), indent=1))
+        write_new(file, json.dumps(exercise_notebook(folder, **surroundings), indent=1))
 
 
-def exercise_notebook(folder: Path, *, has_board: bool = True, has_build_page: bool = False) -> dict[str, Any]:
+def exercise_notebook(
+    folder: Path, *, has_board: bool = True, has_build_page: bool = False, has_threads: bool = False
+) -> dict[str, Any]:
     """Return the notebook for an exercise's folder, in Jupyter's file format.
 
     A browser's has no board, but it can be in a site that has the page "Build your own queue".
+    A hub's can lack a board too, but it `has_threads`.
     """
     task = (folder / "task.md").read_text(encoding="utf-8").rstrip()
     starter = (folder / "starter.py").read_text(encoding="utf-8").rstrip()
@@ -116,7 +123,7 @@ def exercise_notebook(folder: Path, *, has_board: bool = True, has_build_page: b
     how = _HOW.format(name=folder.name)
     with suppress(BadExerciseError):  # a teacher's draft gets its whole text, and the check says what's wrong
         if (exercise := load(folder)).task_by_task:
-            task = _first_task(exercise, has_build_page=has_build_page)
+            task = _first_task(exercise, has_build_page=has_build_page, has_threads=has_threads)
             example = tasks.example(exercise, 1)
             example_name = "the example of task 1"
         if origin := exercise.origin:  # the notebook is made before there is an answer to copy
@@ -145,10 +152,12 @@ def _notebook(cells: list[dict[str, object]]) -> dict[str, Any]:
     return {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
 
 
-def _first_task(exercise: Exercise, *, has_build_page: bool) -> str:
+def _first_task(exercise: Exercise, *, has_build_page: bool, has_threads: bool) -> str:
     """Return the Markdown of an exercise's title, an overview of its tasks, and the first of them."""
     opening = exercise.text("task.md").partition("\n## ")[0].strip()
-    if exercise.id == OWN_QUEUE_ID:  # with a board, its tasks are on the pinned page
+    if exercise.id == OWN_QUEUE_ID and has_threads:
+        opening = _OWN_QUEUE_IN_HUB
+    elif exercise.id == OWN_QUEUE_ID:  # with a board, its tasks are on the pinned page
         opening = _OWN_QUEUE_IN_SITE if has_build_page else _OWN_QUEUE_IN_BROWSER
     overview = "\n".join(f"{task.number}. {task.title}" for task in exercise.tasks)
     return "\n\n".join([opening, overview, _LATER_TASKS, tasks.as_markdown(exercise, 1)])

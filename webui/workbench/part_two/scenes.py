@@ -88,8 +88,10 @@ def flood(world: GrownWorld) -> Caption:
         return Caption(f"Your polls served {served}.", f"The cycle asks for {wanted}.", "dead")
     world.wait_for("Stop the flood", "L got the sixth turn.", "What becomes of H's turns when it has no jobs?")
 
-    world.say("No more urgent mails arrive.", "Watch the workers.")
-    world.run(7000, until=world.is_quiet)
+    world.say("No more urgent mails arrive, only four low ones.", "Watch the workers.")
+    for _ in range(4):
+        world.add("mail", "L")
+    world.run(10_000, until=world.is_quiet)
     price = f"The price: an urgent mail waited up to {seconds(max(map(world.wait_of, urgent)))}."
     held = Caption("Each band got its share, and no turn was wasted.", price, "ok")
     return _idle_workers(world) or _not_all_done(world) or held
