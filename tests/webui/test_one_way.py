@@ -51,8 +51,15 @@ def test_a_notebooks_button_opens_part_two_on_the_board(monkeypatch):
     monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")
     build_up_to(8)
     assert 'href="BOARD/build?exercise=ex19&amp;task=1"' in lesson.finish("02b").html
+
+
+def test_in_a_browser_part_two_doesnt_wait_for_task_8(monkeypatch):
+    monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("lesson.progress.IN_BROWSER", True)
-    assert re.search("(?s)needs the kit.*Next: Lesson 07", lesson.finish("02b").text)
+    build_up_to(7)
+    assert "Next: task 1 of part two, in ex19" in lesson.finish("02b").text
+    monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
+    assert re.search("(?s)goes on in ex19.*Next: Lesson 07", lesson.finish("02b").text)
 
 
 def test_a_story_leads_to_part_two_only_after_part_one(own):
