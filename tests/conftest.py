@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import os
 import sys
+import threading
 from collections import Counter
 from typing import TYPE_CHECKING
 
@@ -127,6 +128,15 @@ def no_developers_settings() -> None:
     """A test's commands must not use the store, or pytest's flags, that a developer has exported."""
     os.environ.pop("PYTEST_ADDOPTS", None)
     os.environ.pop("JOBKIT_DB", None)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def no_revision_left() -> Iterator[None]:
+    """Wait for the checks that a page has begun. They would meet a later file's patches, such as IN_BROWSER."""
+    yield
+    for thread in threading.enumerate():
+        if thread.name == "revision":
+            thread.join(patience.PATIENCE)
 
 
 @pytest.fixture

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
@@ -11,6 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.jupyter_servers import TOKEN, ask, running_jupyter
+from tests.recipes import blocks
 from webui import create_app
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
@@ -26,8 +26,8 @@ if TYPE_CHECKING:
 def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Return the address of a JupyterLab without the kit's extension, whose proxy serves a shared board."""
     folder = tmp_path_factory.mktemp("jupyter")
-    settings = {"ServerApp": {"jpserver_extensions": {"webui.jupyter.server_extension": False}}}
-    (folder / "jupyter_server_config.json").write_text(json.dumps(settings))
+    settings = blocks.printed(blocks.page("docs/install.md"), "jpserver_extensions")
+    (folder / "jupyter_server_config.json").write_text(settings)
     with running_jupyter(folder) as address:
         yield address
 

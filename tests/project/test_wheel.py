@@ -37,7 +37,9 @@ def test_the_wheel_holds_what_runs_and_nothing_else(wheel) -> None:
         names = archive.namelist()
         (metadata,) = (name for name in names if name.endswith(".dist-info/METADATA"))
         reported = message_from_bytes(archive.read(metadata))
-    tops = {name.split("/")[0] for name in names if ".dist-info" not in name}
+    (setting,) = (name for name in names if ".data/" in name)
+    assert setting.endswith(".data/data/etc/jupyter/jupyter_server_config.d/jobkit.json")
+    tops = {name.split("/")[0] for name in names if ".dist-info" not in name and name != setting}
     assert tops == {"jobqueue", "webui", "exercises", "notebooks"}
     packages = {top for top in tops if f"{top}/__init__.py" in names}  # notebooks/ is copied, not imported
     assert {top for top in tops if f"{top}/py.typed" in names} == packages == tops - {"notebooks"}

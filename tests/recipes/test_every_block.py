@@ -19,6 +19,10 @@ RUN_BY = {
     "docs/crash-test.md": {r"\A# [\w/]+\.py\n": "tests/testing/conftest.py"},
     "docs/for-teachers.md": dict.fromkeys(["--dry-run", "jobkit new-exercise", "jobkit site"], COMMANDS)
     | {"splits_evenly": "tests/exercises/test_own_exercises.py"},
+    "docs/install.md": {
+        "jpserver_extensions": "tests/browser/test_jupyterlab.py",
+        "jupyter lab": "tests/webui/test_below_jupyter.py",
+    },
     "docs/learning.md": {"jobkit hint": COMMANDS},
     "docs/reference/course.md": {"pytest answers": COMMANDS},
     "docs/other-queues.md": {"jobkit compare": COMMANDS, "autoretry_for": "tests/recipes/test_stated_facts.py"}
@@ -37,6 +41,7 @@ RUN_BY = {
 """For each page: words from a block, and the file that takes the block from the page."""
 NOT_RUN = {
     "make lab": "it installs packages; test_other_machines.py starts `jobkit lab`, and the tests are these",
+    "ssh -N": "it needs a second computer",
     "py -m venv": "it's for Windows; .github/workflows/tests.yml has the same steps",
     "jobkit-VERSION": "it installs packages; test_wheel.py builds the wheel",
     "pip install --group bench": "it installs packages, and measures for minutes; test_bench.py has tiny runs",

@@ -1,7 +1,10 @@
 """The learner's own board below Jupyter's address: who gets its key, and what it knows of the lessons."""
 
 import os
+import socket
 import stat
+import sys
+from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
 
@@ -10,11 +13,13 @@ import pytest
 import requests
 
 from exercises.grader.progress.progress_file import Progress
-from tests.jupyter_servers import TOKEN, running_jupyter
+from tests.children import Child
+from tests.jupyter_servers import TOKEN, ask, running_jupyter, wait_for
 from tests.patience import until
+from tests.recipes import blocks
 from webui import create_app
 from webui.jupyter import proxy
-from webui.jupyter.copies import NOTEBOOKS
+from webui.jupyter.copies import NOTEBOOKS, copy_lessons
 from webui.jupyter.own_board import own_board
 
 pytestmark = pytest.mark.skipif(os.name != "posix", reason="needs Unix sockets")
@@ -122,9 +127,11 @@ def test_a_read_only_user_gets_a_shared_board_that_says_why(stranger, key, home)
 
 
 def board_of(folder):
-    boards = [child for child in psutil.Process().children(recursive=True) if child.status() != "zombie"]
+    boards = psutil.process_iter(["cmdline", "cwd"])  # it passes over those that end meanwhile
     (board,) = [
-        child for child in boards if "webui.jupyter.own_board" in child.cmdline() and child.cwd() == str(folder)
+        child
+        for child in boards
+        if child.info["cwd"] == str(folder) and "webui.jupyter.own_board" in (child.info["cmdline"] or [])
     ]
     return board
 
@@ -141,7 +148,22 @@ def test_a_second_user_has_another_key_and_a_private_board_that_ends_with_jupyte
         assert board.net_connections("inet") == []
         assert stat.S_IMODE(Path(board.cmdline()[-1]).parent.stat().st_mode) == 0o700
         board.parent().kill()
-        until(lambda: not psutil.pid_exists(board.pid) or board.as_dict(["status"])["status"] == "zombie")
+        with suppress(psutil.NoSuchProcess):
+            until(lambda: board.status() == "zombie")
+
+
+def test_the_manuals_command_for_one_port_serves_the_answers_of_make_lab(tmp_path):
+    copy_lessons(tmp_path / "answers" / "lessons")
+    (tmp_path / ".venv").symlink_to(sys.prefix)
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    command = [*blocks.printed(blocks.page("docs/install.md"), "jupyter lab").split(), "--allow-root"]
+    environment = os.environ | dict.fromkeys(["JUPYTER_CONFIG_DIR", "JUPYTER_RUNTIME_DIR"], str(tmp_path))
+    environment |= {"JUPYTER_TOKEN": TOKEN, "JUPYTER_PORT": str(port)}
+    log = tmp_path / "log"
+    with log.open("wb") as output, Child(command, cwd=tmp_path, env=environment, stderr=output) as process:
+        address = wait_for(f"http://localhost:{port}/course/", process, log)
+        assert str(tmp_path / "answers" / "ex18_your_own_queue.py") in ask(f"{address}jobkit/build")[2]
 
 
 def test_only_a_person_keeps_the_server_alive(learner):
