@@ -10,6 +10,7 @@ import pytest
 import jobqueue
 from exercises.grader.checking import save
 from exercises.grader.judging.answer_session import Answer
+from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.progress_file import Progress, mark
 from tests.webui.exercise_tab import Page, right
@@ -165,8 +166,16 @@ def test_the_lanes_show_each_call_to_the_bank_a_second_payment_and_a_cut():
     ],
 )
 def test_no_jitter_that_meets_the_text_loses(wait):
-    assert ending(drawing(wait), "4").startswith("ok: The retries are spread out")
+    assert ending(drawing(wait), "4").startswith("ok: ")
     assert ending(drawing(wait), "day").startswith("ok: ")
+
+
+@pytest.mark.parametrize(
+    ("width", "headline"), [(100, "The waits differ"), (101, "The retries are spread out")]
+)
+def test_waits_within_a_tenth_of_a_second_are_not_called_spread_out(width, headline):
+    source = drawing(f"950 + next(draws) % {width + 1}") + "draws = iter(range(9999))"
+    assert ending(source, "4").startswith(f"ok: {headline}")
 
 
 def test_three_equal_waits_by_chance_do_not_lose_the_day():
@@ -208,6 +217,14 @@ def test_the_last_screens_names_are_the_kits():
     assert all(callable(attrgetter(trouble.in_the_kit)(jobqueue)) for trouble in bad_day.TROUBLES)
 
 
+def test_the_exercises_text_offers_no_placeholder_as_a_starter(tmp_path):
+    client = Page(tmp_path, "ex19").client
+    text = words(client.get("/exercises/ex19").text)
+    assert "jobkit start ex19 copies your answer to ex18" in text
+    assert "starter" not in text
+    assert "Download the starter" in client.get("/exercises/ex18").text
+
+
 def play_to_the_end(page):
     page.result()
     page.html = re.sub(r'name="position" value="\d+"', 'name="position" value="9999"', page.html)
@@ -237,6 +254,19 @@ def test_part_two_waits_for_part_one_and_then_begins_as_its_copy(tmp_path):
     assert page.edit("go-back", name="starter")["text"] == copy
     assert part_one.file.read_text() == right("ex18")
     assert Progress.read(tmp_path).of(part_one.exercise.id) == finished
+
+
+def test_an_early_start_in_a_terminal_leaves_nothing_in_the_way(tmp_path):
+    page = Page(tmp_path, "ex19")
+    AnswerFile.of(page.exercise, tmp_path).start(page.exercise)
+    assert "First, part one has to pass its checks." in page.result()
+
+    Page(tmp_path, "ex18").run(right("ex18"))
+    assert "MINE" in page.edit("open", creates="yes")["text"]
+
+    edited = page.exercise.text("starter.py") + "# my note"
+    page.file.write_text(edited)
+    assert page.edit("open", creates="yes")["text"] == edited
 
 
 @pytest.mark.parametrize(

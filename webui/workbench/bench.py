@@ -58,7 +58,8 @@ class Workbench:
 
     def is_unbegun(self) -> bool:
         """Return whether there is no answer, and no first pass to go back to."""
-        return not os.path.lexists(self.file.path) and not self.file.first_passes()
+        has_an_answer = os.path.lexists(self.file.path) and not self.file.holds_a_placeholder(self.exercise)
+        return not has_an_answer and not self.file.first_passes()
 
     def waits_for_part_one(self) -> bool:
         """Return whether part two can't begin yet, because the queue to copy hasn't passed its checks."""
@@ -116,11 +117,12 @@ class Workbench:
 
     def _content(self) -> Content | None:
         has_hints = not is_rehearsed(self.progress(), self.exercise)
-        if self.file.path.exists():
+        is_unbegun = self.is_unbegun()
+        if self.file.path.exists() and not is_unbegun:
             text = self.file.read(self.exercise)
             part_one = self.file.starter(self.exercise) if self.is_part_two else ""
             return Content(text, self.file.helpers(text), has_hints, part_one=part_one)
-        if self.is_unbegun() and not self.has_scenes:  # a look leaves no file for pytest or a teacher to find
+        if is_unbegun and not self.has_scenes:  # a look leaves no file for pytest or a teacher to find
             return Content(self.exercise.text("starter.py").encode(), {}, has_hints, is_saved=False)
         return None
 

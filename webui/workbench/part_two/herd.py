@@ -35,6 +35,11 @@ class Wave(NamedTuple):
         return self.most_alike <= MOST_ALIKE
 
     @property
+    def width(self) -> int:
+        """The time from the first job's retry to the last one's."""
+        return max(self.waits) - min(self.waits)
+
+    @property
     def columns(self) -> list[int]:
         """How many jobs come back in each tenth of a second."""
         counts = Counter(wait // COLUMN_MILLIS for wait in self.waits)

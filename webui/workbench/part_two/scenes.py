@@ -58,7 +58,7 @@ def _frozen_worker(world: GrownWorld, first_photo: str) -> Caption:
     world.run(800)
     worker.state = "awake"
     world.run(WORK["photo"], until=world.is_quiet)
-    heartbeats = sum(len(each.heartbeats) for each in world.queue.hand_outs)
+    heartbeats = sum(len(attempt.heartbeats) for attempt in world.queue.hand_outs)
     text = f"Its late heartbeat was refused. The price: {heartbeats} more calls, for two jobs."
     return _not_all_done(world) or Caption("Slow A kept its job, and frozen A lost it.", text, "ok")
 
@@ -180,6 +180,10 @@ def _large_herd(world: GrownWorld) -> Caption:
         most_alike = max(wave.most_alike for wave in now)
         text = f"{most_alike} of {herd.JOBS} jobs share one wait. At most {herd.MOST_ALIKE} may."
         return Caption(headline, text, "dead")
+    narrowest = min(wave.width for wave in now)
+    if narrowest <= herd.COLUMN_MILLIS:
+        text = f"But all {herd.JOBS} calls still come within {narrowest} ms. A wider range helps the bank more."
+        return Caption("The waits differ, at the cap too.", text, "ok")
     busiest = max(*now.first.columns, *now.at_the_cap.columns)
     text = f"The busiest 0.1 s has {busiest} of {herd.JOBS} calls. But the bank still gets all of them."
     return Caption("The retries are spread out, at the cap too.", text, "ok")

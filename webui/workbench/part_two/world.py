@@ -1,6 +1,6 @@
 """The world of part two: part one's workers and bank, with tenants, a shop and power cuts."""
 
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import Answer
@@ -66,7 +66,8 @@ class Notes:
 
     def copy(self) -> "Notes":
         """Return the notes so far."""
-        return Notes(*(getattr(self, each.name).copy() for each in fields(self)))
+        copies = {name: collection.copy() for name, collection in vars(self).items()}
+        return Notes(**copies)
 
 
 @dataclass(frozen=True)
