@@ -14,10 +14,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from jobqueue import Event, JobQueue, ManualClock, RetryPolicy
+from jobqueue import Event, JobQueue, Limits, ManualClock, RetryPolicy
 from jobqueue.locks import is_held
 from tests.cases import one_in
-from tests.contract.observations import outcome
+from tests.contract.observations import everything, outcome
 from tests.contract.together import is_struck, run_together
 
 pytestmark = pytest.mark.one_store("tests the lock of the in-memory queue")
@@ -173,3 +173,81 @@ def test_other_threads_can_use_the_queue_after_real_signals(times: int) -> None:
     finally:
         child.kill()
     assert child.exitcode == 0
+
+
+STEPS = 120
+# All in strict order, because a repair starts a fair scheduler's turns again.
+OPTIONS = {
+    "defaults": {},
+    "limits on waiting jobs": {"limits": Limits(6, max_queued_per_tenant=4, max_queued_per_band={"H": 2})},
+    "a limit on running jobs": {"limits": Limits(max_running_per_tenant=1)},
+    "a short memory": {"keep_finished": 2, "key_life_millis": 30},
+}
+
+
+class InterruptingClock(ManualClock):
+    is_pressed = False
+
+    def now(self):
+        if self.is_pressed:
+            self.is_pressed = False
+            raise KeyboardInterrupt
+        return super().now()
+
+
+def random_call(draw, twin):
+    """Return a method's name, its arguments and its options."""
+    now = twin._time.now()
+    request = {
+        "priority": draw.choice([-1, 0, 1]),
+        "tenant": draw.choice("AB"),
+        "run_at_millis": now + draw.choice([0, 0, 20]),
+        "deadline_millis": draw.choice([None, now + 40]),
+    }
+    calls = [
+        ("submit", [draw.choice(["mail", "fax"])], request),
+        ("submit_once", [draw.choice("xyz"), "mail"], {"tenant": request["tenant"]}),
+        ("poll", ["A", 15], {}),
+        ("poll", ["B", 60], {}),
+        (draw.choice(["pause", "resume"]), ["fax"], {}),
+    ]
+    for job in twin.list_jobs(status="RUNNING", limit=2):
+        report = draw.choice(["complete", "fail", "release"])
+        calls.append((report, [job.id, f"{job.id}:{job.generation}"], {}))
+    calls += [("cancel", [job.id], {}) for job in twin.list_jobs(status="PENDING", limit=1)]
+    calls += [("retry_dead", [job.id], {}) for job in twin.list_jobs(status="DEAD", limit=1)]
+    return draw.choice(calls)
+
+
+def seen(queue):
+    return (
+        queue.list_jobs(),
+        queue.next_up(STEPS),
+        queue.waiting_until(STEPS),
+        queue.dead_letters(),
+        repr(queue),
+    )
+
+
+@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("options", OPTIONS)
+def test_a_repaired_queue_behaves_like_an_untouched_twin(options, seed):
+    draw = random.Random(seed)  # noqa: S311 - no secret
+    clock = InterruptingClock()
+    queue = JobQueue(clock, RetryPolicy(2, 10, 10), **OPTIONS[options])
+    twin = JobQueue(clock, RetryPolicy(2, 10, 10), **OPTIONS[options])
+
+    for step in range(STEPS):
+        clock.advance(draw.choice([0, 1, 10]))
+        if step % 3 == 0:
+            clock.is_pressed = True
+            with pytest.raises(KeyboardInterrupt):
+                queue.sweep()
+
+        name, arguments, keywords = random_call(draw, twin)
+        result = outcome(getattr(queue, name), *arguments, **keywords)
+        expected = outcome(getattr(twin, name), *arguments, **keywords)
+        assert repr(result) == repr(expected)
+        assert seen(queue) == seen(twin)
+
+    assert everything(queue, STEPS) == everything(twin, STEPS)
