@@ -13,6 +13,7 @@ import tomllib
 import zipfile
 from importlib import import_module
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -25,7 +26,7 @@ from tests.notebooks.conftest import Session
 from webui.cli.lite import site_app
 from webui.jupyter import copies, lite, lite_python
 from webui.jupyter.copies import NOTEBOOKS, copy_lessons, originals
-from webui.jupyter.lab import jupyter
+from webui.jupyter.lab import JupyterFailedError, _wait_for_port, jupyter
 from webui.jupyter.lab_settings import settings
 from webui.jupyter.proxy import LESSONS_VARIABLE, NAME, running_lesson, server
 from webui.jupyter.workspace import write_workspace
@@ -358,3 +359,12 @@ def test_the_python_of_browsers_runs_the_lessons(tmp_path: Path) -> None:
     assert len(failed) == len(list(NOTEBOOKS.glob("*.ipynb")))
     assert {name for name, errors in failed.items() if errors} == set(lite.NEEDS)
     assert "which Python in a browser doesn't have" in failed["06_exactly_one_worker"][0]
+
+
+@pytest.mark.parametrize(("status", "cause"), [(None, "no answer within 0 seconds"), (1, "its last words")])
+def test_jupyters_log_is_quoted_only_if_it_has_ended(tmp_path, monkeypatch, status, cause):
+    monkeypatch.setattr("webui.jupyter.lab._LONGEST_START_SECONDS", 0)
+    log = tmp_path / "log"
+    log.write_text("starting\nits last words\n")
+    with pytest.raises(JupyterFailedError, match=f"^{cause}"):
+        _wait_for_port(SimpleNamespace(poll=lambda: status), tmp_path, "token", log)

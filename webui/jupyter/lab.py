@@ -51,7 +51,7 @@ sys.exit(main())
 
 
 class JupyterFailedError(Exception):
-    """JupyterLab didn't start; the message has the last line of its log."""
+    """JupyterLab didn't start. If it has ended, the message has the last line of its log."""
 
 
 class Links(NamedTuple):
@@ -155,8 +155,10 @@ def _wait_for_port(process: "subprocess.Popen[bytes]", scratch: Path, token: str
                 if _answers(port, token):
                     return port
         time.sleep(0.2)
+    if process.poll() is None:  # its log's last line can be about anything
+        raise JupyterFailedError(f"no answer within {_LONGEST_START_SECONDS} seconds. Please try again.")
     lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
-    raise JupyterFailedError(lines[-1] if lines else f"no answer within {_LONGEST_START_SECONDS} seconds")
+    raise JupyterFailedError(lines[-1] if lines else f"it ended with the status {process.returncode}.")
 
 
 def _answers(port: int, token: str) -> bool:
