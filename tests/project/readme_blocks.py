@@ -2,18 +2,15 @@
 
 import re
 import sqlite3
-import sys
 import textwrap
 from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from types import FrameType
 
-import jobqueue
 from exercises.course import IDEAS, PATHS, idea_of, task_words
 from exercises.course.pace import path_duration
 from exercises.grader.judging.catalogue import catalogue
-from jobqueue import JobQueue, ManualClock, RetryPolicy, open_queue
+from jobqueue import ManualClock, RetryPolicy, open_queue
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import FINISHED
 from jobqueue.retry import RetryRule
@@ -43,7 +40,6 @@ def blocks() -> dict[str, str]:
         "states": _states(),
         "schema": _schema(),
         "claim": _claim(),
-        "calls": _calls_of_a_poll(),
         "lessons": _course(),
         "notebooks": _notebooks(),
         "exercises": _exercises(),
@@ -64,14 +60,16 @@ def written(text: str, size_tolerance: float = 0) -> str:
         name = found[1]
         return f"<!-- {name} -->\n\n{made[name]}\n<!-- /{name} -->" if name in made else found[0]
 
-    return _SIZE.sub(lambda row: _size(row, size_tolerance), _BLOCK.sub(block, text))
+    counted: set[Path] = set()
+    return _SIZE.sub(lambda row: _size(row, size_tolerance, counted), _BLOCK.sub(block, text))
 
 
-def _size(row: re.Match[str], tolerance: float) -> str:
-    """Return a row of the table of sizes, with its count rounded to two digits."""
+def _size(row: re.Match[str], tolerance: float, counted: set[Path]) -> str:
+    """Return a row of the table of sizes, rounded to two digits. `counted` has the files of earlier rows."""
     paths = [ROOT / name for name in re.findall(r"`(.*?)`", row[1])]
     files = [file for path in paths for file in (path, *path.rglob("*")) if file.suffix in {".py", ".js"}]
-    lines = sum(file.read_bytes().count(b"\n") for file in files if "vendor" not in file.parts)
+    lines = sum(file.read_bytes().count(b"\n") for file in set(files) - counted if "vendor" not in file.parts)
+    counted.update(files)
     is_near = abs(int(row[2].replace(",", "")) - lines) <= lines * tolerance
     return row[0] if is_near else f"{row[1]}about {round(lines, 2 - len(str(lines))):,} |"
 
@@ -120,31 +118,6 @@ def _claim() -> str:
         depth += part.endswith("(") - (part == ")")
     wrapped = (textwrap.fill(line, 110, subsequent_indent=" " * 12) for line in lines)
     return "```sql\n" + "\n".join(wrapped) + "\n```\n"
-
-
-def _calls_of_a_poll() -> str:
-    """Return what a poll of the queue in memory calls, as it was seen to, each function below its caller."""
-    home = Path(jobqueue.__file__).parent
-    queue = JobQueue(ManualClock(), RetryPolicy(3, 1000, 60_000))
-    queue.submit("mail")
-    lines, depth = list[str](), 0
-
-    def look(frame: FrameType, event: str, _: object) -> None:
-        nonlocal depth
-        path, name = Path(frame.f_code.co_filename), frame.f_code.co_qualname
-        if event not in {"call", "return"} or home not in path.parents or "<" in name:  # such as a <genexpr>
-            return
-        if event == "call":
-            lines.append(f"{'    ' * depth + name:42}{path.relative_to(home).as_posix()}")
-        depth += 1 if event == "call" else -1
-
-    before = sys.getprofile()
-    sys.setprofile(look)
-    try:
-        queue.poll("worker-a", 30_000)
-    finally:
-        sys.setprofile(before)
-    return _indented("\n".join(lines))
 
 
 def _indented(text: str) -> str:
