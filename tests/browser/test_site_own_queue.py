@@ -301,11 +301,11 @@ def test_without_races_task_8_is_inconclusive_and_the_last_screen_is_reached(
     before_python(tab, script)
     tab.goto(f"{build}?task=8")
     run(tab, source + KEYED_PAY)
-    shows(tab, "#verdict", "Task 8 is inconclusive")
+    shows(tab, "#verdict", "Task 8 is undecided")
     shows(tab, "#checks", why)
     tab.click("#go-on")
     play_until(tab, ".won")
-    shows(tab, "#still-open", "Task 8 is still open")
+    shows(tab, "#still-open", "Task 8 is undecided")
     expect(tab.locator("#step-8")).not_to_contain_text("✓")
 
 

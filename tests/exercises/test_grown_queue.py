@@ -9,10 +9,9 @@ import pytest
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.check_loop import RACE_WAIVED
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.judging.records import Verdict
-from exercises.grader.reports import tasks
+from exercises.grader.reports import report, tasks
 from tests.exercises.graded_answers import SEED, patient, report_text
 from tests.exercises.grown_queue_stages import LOAD, SAVED, after_task
 from tests.exercises.own_queue_stages import with_a_deque
@@ -181,8 +180,15 @@ def test_a_wrong_idea_fails_with_a_trace(idea):
 
 @pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
-def test_a_browser_without_races_can_finish():
+def test_a_browser_leaves_races_undecided_and_agrees_with_the_kit_on_every_other_check():
     assert not missing_feature(EXERCISE)
-    result = graded_in_browser(EXERCISE, after_task(6))
-    assert result.passed, result.finding
-    assert [check.task for check in result.checks if check.note == RACE_WAIVED] == [1, 3, 5, 6]
+    source = EXERCISE.mistake("renew_without_lock").applied_to(EXERCISE.text("solution.py"))
+    result = graded_in_browser(EXERCISE, source)
+    assert (result.passed, result.lacks_only_races) == (False, True)
+    assert (result.undecided_tasks, result.open_task) == ({1, 3, 5, 6}, 6)
+    assert result.points == result.possible - len(result.named(Verdict.INCONCLUSIVE))
+    assert "a race is undecided" in report.task_done(result, EXERCISE)[0].text
+
+    by_the_kit = grade(source)
+    assert by_the_kit.named(Verdict.FAIL) == ["renew_is_one_step"]
+    assert set(result.named(Verdict.PASS)) <= set(by_the_kit.named(Verdict.PASS))

@@ -7,10 +7,10 @@ from pathlib import Path
 import nbformat
 import pytest
 
-from exercises.course import IDEAS, PATHS
+from exercises.course import IDEAS, OWN_QUEUE_ID, PART_TWO_ID, PATHS
 from exercises.course.pace import exercise_minutes
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress.outlook import after_pass
+from exercises.grader.progress.outlook import after_pass, outlook
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.grown_queue_stages import after_task
 from tests.released.sources import KEPT
@@ -60,6 +60,18 @@ def test_in_a_browser_part_two_doesnt_wait_for_task_8(monkeypatch):
     assert "Next: task 1 of part two, in ex19" in lesson.finish("02b").text
     monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
     assert re.search("(?s)goes on in ex19.*Next: Lesson 07", lesson.finish("02b").text)
+
+
+def test_a_task_with_an_undecided_race_is_not_done_and_holds_up_no_later_task(tmp_path):
+    progress = Progress.read(tmp_path)
+    progress.course.finished = [idea.number for idea in PATHS["first"].ideas] + ["02b"]
+    progress.of(OWN_QUEUE_ID).open_task = 8
+    progress.of(OWN_QUEUE_ID).undecided_tasks = [8]
+    progress.of(PART_TWO_ID).open_task = 2
+    progress.of(PART_TWO_ID).undecided_tasks = [1]
+    assert not progress.has_built(1, "ex19")
+    assert outlook(progress).step.name == "lesson 07"
+    assert outlook(progress, after=IDEAS["07"]).step.name == "task 2 of part two"
 
 
 def test_a_story_leads_to_part_two_only_after_part_one(own):

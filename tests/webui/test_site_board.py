@@ -168,7 +168,7 @@ def test_the_page_shows_a_pass_and_plays_on_while_later_checks_run(tmp_path):
 def test_without_jspi_task_8_stays_open_and_the_last_screen_says_so(tmp_path):
     tab = Tab(tmp_path, after_task(7) + KEYED_PAY)
     page = tab.settled(8)
-    assert "Task 8 is inconclusive" in page
+    assert "Task 8 is undecided" in page
     assert "lacks JSPI" in page
     assert "Last step: pay once</a>" in page
 

@@ -156,7 +156,7 @@ class Workbench:
         in_last_check = {
             task.number for task in self.exercise.tasks if state.passed or task.number < state.open_task
         }
-        return in_last_check | set(self.file.first_passes())
+        return in_last_check.union(self.file.first_passes()).difference(state.undecided_tasks)
 
     def note_played(self, revision: Revision, frame: Frame) -> None:
         """Record "Pay once" if the learner has played it to a good end, on a queue that has tokens."""

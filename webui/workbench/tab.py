@@ -12,7 +12,6 @@ from typing import Any
 from exercises.course import PAY_ONCE, idea_for_task, idea_of
 from exercises.grader import ExerciseError
 from exercises.grader.checking import Checked, now
-from exercises.grader.judging.answer_session import can_race
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES
 from exercises.grader.judging.catalogue import Task
 from exercises.grader.judging.stubs import first_method
@@ -189,7 +188,6 @@ class Tab:
         else:
             step = self._task(revision, checked, progress)
 
-        lacks_only_races = exercise.races_last and open_tasks == {exercise.tasks[-1].number} and not can_race()
         return {
             "exercise": exercise,
             "has_scenes": bench.has_scenes,
@@ -207,7 +205,7 @@ class Tab:
             "checked": checked,
             "verdicts": dict(revision.verdicts) if revision else {},
             "open_tasks": open_tasks,
-            "is_inconclusive": checked is not None and lacks_only_races,
+            "undecided_tasks": revision.undecided_tasks() if revision else set(),
             "earned_tasks": bench.earned_tasks(),
             "has_paid_once": progress.of(exercise.id).has_paid_once,
             "later_steps": steps_after(progress, exercise.short),

@@ -116,9 +116,9 @@ class AnswerSession:
         return reply
 
     @property
-    def waives_this_race(self) -> bool:
-        """Whether the check is in a race test that counts as passed if it can't be decided."""
-        return IN_BROWSER and self._is_racing and self.exercise.waives_races
+    def races_in_a_browser(self) -> bool:
+        """Whether the check is in a race test, and this is a browser."""
+        return IN_BROWSER and self._is_racing
 
     def seconds_left(self) -> float:
         """Return the seconds left for all checks; at most 0 once the wall-clock limit has passed."""

@@ -49,6 +49,7 @@ class How(StrEnum):
     OUT_OF_TIME = "out of time"  # all checks together did
     OUT_OF_MEMORY = "out of memory"
     STUB_LEFT = "stub left"  # a task has code, and still raises NotImplementedError
+    UNDECIDED_RACE = "undecided race"  # a browser can't decide this race, or one that this check waits for
 
 
 # The failures in which a call never returns.
@@ -161,6 +162,11 @@ class CheckResult:
     def acts(self) -> tuple[Act, ...]:
         """Who acted in each step of `trace`, and what happened. A race has `rows` instead."""
         return tuple(act_of(step) for step in self.trace)
+
+    @property
+    def is_undecided_race(self) -> bool:
+        """Whether a browser couldn't decide this race. It earns no point, but the learner can go on."""
+        return self.how == How.UNDECIDED_RACE
 
     @property
     def hides_its_script(self) -> bool:
@@ -319,8 +325,25 @@ class Result:
 
     @property
     def open_task(self) -> int:
-        """The first task with a check that doesn't pass; 0 if all pass."""
-        return min((check.task for check in self.checks if check.verdict is not Verdict.PASS), default=0)
+        """The first task that holds the learner up; the last if only races are undecided; 0 if all pass."""
+        if self._blocking_tasks:
+            return min(self._blocking_tasks)
+        return self.checks[-1].task if self.undecided_tasks else 0
+
+    @property
+    def undecided_tasks(self) -> set[int]:
+        """The tasks in which every check passes, except for races that a browser couldn't decide."""
+        return {check.task for check in self.checks if check.is_undecided_race} - self._blocking_tasks
+
+    @property
+    def lacks_only_races(self) -> bool:
+        """Whether only undecided races keep the answer from a pass."""
+        return bool(self.undecided_tasks) and not self._blocking_tasks
+
+    @property
+    def _blocking_tasks(self) -> set[int]:
+        not_passed = [check for check in self.checks if check.verdict is not Verdict.PASS]
+        return {check.task for check in not_passed if not check.is_undecided_race}
 
     @property
     def setback_in(self) -> int:
@@ -394,7 +417,7 @@ class TaskByTaskResult(Result):
     @property
     def reported_check(self) -> CheckResult | None:
         """The diagnosis's check, or else the usual choice among the checks of the open task."""
-        if self.diagnosis or self.named(Verdict.GRADER_FAULT):
+        if self.diagnosis or self.named(Verdict.GRADER_FAULT) or self.lacks_only_races:
             return super().reported_check
         checks = tuple(check for check in self.checks if check.task == self.open_task)
         return Result(self.exercise, self.path, checks).reported_check

@@ -45,6 +45,7 @@ class ExerciseProgress:
         open_task: The first task that didn't pass in the last check that could run the file; else 0.
         way_on: What to try after that check, if no hint helps.
         has_paid_once: Whether the learner's own queue has passed its last step, "Pay once".
+        undecided_tasks: The tasks that lacked only races which a browser couldn't decide, until they pass.
     """
 
     points: int = 0
@@ -68,6 +69,7 @@ class ExerciseProgress:
     open_task: int = 0
     way_on: list[str] = field(default_factory=list)
     has_paid_once: bool = False
+    undecided_tasks: list[int] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         """Derive `has_passed` from the scores, since older progress files lack it."""
@@ -171,6 +173,7 @@ IS_VALID: dict[str, Callable[[object], bool]] = {
     "open_task": _is_points,
     "way_on": _is_finding,
     "has_paid_once": lambda saved: isinstance(saved, bool),
+    "undecided_tasks": lambda saved: isinstance(saved, list) and all(map(_is_points, saved)),
 }
 # Older files lack these, so their absence is no damage.
 OPTIONAL_FIELDS = {
@@ -185,6 +188,7 @@ OPTIONAL_FIELDS = {
     "open_task",
     "way_on",
     "has_paid_once",
+    "undecided_tasks",
 }
 SCORE_FIELDS = ("points", "best", "possible", "passed")
 ALL_FIELDS = tuple(declared.name for declared in fields(ExerciseProgress))
