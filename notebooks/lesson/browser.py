@@ -18,7 +18,7 @@ from typing import Any, TextIO
 from urllib.parse import urljoin
 
 from exercises import grader
-from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS, WHOLE_COURSE
+from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID, PATHS, WHOLE_COURSE
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.browser_answer import PAGE
@@ -32,7 +32,7 @@ _COMMANDS = ("check", "hint", "solution", "trace", "scenarios")
 """The commands of `jobkit` that work in a browser."""
 _DEMO_SECONDS = 10
 _STANDS_ALONE = "JOBKIT_STANDS_ALONE" in os.environ
-_NO_RACES = "This check needs threads, which this notebook lacks. It runs on the page “Build your own queue”."
+_NO_RACES = "This check needs threads, which this notebook lacks. It runs on the page of this exercise."
 
 
 def has_build_page() -> bool:
@@ -136,9 +136,10 @@ def _move_to_the_page(task: int) -> str:
     return card([tag("div", raw=where), tag("div", raw=how)])
 
 
-def task_address(task: int) -> str:
-    """Return the URL of a task on the site's page "Build your own queue"."""
-    return f"{_site_address()}build.html?task={task}"
+def task_address(task: int, exercise: str = OWN_QUEUE) -> str:
+    """Return the URL of a task of the learner's own queue, on the site's page."""
+    page = "build" if exercise == OWN_QUEUE else f"build/{exercise}"
+    return f"{_site_address()}{page}.html?task={task}"
 
 
 def site_link(page: str, words: str) -> str:

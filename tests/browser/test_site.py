@@ -1,5 +1,6 @@
 """The pages of `jobkit site` in a browser, from a plain file server, below a sub-path."""
 
+import json
 import threading
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
@@ -10,6 +11,7 @@ from playwright.sync_api import expect
 from exercises.course import IDEAS, PATHS
 from jobqueue.simulation.load import PRESETS
 from tests.browser.conftest import ALL_LOOKS, check_access, visit
+from tests.released.sources import KEPT
 from webui.site.files import Writer
 from webui.site.pages import Site, static_board
 
@@ -56,8 +58,21 @@ def lite_top(publish, host):
     app = static_board(site, {idea.lesson: {} for idea in IDEAS.values()})
     writer = Writer(app, site, host / "a" / "b" / "c")
     writer.write_static()
-    lessons = ("/lessons/03_zombies_and_fencing", "/lessons/04_backoff_and_jitter")
-    for address in ("/", "/course", "/paths/safe", "/paths/all", *lessons):
+    lessons = (
+        "/lessons/03_zombies_and_fencing",
+        "/lessons/04_backoff_and_jitter",
+        f"/lessons/{IDEAS['07'].lesson}",
+    )
+    for address in (
+        "/",
+        "/course",
+        "/paths/safe",
+        "/paths/all",
+        "/build",
+        "/build/ex01",
+        "/build/ex19",
+        *lessons,
+    ):
         writer.write(address)
     return f"{publish()}/c"
 
@@ -248,11 +263,128 @@ def test_paying_once_ends_the_path(new_context, lite_top):
     expect(page.locator("a.item.done[data-key$=pay]")).to_have_count(1)
 
 
-def test_an_undecided_race_holds_up_no_visitor_who_has_gone_on(new_context, lite_top):
+def test_an_undecided_race_has_no_tick_and_holds_up_no_visitor(new_context, lite_top):
     page = new_context().new_page()
     store_progress(page, lite_top, [*FIRST_PATH, "02b"], [*range(1, 8), "pay"])
+    note = "async key => (await import('./static/js/site/visitor.js')).note({done: [], undecided: [key]})"
+    page.evaluate(note, "exercises/ex18#task-8")
+    expect(page.locator(".continue .primary")).to_have_text("Go on to task 1 of part two →")
+    page.evaluate(note, "exercises/ex19#task-1")
     expect(page.locator(".continue .primary")).to_have_text("Go on to lesson 07 →")
     expect(page.locator(".idea.next")).to_be_visible()
+    expect(page.locator("a.item.done[data-key*=ex19]")).to_have_count(0)
+    page.goto(f"{lite_top}/lessons/{IDEAS['07'].lesson}.html")
+    expect(page.locator("#after-lesson")).to_have_js_property("href", f"{lite_top}/build/ex19.html?task=2")
+
+
+@pytest.mark.parametrize(("address", "stays"), [("build.html?task=3", True), ("build/ex19.html?task=2", False)])
+def test_a_lesson_opens_beside_the_page_and_its_end_returns_there(new_context, lite_top, address, stays):
+    page = new_context().new_page()
+    store_progress(page, lite_top, tasks=[1])
+    page.goto(f"{lite_top}/{address}")
+    page.evaluate("window.hasStayed = true")
+    with page.expect_popup() as opened:
+        page.get_by_role("link", name="Lesson 03" if stays else "Lesson 07").click()
+    opened.value.wait_for_load_state()
+    finish_lesson(opened.value)
+    expect(page.locator("#task-title")).to_have_text("Task 2: leases expire")
+    assert page.evaluate("'hasStayed' in window") is stays
+    assert "lessons/0" in page.evaluate("localStorage['progress /a/b/c/']")
+
+
+def finish_lesson(lesson):
+    """Press the last button of a lesson that an exercise's page has opened."""
+    with lesson.expect_event("close"):
+        lesson.locator("#after-lesson").evaluate("button => { setTimeout(() => button.click()) }")
+
+
+STORE = "([key, text]) => localStorage.setItem(`${key} /a/b/c/`, text)"
+CHANGE_EX01 = """async () => {
+  const record = await import("/a/b/c/static/js/site/own_files.js");
+  record.change("ex01", { files: record.read().files, step: "2", ticks: ["1"] });
+}"""
+
+
+def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_its_page(new_context, lite_top):
+    released = (KEPT / "10c8dc71" / "site_answers.json").read_text(encoding="utf-8")
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/course.html")
+    page.evaluate(STORE, ["own queue", released])
+    page.evaluate(CHANGE_EX01)
+    page.goto(f"{lite_top}/build/ex01.html")
+    expect(page.locator("#task-title")).to_contain_text("Task 2")
+    page.goto(f"{lite_top}/build.html")
+    expect(page.locator("#task-title")).to_contain_text("Task 3")
+    expect(page.locator("#steps .earlier")).to_have_count(2)
+    expect(page.locator("#code-state")).to_have_text("Saved")
+    with page.expect_download() as download:
+        page.click("#download")
+    assert download.value.path().read_text(encoding="utf-8") == json.loads(released)["opened"]["text"]
+    assert page.evaluate("JSON.parse(localStorage['own queue /a/b/c/']).files") == json.loads(released)["files"]
+
+
+@pytest.mark.parametrize(
+    ("key", "text"),
+    [
+        ("own queue", '{"version": 1, "fi'),
+        ("own queue", '{"version": 1, "files": {"a": 1}}'),
+        ("progress", "["),
+    ],
+)
+def test_a_record_that_cannot_be_read_is_set_aside_and_offered(new_context, lite_top, key, text):
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/course.html")
+    page.evaluate(STORE, [key, text])
+    page.goto(f"{lite_top}/paths/safe.html")
+    page.evaluate(CHANGE_EX01)
+    expect(page.locator("#set-aside")).to_be_visible()
+    page.reload()
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Save a copy").click()
+    assert text in download.value.path().read_text(encoding="utf-8")
+    page.get_by_role("button", name="Hide").click()
+    page.reload()
+    expect(page.locator("#set-aside")).to_be_hidden()
+    assert text in page.evaluate("Object.values(localStorage)")
+
+
+@pytest.mark.parametrize("key", ["own queue", "progress"])
+def test_without_room_to_set_it_aside_a_record_stays(new_context, lite_top, key):
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/course.html")
+    page.evaluate(STORE, [key, "damaged"])
+    page.add_init_script("""const store = Storage.prototype.setItem;
+    Storage.prototype.setItem = function (key, text) {
+      if (text === "damaged") throw new DOMException("full", "QuotaExceededError");
+      store.call(this, key, text);
+    }""")
+    page.goto(f"{lite_top}/paths/safe.html")
+    page.evaluate(CHANGE_EX01)
+    assert page.evaluate(f"localStorage['{key} /a/b/c/']") == "damaged"
+
+
+def test_the_first_run_asks_the_browser_to_keep_the_storage(new_context, lite_top):
+    page = new_context().new_page()
+    page.add_init_script("window.asked = 0; navigator.storage.persist = async () => window.asked++")
+    page.goto(f"{lite_top}/build/ex01.html")
+    expect(page.locator("#code-state")).to_have_text("Not begun")
+    assert page.evaluate("asked") == 0
+    page.click("#run")
+    page.wait_for_function("asked === 1")
+
+
+def test_each_site_keeps_its_own_guesses_and_a_releases_guesses_open(new_context, publish, lite_top):
+    html = """<p id="resume" hidden><a href=""></a></p>
+    <div data-question="q"><input type="radio" name="q" value="a"><input type="radio" name="q" value="b"></div>
+    <script type="module" src="../static/js/lesson.js"></script>"""
+    page = new_context().new_page()
+    page.route("**/one.html", lambda route: route.fulfill(body=html, content_type="text/html"))
+    page.goto(f"{lite_top}/lessons/one.html")
+    page.evaluate("localStorage['guess q'] = 'a'")
+    page.check("[value=b]")
+    for top, guess in (publish(), "a"), (lite_top, "b"):
+        page.goto(f"{top}/lessons/one.html")
+        expect(page.locator(":checked")).to_have_value(guess)
 
 
 def test_another_paths_map_has_only_the_tasks_that_are_done(new_context, lite_top):

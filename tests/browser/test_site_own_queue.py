@@ -1,4 +1,4 @@
-"""“Build your own queue” on a site of files, with Python in the browser."""
+"""The exercises' pages on a site of files, with Python in the browser."""
 
 import hashlib
 import json
@@ -13,13 +13,18 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.misconceptions import edited
 from tests.browser.conftest import ALL_LOOKS, check_access
-from tests.browser.test_site_with_python import STARTED, pytestmark, top, visitor  # noqa: F401
+from tests.browser.test_site import finish_lesson
+from tests.browser.test_site_with_python import STARTED, folder, own_exercise, pytestmark, top, visitor  # noqa: F401
+from tests.exercises import grown_queue_stages
 from tests.exercises.own_queue_stages import SOLUTION, STARTER, after_task, with_a_deque
 from webui.cli import main
+from webui.site.pages import Site
 
 FINISHED = after_task(8) + "\nMINE = True\n"
 KEYED_PAY = "\n\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
 EX18 = find("ex18")
+EX19 = find("ex19")
+NO_JSPI = "delete WebAssembly.Suspending; delete WebAssembly.promising;"
 
 
 @pytest.fixture
@@ -62,10 +67,10 @@ def run(page, source):
     is_checked(page, source)
 
 
-def downloaded(page, button="#download"):
+def downloaded(page, button="#download", exercise=EX18):
     with page.expect_download() as download:
         page.click(button)
-    assert download.value.suggested_filename == "ex18_your_own_queue.py"
+    assert download.value.suggested_filename == f"{exercise.id}.py"
     return download.value.path().read_text(encoding="utf-8")
 
 
@@ -83,6 +88,18 @@ def play_until(page, selector):
             return
         page.evaluate("document.querySelector('#press.nudge')?.click()")
         page.wait_for_function("!document.querySelector('[aria-busy]')")
+
+
+def go_on(page, selector="#next-step"):
+    """Press the main button. If that opens a lesson, finish it."""
+    button = page.locator(selector)
+    if "/lessons/" not in button.get_attribute("href"):
+        button.click()
+        return
+    with page.expect_popup() as opened:
+        button.click()
+    opened.value.wait_for_load_state()
+    finish_lesson(opened.value)
 
 
 def before_python(page, script):
@@ -106,12 +123,7 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     tab.set_viewport_size({"width": 1366, "height": 768})
 
     run(tab, after_task(1))
-    tab.get_by_role("link", name="Next lesson").click()
-    tab.go_back()
-    shows(tab, "#task-title", "Task 1")
-    tab.go_forward()
-    tab.check("#whole")
-    tab.get_by_role("link", name="open task 2").click()
+    go_on(tab)
     for task in range(2, 9):
         shows(tab, "#task-title", f"Task {task}")
         if task == 8:
@@ -144,6 +156,80 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     shows(tab, "#score", f"{EX18.points} of {EX18.points} points")
     tab.goto(f"{top}/course.html")
     expect(tab.locator("a.item.done[href*='build.html']")).to_have_count(9)
+
+
+@pytest.mark.parametrize("has_jspi", [True, False])
+def test_the_main_buttons_lead_through_part_two_and_the_kit_agrees(tab, build, tmp_path, has_jspi):
+    before_python(tab, "" if has_jspi else NO_JSPI)
+    workers = []
+    tab.on("worker", lambda worker: workers.append(worker))  # noqa: PLW0108
+    tab.goto(f"{build}?task=pay")
+    run(tab, FINISHED + KEYED_PAY)
+    play_until(tab, ".won")
+    go_on(tab, "#go-on")
+    shows(tab, "#task-title", "Task 1: heartbeats")
+    shows(tab, "#verdict", "checks pass")
+    assert downloaded(tab, exercise=EX19).endswith(KEYED_PAY)
+
+    for task in range(1, 7):
+        shows(tab, "#task-title", f"Task {task}")
+        run(tab, grown_queue_stages.after_task(task))
+        shows(tab, "#verdict", f"Task {task} passes" if has_jspi or task in {2, 4} else "is undecided")
+        play_until(tab, "#go-on")
+        tab.locator("#next-step").wait_for()
+        go_on(tab, "#go-on")
+    play_until(tab, ".won")
+    undecided = [] if has_jspi else ["1", "3", "5", "6"]
+    expect(tab.locator("#still-open a")).to_have_text(undecided)
+    assert len(workers) == 2  # one for each part
+    check_access(tab, ALL_LOOKS)
+
+    file = downloaded(tab, "#hand-in", EX19)
+    assert runner.run(EX19, file.encode(), tmp_path / "answer.py").passed
+    tab.goto(build.replace("build.html", "course.html"))
+    expect(tab.locator("a.item.done[data-key*=ex19]")).to_have_count(6 - len(undecided))
+
+
+@pytest.mark.parametrize("name", sorted({*Site(has_lite=True).with_a_page, "ex51"} - {"ex18", "ex19"}))
+def test_an_exercises_page_reports_a_mistake_as_the_kit_does_and_draws_a_pass(tab, top, name):  # noqa: F811
+    exercise = find(name)
+    solution = exercise.text("solution.py")
+    tab.goto(f"{top}/exercises.html")
+    tab.click(f"a.item[data-key$={name}]")
+    if exercise.task_by_task:
+        tab.click(f"#step-{exercise.tasks[-1].number}")
+    wrong = exercise.misconceptions[-1].applied_to(solution) + "\nMINE = True\n"
+    run(tab, wrong)
+    native = runner.run(exercise, wrong.encode(), Path("/answer.py"))
+    tab.locator(f".report[id^=report-{native.reported_check.name}]").wait_for()
+
+    run(tab, solution + "\nMINE = True\n")
+    shows(tab, "#verdict", "All tasks pass")
+    if exercise.tasks[-1].shows:
+        tab.locator("#figure").wait_for()
+    next_step = tab.locator("#next-step").evaluate("link => link.href")
+    assert tab.request.get(next_step).ok
+    tab.goto(f"{top}/exercises.html")
+    expect(tab.locator("a.item.done")).to_have_attribute("data-key", f"exercises/{name}")
+
+
+def test_two_exercises_that_are_checked_at_once_both_keep_their_results(tab, top):  # noqa: F811
+    tabs = {"ex01": tab, "ex02": tab.context.new_page()}
+    for name, page in tabs.items():
+        page.goto(f"{top}/build/{name}.html")
+        type_in(page, find(name).text("solution.py") + "\nMINE = True\n")
+        page.locator(".report").wait_for()
+    for page in tabs.values():
+        page.click("#run")
+    tab.wait_for_function("""() => {
+      const file = JSON.parse(localStorage["own queue /a/b/"] ?? null)?.files["answers/progress.json"];
+      const states = file ? Object.values(JSON.parse(file.content).exercises) : [];
+      return states.filter(({ passed }) => passed).length === 2;
+    }""")
+    for name, page in tabs.items():
+        page.reload()
+        shows(page, "#code-state", "Saved")
+        assert "MINE" in downloaded(page, exercise=find(name))
 
 
 def test_before_python_has_loaded_the_page_has_the_task_the_text_and_the_ticks(tab, build):
@@ -288,8 +374,8 @@ CRASHES_IN_A_RACE = FINISHED.replace(
 @pytest.mark.parametrize(
     ("script", "source", "why"),
     [
-        ("delete WebAssembly.Suspending; delete WebAssembly.promising;", FINISHED, "lacks JSPI"),
-        ("delete WebAssembly.Suspending; delete WebAssembly.promising;", after_task(7), "lacks JSPI"),
+        (NO_JSPI, FINISHED, "lacks JSPI"),
+        (NO_JSPI, after_task(7), "lacks JSPI"),
         ("", CRASHES_IN_A_RACE, "Python crashed"),
     ],
     ids=["a right lock without JSPI", "no lock without JSPI", "a crash"],
@@ -391,7 +477,7 @@ def right_locks():
 
 START_PYTHON = """async (top) => {
   const { loadPyodide } = await import(`${top}/lite/static/pyodide/pyodide.mjs`);
-  const { loadKit } = await import(`${top}/static/js/site/kit.js`);
+  const { loadKit } = await import(new URL("kit.js", document.querySelector("[src$='visitor.js']").src));
   const bundles = ["python.zip", "own_queue.zip"];
   const python = await loadKit({ loadPython: loadPyodide, bundles, size: 1 }, () => {});
   window.grade = python.runPython(`

@@ -3,6 +3,7 @@
 import re
 import shutil
 import threading
+from contextlib import contextmanager
 from functools import partial
 from http.server import ThreadingHTTPServer
 from urllib.parse import urljoin
@@ -44,8 +45,12 @@ def own_exercise(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def top(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("host")
+def folder(tmp_path_factory):
+    return tmp_path_factory.mktemp("host")
+
+
+@pytest.fixture(scope="module")
+def top(folder):
     build(folder / "a" / "b", Site(has_lite=True, publishes_checks=True), print)
     with ThreadingHTTPServer(("127.0.0.1", 0), partial(Host, directory=folder)) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
@@ -179,6 +184,53 @@ def test_a_move_starts_python_and_so_does_a_shared_play(visitor, top, new_contex
     expect(friend.get_by_role("navigation", name="Your moves")).to_contain_text("A polls", **STARTED)
 
 
+@contextmanager
+def newer_version(site):
+    """Put the same site on the host under another version's name."""
+    (old,) = site.glob("static-*")
+    new = old.rename(site / "static-new")
+    before = {
+        path: path.read_bytes() for path in (site / "python.js", new / "own_queue.js", *site.glob("*.html"))
+    }
+    for path, content in before.items():
+        path.write_bytes(content.replace(old.name.encode(), new.name.encode()))
+    try:
+        yield
+    finally:
+        for path, content in before.items():
+            path.write_bytes(content)
+        new.rename(old)
+
+
+def test_after_a_new_version_is_published_no_old_script_meets_its_python(visitor, top, folder):
+    page = visitor
+    page.goto(f"{top}/index.html")
+    page.get_by_role("button", name="Play in your browser").click()
+    expect(page.locator("#python")).to_be_hidden(**STARTED)
+    page.goto(f"{top}/missions/zombie.html")
+    editor = page.context.new_page()
+    editor.add_init_script("window.Worker = class extends Worker { worker = (window.python = this) }")
+    editor.goto(f"{top}/build.html")
+    expect(editor.locator("#verdict")).to_contain_text("0 of 5", **STARTED)
+    new_script = "script[src*='static-new/js/site/python.js']"
+
+    with newer_version(folder / "a" / "b"):
+        lab = page.context.new_page()
+        lab.goto(f"{top}/free.html")
+        expect(lab.locator(new_script)).to_be_attached()
+        lab.get_by_role("button", name="Play in your browser").click()
+        expect(lab.locator("#python")).to_be_hidden(**STARTED)
+        post = "address => fetch(address, {method: 'POST'}).then(reply => reply.status)"
+        for old_page in (page, editor):  # the second names no version, like a page of release 0.8.0
+            assert old_page.evaluate(post, f"{top}/play/moves.html") == 409
+
+        editor.context.new_cdp_session(editor).send("Network.clearBrowserCache")
+        editor.evaluate("python.onerror({message: 'a crash'})")
+        editor.get_by_role("button", name="Reload").click()
+        expect(editor.locator(new_script)).to_be_attached()
+        expect(editor.locator("#verdict")).to_contain_text("0 of 5", **STARTED)
+
+
 WAITING_ROOM = """\
 class WaitingRoom:
     def __init__(self):
@@ -201,7 +253,7 @@ class WaitingRoom:
 STUBBORN_LOOP = "while True:\n    try:\n        print(2 ** 10**18)\n    except:\n        pass\n"
 
 
-def open_notebook(page, link="Solve it in your browser"):
+def open_notebook(page, link="a notebook"):
     """Follow a link on an exercise's page, and return the notebook's tab."""
     with page.expect_popup() as opened:
         page.get_by_role("link", name=link).first.click()
@@ -230,12 +282,10 @@ def as_own_work(exercise):
 
 
 @pytest.mark.parametrize(("width", "height"), [(1366, 768), (390, 664)])
-def test_a_student_with_only_the_link_passes_ex01(visitor, top, width, height):
+def test_a_student_passes_ex01_in_its_notebook(visitor, top, width, height):
     page = visitor
     page.set_viewport_size({"width": width, "height": height})
-    page.goto(f"{top}/index.html")
-    page.get_by_role("link", name="Exercises", exact=True).click()
-    page.locator("main a[href$='ex01.html']").first.click()
+    page.goto(f"{top}/exercises/ex01.html")
     lab = open_notebook(page)
     page.close()
     assert lab.locator(".jp-Notebook").bounding_box()["width"] > 0.7 * width
@@ -251,11 +301,11 @@ def test_a_student_with_only_the_link_passes_ex01(visitor, top, width, height):
     assert download.value.path().read_text() == WAITING_ROOM
     with lab.expect_popup() as opened:
         output.get_by_role("link", name="Course map").click()
-    expect(opened.value.locator("a.item.done")).to_have_attribute("href", "exercises/ex01.html")
+    expect(opened.value.locator("a.item.done")).to_have_attribute("href", "build/ex01.html")
 
     page = opened.value
     page.goto(f"{top}/exercises/ex18.html")
-    lab = open_notebook(page, "a notebook")
+    lab = open_notebook(page)
     expect(lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")).to_have_text(["ex18_your_own_queue.ipynb"])
     with lab.expect_popup() as opened:
         lab.get_by_role("link", name="Build your own queue", exact=True).click()
@@ -274,6 +324,8 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
             expected = f"{exercise.short} needs {feature}"
         elif exercise.short == "ex18":
             expected = "Task 8 runs on the page"
+        elif exercise.short == "ex19":
+            expected = "It runs on the page of this exercise"
         else:
             expected = re.compile(rf"{exercise.short} .* {exercise.points} of {exercise.points} points")
         run_cell(lab, as_own_work(exercise), expected)

@@ -59,7 +59,7 @@ def test_in_a_browser_part_two_doesnt_wait_for_task_8(monkeypatch):
     build_up_to(7)
     assert "Next: task 1 of part two, in ex19" in lesson.finish("02b").text
     monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
-    assert re.search("(?s)goes on in ex19.*Next: Lesson 07", lesson.finish("02b").text)
+    assert '/build/ex19.html?task=1"' in lesson.finish("02b").html
 
 
 def test_a_task_with_an_undecided_race_is_not_done_and_holds_up_no_later_task(tmp_path):

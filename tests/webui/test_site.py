@@ -5,7 +5,6 @@ import re
 import shutil
 import sys
 import tempfile
-import zipfile
 from html.parser import HTMLParser
 from pathlib import Path
 from urllib.parse import unquote, urljoin, urlsplit
@@ -20,7 +19,7 @@ from jobqueue.simulation import SCENARIOS
 from webui.cli import main
 from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.reading.outputs import LessonFailedError, run_lesson
-from webui.site import build, bundle
+from webui.site import bridge, build, bundle
 from webui.site.addresses import ROOT
 from webui.site.bridge import answer
 from webui.site.files import SiteError, Writer
@@ -175,6 +174,7 @@ def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
     assert f"index.html?path={OWN_QUEUE_ID}.ipynb" in page
     assert re.findall("jobkit build|install|get the kit|needs threads", page) == []
     assert "you need Python" not in client.get("/course").text
+    assert f"{ROOT}/build/ex19?task=1" in client.get("/lessons/02b_heartbeats").text
     assert "exercise=" not in client.get("/course").text + client.get("/lessons/02b_heartbeats").text
     assert "Open ex03" in client.get("/lessons/03_zombies_and_fencing").text
 
@@ -289,12 +289,80 @@ def test_the_build_page_brings_every_step_and_nothing_of_the_machine_that_wrote_
     ] == []
 
 
-@pytest.mark.parametrize("can_build", [True, False])
-def test_only_a_site_with_the_build_page_packs_its_checks(monkeypatch, tmp_path, can_build):
+def test_each_exercises_card_opens_its_page_or_says_that_it_needs_the_kit():
+    page = static_board(Site(has_lite=True), NO_OUTPUTS).test_client().get("/exercises").text
+    cards = dict(re.findall(rf'(?s)class="item new" href="{ROOT}(.*?)"(.*?)</a>', page))
+    assert cards.keys() >= {"/build", "/build/ex19", "/build/ex08", "/exercises/ex14"}
+    for address, card in cards.items():
+        assert ("needs the kit" in card) is not address.startswith("/build")
+
+
+def test_part_twos_page_shows_no_placeholder_before_python_has_started():
+    page = static_board(Site(has_lite=True), outputs={}).test_client().get("/build/ex19").text
+    assert '"file": null' in page
+    assert "First, part one" not in page
+
+
+@pytest.fixture
+def pack(monkeypatch, tmp_path):
+    """Return a function that writes a site's bundles, and returns their unpacked folder."""
     monkeypatch.setattr(bundle, "_compile", lambda *_: None)  # needs Pyodide
     monkeypatch.setattr(bundle, "_RUNTIME", ())
-    bundle.write_bundle(tmp_path, can_build=can_build)
-    names = [name for file in tmp_path.glob("*.zip") for name in zipfile.ZipFile(file).namelist()]
-    assert any("ex18_" in name for name in names) is can_build
-    assert ("exercises/ex18_your_own_queue/checks.py" in names) is can_build
-    assert (tmp_path / "own_queue.js").exists() is can_build
+
+    def unpacked(site):
+        bundle.write_bundle(tmp_path, site)
+        for file in (tmp_path / site.static_folder).glob("*.zip"):
+            shutil.unpack_archive(file, tmp_path / "unpacked")
+        return tmp_path / "unpacked"
+
+    return unpacked
+
+
+@pytest.mark.parametrize("can_build", [True, False])
+def test_only_a_site_with_the_build_page_packs_its_checks(pack, monkeypatch, tmp_path, can_build):
+    if not can_build:
+        shutil.copytree(EXERCISES / OWN_QUEUE_ID, tmp_path / "own" / OWN_QUEUE_ID)
+        monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
+    folder = pack(Site(has_lite=True)) / "exercises" / OWN_QUEUE_ID
+    assert folder.exists() is can_build
+    assert (folder / "checks.py").exists() is can_build
+    assert (tmp_path / "static" / "own_queue.js").exists() is can_build
+
+
+@pytest.mark.parametrize("is_published", [True, False])
+def test_a_teachers_exercise_has_a_page_on_request_and_never_its_solution(
+    pack, monkeypatch, tmp_path, is_published
+):
+    CliRunner().invoke(main, ["new-exercise", "rate_limit", "--exercises", str(tmp_path / "own")])
+    monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
+    site = Site(has_lite=True, publishes_checks=is_published)
+    files = list(pack(site).rglob("ex51_*/*"))
+    assert bool(files) is ("ex51" in site.with_a_page) is is_published
+    assert [file for file in files if b"self._limit" in file.read_bytes()] == []
+
+
+@pytest.mark.parametrize("changed", ["webui/static/js/editor/drafts.js", "jobqueue/core.py"])
+def test_a_changed_script_or_module_moves_all_scripts_and_bundles(monkeypatch, changed):
+    site = Site(has_lite=True)
+    before = bundle.static_folder_for(site)
+    assert bundle.static_folder_for(site) == before
+    read_bytes = Path.read_bytes
+    monkeypatch.setattr(Path, "read_bytes", lambda path: b"new" if path == KIT / changed else read_bytes(path))
+    assert bundle.static_folder_for(site) != before
+
+
+def test_pages_workers_and_the_packed_python_name_only_their_versions_folder(pack, monkeypatch, tmp_path):
+    monkeypatch.setattr("webui.site.preview.can_draw", lambda: False)
+    site = Site(has_lite=True, static_folder="static-1")
+    monkeypatch.setattr(bridge, "_UNPACKED", pack(site))
+    monkeypatch.setattr(bridge, "packed_site", bridge.packed_site.__wrapped__)
+    monkeypatch.setattr(bridge, "application", bridge.application.__wrapped__)
+    Writer(static_board(site, NO_OUTPUTS), site, tmp_path).write("/build/ex01")
+
+    texts = [
+        (tmp_path / name).read_bytes() for name in ("build/ex01.html", "python.js", "static-1/own_queue.js")
+    ]
+    _, _, mission = answer(BASE, "GET", f"{BASE}missions/zombie.html", {}, b"")
+    for text in [*texts, mission]:
+        assert set(re.findall(rb"(static[\w-]*)/js/", text)) == {b"static-1"}
+    assert bridge.packed_site().with_a_page == site.with_a_page

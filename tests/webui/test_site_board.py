@@ -9,13 +9,16 @@ from types import SimpleNamespace
 import pytest
 
 from exercises.grader.judging import answer_session
+from exercises.grader.judging.catalogue import find
 from exercises.grader.process import browser_answer, watchdog
 from exercises.grader.process.browser_answer import PAGE, BrowserAnswer
+from tests.exercises import grown_queue_stages
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.exercises.test_in_browser import pytestmark, timer_ticks  # noqa: F401
 from tests.released.sources import KEPT
 from webui.site import bridge
 from webui.site.own_queue import Board
+from webui.site.pages import Site
 
 TOP = "http://site.invalid/a/"
 ANSWER = "answers/ex18_your_own_queue.py"
@@ -32,6 +35,9 @@ def as_in_a_browser(monkeypatch):
     for field in fields(PAGE):  # a board changes these
         monkeypatch.setattr(PAGE, field.name, getattr(PAGE, field.name))
     monkeypatch.setattr(watchdog.awake_seconds, "longest_gap", watchdog.awake_seconds.longest_gap)
+    site = Site(has_lite=True, is_running=True, packed_exercises=("ex01", "ex08", "ex18", "ex19"))
+    monkeypatch.setattr(bridge, "packed_site", lambda: site)
+    bridge.application.cache_clear()
     yield
     BrowserAnswer.step_aside()
     bridge.application.cache_clear()
@@ -40,7 +46,7 @@ def as_in_a_browser(monkeypatch):
 class Tab:
     """Plays the page and its worker. `at_a_pause` can send requests during a check."""
 
-    def __init__(self, folder, source=None, *, has_jspi=False, trouble=""):
+    def __init__(self, folder, source=None, *, has_jspi=False, trouble="", exercise="ex18"):
         self.has_jspi = has_jspi
         self.at_a_pause = lambda: None
         self.course = {"path": "", "done": []}
@@ -48,13 +54,15 @@ class Tab:
         self.requests = []
         self.replies = []
         self.signs = []
-        self.board = Board(TOP, self, folder, trouble)
+        self.board = Board(TOP, self, folder, trouble, exercise)
+        self.has_refused_reply = False
         self.has_news = True
 
     def next_request(self):
         if not self.requests:
             return ""
-        request = self.requests.pop(0) | {"course": self.course}
+        request = self.requests.pop(0) | {"course": self.course, "hasRefusedReply": self.has_refused_reply}
+        self.has_refused_reply = False
         if self.has_news:
             request["files"] = self.stored["files"]
         self.has_news = False
@@ -178,6 +186,63 @@ def test_without_jspi_task_8_stays_open_and_the_last_screen_says_so(tmp_path):
     assert "hasn't tested your lock" in page
     assert tab.stored["ticks"] == [*"1234567", "pay"]
     assert "exercises/ex18" not in tab.stored["done"]
+
+
+def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_without_a_tick(tmp_path):
+    tab = Tab(tmp_path / "two", exercise="ex19")
+    assert "First, part one has to pass" in tab.settled(1)
+    assert tab.stored["files"] == {}
+
+    part_one = Tab(tmp_path / "one", after_task(6))
+    part_one.settled(6)
+    part_one.edit("save", text=after_task(7) + KEYED_PAY, replace="yes")
+    part_one.settled(7)
+    tab.stored["files"] = part_one.stored["files"]
+    tab.has_news = True
+    assert tab.edit("open")[1]["text"].endswith(KEYED_PAY)
+
+    tab.edit("save", text=grown_queue_stages.after_task(2), replace="yes")
+    page = tab.settled(1)
+    assert "Task 1 is undecided" in page
+    assert 'href="/a/build/ex19.html?task=2">Next task' in page
+    assert [claim for claim in ("Task 1 passes", "✓ 1", "The checks pass") if claim in page] == []
+    assert (tab.stored["step"], tab.stored["done"]) == ("3", ["exercises/ex19#task-2"])
+    assert tab.stored["undecided"] == ["exercises/ex19#task-1"]
+    assert tab.stored["opened"]["earlier"][-1]["title"] == "As it first finished task 1"
+
+
+@pytest.mark.slow
+def test_a_look_records_an_undecided_race_that_a_release_left_open_and_a_later_pass_ends_it(tmp_path):
+    tab = Tab(tmp_path, after_task(8) + KEYED_PAY)
+    tab.settled(8)
+    progress = tmp_path / "answers" / "progress.json"
+    progress.write_text(progress.read_text().replace("undecided_tasks", "unknown"))
+    later = Tab(tmp_path)
+    later.settled(8)
+    assert later.stored["undecided"] == ["exercises/ex18#task-8"]
+
+    with_races = Tab(tmp_path, has_jspi=True)
+    with_races.settled(8)
+    assert (with_races.stored["undecided"], with_races.stored["ticks"][-1]) == ([], "8")
+
+
+def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(tmp_path):
+    quicker = Tab(tmp_path / "quicker", after_task(1))
+    quicker.settled(1)
+    tab = Tab(tmp_path / "slower", exercise="ex01")
+    tab.edit("save", text=find("ex01").text("solution.py") + "\nMINE = True\n", replace="yes")
+    tab.move(1)
+    before_the_result = tab.stored["files"]
+    assert "All tasks pass" in tab.move(3)
+
+    tab.stored["files"] = before_the_result | quicker.stored["files"]
+    tab.has_news = True
+    tab.has_refused_reply = True
+    tab.move(3)
+    files = tab.stored["files"]
+    assert files.keys() >= {*quicker.stored["files"], "answers/.versions/ex01_who_is_next/task-3.py"}
+    states = json.loads(files["answers/progress.json"]["content"])["exercises"]
+    assert (states["ex01_who_is_next"]["passed"], states["ex18_your_own_queue"]["open_task"]) == (True, 2)
 
 
 def test_without_jspi_an_earlier_task_that_is_open_is_not_inconclusive(tmp_path):

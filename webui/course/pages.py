@@ -38,6 +38,7 @@ from webui.course.map import (
     exercise_address,
     exercise_item,
     exercises,
+    has_page,
     lesson_item,
     own_queue_address,
     step_address,
@@ -53,6 +54,7 @@ course.add_app_template_global(can_take)
 course.add_app_template_test(can_take)
 course.add_app_template_global(step_address)
 course.add_app_template_global(can_build)
+course.add_app_template_global(has_page)
 course.add_app_template_global(own_queue_address)
 course.add_app_template_global(exercise_address)
 course.add_app_template_global(where_to_build)

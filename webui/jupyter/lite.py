@@ -52,13 +52,15 @@ _LAB_SETTINGS = {
     },
     **DEFAULTS,
 }
-_SITE_SCRIPT = '<script type="module" src="../../static/js/site/notebook.js"></script>'
+_SITE_SCRIPT = '<script type="module" src="../../{static_folder}/js/site/notebook.js"></script>'
 
 
-def build(site: Path, *, stands_alone: bool = True, publishes_checks: bool = False) -> None:
+def build(
+    site: Path, *, stands_alone: bool = True, publishes_checks: bool = False, static_folder: str = "static"
+) -> None:
     """Build the JupyterLite site in a new folder. Unless it `stands_alone`, that is in the course's site.
 
-    It has a teacher's own exercises only if it `publishes_checks`.
+    It has a teacher's own exercises only if it `publishes_checks`. `static_folder` has the course's scripts.
 
     Raises:
         LiteFailedError: npm is missing, or a download or a build step failed.
@@ -85,7 +87,8 @@ def build(site: Path, *, stands_alone: bool = True, publishes_checks: bool = Fal
         if not stands_alone:
             page = built / "lab" / "index.html"
             html = page.read_text(encoding="utf-8")
-            page.write_text(html.replace("</head>", f"{_SITE_SCRIPT}</head>"), encoding="utf-8")
+            script = _SITE_SCRIPT.format(static_folder=static_folder)
+            page.write_text(html.replace("</head>", f"{script}</head>"), encoding="utf-8")
 
         site.parent.mkdir(parents=True, exist_ok=True)
         shutil.move(built, site)  # last, so that a failed build leaves no half-made site

@@ -9,5 +9,5 @@ With `--lite`, the pages that need Python run in the visitor's browser:
 
     bundle.py     packs the application for Pyodide, and compile.mjs compiles it
     bridge.py     answers a page's request there, for the service worker in `static/js/site/`
-    own_queue.py  answers the page "Build your own queue" there, and runs its checks between the requests
+    own_queue.py  answers an exercise's page there, and runs its checks between the requests
 """

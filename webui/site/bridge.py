@@ -5,37 +5,63 @@ static site, such as "missions/zombie.html". It's translated to the board's URL,
 are translated back (`addresses.py`).
 """
 
+import json
+import os
 from functools import cache
+from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from flask import Flask
+from flask import Flask, render_template
 from werkzeug.test import EnvironBuilder
 from werkzeug.wrappers import Response
 
+from exercises import OWN_EXERCISES
 from webui.site.addresses import ROOT, address_of, relocated
 from webui.site.pages import Site, static_board
+
+TEACHERS_FOLDER = "own_exercises"
+SETTINGS_FILE = "site.json"
+_UNPACKED = Path(__file__).resolve().parents[2]
+
+
+@cache
+def packed_site() -> Site:
+    """Return the site that `bundle.py` has packed this Python for."""
+    if not (_UNPACKED / SETTINGS_FILE).exists():  # outside a browser
+        return Site(has_lite=True, is_running=True)
+    settings = json.loads((_UNPACKED / SETTINGS_FILE).read_text(encoding="utf-8"))
+    return Site(
+        has_lite=True,
+        is_running=True,
+        static_folder=settings["static_folder"],
+        packed_exercises=tuple(settings["exercises"]),
+    )
+
+
+def add_teachers_exercises() -> None:
+    """Put the exercises that a teacher has published into the catalogue."""
+    if (_UNPACKED / TEACHERS_FOLDER).is_dir():
+        os.environ[OWN_EXERCISES] = str(_UNPACKED / TEACHERS_FOLDER)
 
 
 @cache
 def application() -> Flask:
     """Return the one application of this Python."""
-    app = static_board(Site(has_lite=True, is_running=True), outputs={})
+    app = static_board(packed_site(), outputs={})
     # The site can be on any host, and an error should become an error page.
     app.config.update(ALLOWED_HOSTS=None, PROPAGATE_EXCEPTIONS=False)
     return app
 
 
 def rendered(top: str, template: str, variables: dict[str, Any]) -> str:
-    """Render a template that needs no request, with links to the files of the site at `top`."""
-    app = application()
-    addresses = app.url_map.bind("", ROOT)
+    """Render a template, with links to the files of the site at `top`."""
+    with application().test_request_context(environ_overrides={"SCRIPT_NAME": ROOT}):
+        return _on_the_site(top, render_template(template, **variables))
 
-    def url_for(endpoint: str, **values: object) -> str:
-        return addresses.build(endpoint, values)
 
-    html = app.jinja_env.get_template(template).render(variables, url_for=url_for)
-    return relocated(html, lambda file: urlsplit(top).path + file)
+def _on_the_site(top: str, text: str) -> str:
+    return relocated(text, lambda file: urlsplit(top).path + packed_site().versioned(file))
 
 
 def answer(
@@ -50,11 +76,8 @@ def answer(
     )
     response = Response.from_app(application(), request.get_environ())
 
-    def on_the_site(text: str) -> str:
-        return relocated(text, lambda file: site.path + file)
-
     # Content-Length is dropped, because the body changes.
     response_headers = [
-        [name, on_the_site(value)] for name, value in response.headers if name != "Content-Length"
+        [name, _on_the_site(top, value)] for name, value in response.headers if name != "Content-Length"
     ]
-    return response.status_code, response_headers, on_the_site(response.get_data(as_text=True)).encode()
+    return response.status_code, response_headers, _on_the_site(top, response.get_data(as_text=True)).encode()

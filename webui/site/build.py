@@ -2,6 +2,7 @@
 
 import tempfile
 from collections.abc import Callable
+from dataclasses import replace
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -11,7 +12,7 @@ from webui.jupyter import lite
 from webui.jupyter.lite_tools import LiteFailedError
 from webui.reading.manual import manual_folder
 from webui.reading.outputs import LessonFailedError, Outputs, cached_outputs, run_lesson
-from webui.site.bundle import write_bundle
+from webui.site.bundle import static_folder_for, write_bundle
 from webui.site.files import SiteError, Writer
 from webui.site.pages import LITE_FOLDER, Site, static_board
 
@@ -41,10 +42,14 @@ def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
         fresh.mkdir()
         old.mkdir()
         if site.has_lite:  # first: it needs npm and the network, so it is the likeliest part to fail
+            site = replace(site, static_folder=static_folder_for(site))
             _write_python_for_browsers(fresh, site, report)
 
         writer = Writer(static_board(site, _lesson_outputs(report)), site, fresh)
-        pages = _write_pages(writer, ["/", "/404"] if site.has_lite else ["/"], report)
+        first = ["/"]
+        if site.has_lite:  # no link has to lead to these
+            first += ["/404", *(f"/exercises/{name}" for name in site.with_a_page)]
+        pages = _write_pages(writer, first, report)
         (fresh / ".nojekyll").touch()  # else GitHub Pages, serving a branch, drops names that begin with _
         (fresh / MARKER).write_text("\n".join(_contents(fresh)), encoding="utf-8")
         _replace(out, former, fresh, old)
@@ -73,11 +78,16 @@ def _contents(folder: Path) -> list[str]:
 def _write_python_for_browsers(folder: Path, site: Site, report: Callable[[str], None]) -> None:
     report("Making the lessons that run in the browser; this takes a minute or two ...")
     try:
-        lite.build(folder / LITE_FOLDER, stands_alone=False, publishes_checks=site.publishes_checks)
+        lite.build(
+            folder / LITE_FOLDER,
+            stands_alone=False,
+            publishes_checks=site.publishes_checks,
+            static_folder=site.static_folder,
+        )
     except LiteFailedError as error:
         raise SiteError(str(error)) from error
     report("Packing the pages that run in the browser ...")
-    write_bundle(folder, can_build=site.can_build)
+    write_bundle(folder, site)
 
 
 def _lesson_outputs(report: Callable[[str], None]) -> dict[str, Outputs]:

@@ -3,6 +3,9 @@
 `build.py` calls `write_bundle` for `--lite`. `compile.mjs` then compiles the zip files' modules under Pyodide.
 The service worker `python.js` loads the first, and passes each request to `bridge.py`. The worker
 `own_queue.js` loads both, and passes the requests of its page to `own_queue.py`.
+
+The zip files are beside the scripts, in a folder whose name is a hash of both. Scripts find each other, their
+worker and the zip files by relative addresses, so a cached script can't reach the Python of another version.
 """
 
 import json
@@ -10,19 +13,20 @@ import shutil
 import subprocess
 import zipfile
 from collections.abc import Iterator
+from hashlib import sha256
 from importlib.util import find_spec
 from pathlib import Path
 
-from exercises.course import OWN_QUEUE_ID
-from exercises.grader.judging.catalogue import EXERCISES
+from exercises.grader.judging.catalogue import EXERCISES, catalogue, folders
+from exercises.grader.judging.in_browser import without_solution
 from webui.jupyter.lite_python import KIT
+from webui.site.bridge import SETTINGS_FILE, TEACHERS_FOLDER
 from webui.site.files import SiteError
-from webui.site.pages import LITE_FOLDER
+from webui.site.pages import LITE_FOLDER, Site
 
 _PYODIDE = f"{LITE_FOLDER}/static/pyodide"
 _BUNDLE = "python.zip"
 _OWN_QUEUE_BUNDLE = "own_queue.zip"
-_OWN_QUEUE_EXERCISES = ("ex07", "ex17", "ex18")  # each takes checks or hints from the one before
 _RUNTIME = (f"{_PYODIDE}/pyodide.asm.wasm", f"{_PYODIDE}/python_stdlib.zip")
 _LIBRARIES = (
     "flask werkzeug jinja2 markupsafe itsdangerous click blinker markdown_it mdurl pygments prometheus_client"
@@ -31,49 +35,64 @@ _LEXERS = {"__init__.py", "_mapping.py", "python.py"}  # the others are a third 
 
 # A service worker answers only for pages in its own folder and below, and can't import anything later.
 _WORKER = """\
-import {{ loadPyodide }} from "./{pyodide}/pyodide.mjs";
-import createPyodideModule from "./{pyodide}/pyodide.asm.mjs";
-import {{ serve }} from "./static/js/site/{script}";
+import {{ loadPyodide }} from "{top}/{pyodide}/pyodide.mjs";
+import createPyodideModule from "{top}/{pyodide}/pyodide.asm.mjs";
+import {{ serve }} from "{top}/{script}";
 
-const indexURL = new URL("{pyodide}/", location).href;
+const indexURL = new URL("{top}/{pyodide}/", location).href;
 const loadPython = () => loadPyodide({{ createPyodideModule, indexURL }});
 serve({{ loadPython, bundles: {bundles}, size: {size} }});
 """
 
 
-def write_bundle(site: Path, *, can_build: bool = False) -> None:
-    """Add the application and its workers to a site that has Pyodide already. `Site` explains `can_build`.
+def static_folder_for(site: Site) -> str:
+    """Return a folder name that changes with each script, style sheet and file of the bundles."""
+    digest = sha256()
+    for files in _bundles(site).values():
+        for name, content in sorted(files.items()):
+            digest.update(name.encode() + content)
+    for path in sorted((KIT / "webui" / "static").rglob("*.*")):
+        digest.update(path.name.encode() + path.read_bytes())
+    return f"static-{digest.hexdigest()[:10]}"
+
+
+def write_bundle(folder: Path, site: Site) -> None:
+    """Add the application and its workers to a site's folder, which has Pyodide already.
 
     Raises:
         SiteError: the application doesn't run under Pyodide.
     """
-    contents = {_BUNDLE: dict(_files())}
-    if can_build:
-        contents[_OWN_QUEUE_BUNDLE] = dict(_own_queues_files())
-    else:  # by this folder, the Python in the browser would take the page to be there
-        del contents[_BUNDLE][EXERCISES / OWN_QUEUE_ID / "task.md"]
-    for bundle_name, files in contents.items():
-        with zipfile.ZipFile(site / bundle_name, "w", zipfile.ZIP_DEFLATED) as bundle:
-            for path, name in sorted(files.items()):
-                bundle.write(path, name)
-    _compile(site, list(contents))
+    static = folder / site.static_folder
+    static.mkdir(exist_ok=True)
+    bundles = _bundles(site)
+    for bundle_name, files in bundles.items():
+        with zipfile.ZipFile(static / bundle_name, "w", zipfile.ZIP_DEFLATED) as bundle:
+            for name, content in sorted(files.items()):
+                bundle.writestr(name, content)
+    _compile(folder, [static / name for name in bundles])
 
-    _write_worker(site / "python.js", "worker.js", [_BUNDLE])
-    if can_build:
-        _write_worker(site / "own_queue.js", "own_queue_worker.js", list(contents))
+    _write_worker(folder / "python.js", static, "worker.js", [_BUNDLE])
+    if site.can_build:
+        _write_worker(static / "own_queue.js", static, "own_queue_worker.js", list(bundles))
 
 
-def _write_worker(file: Path, script: str, bundles: list[str]) -> None:
-    size = sum((file.parent / name).stat().st_size for name in (*_RUNTIME, *bundles))
-    worker = _WORKER.format(pyodide=_PYODIDE, script=script, bundles=json.dumps(bundles), size=size)
+def _write_worker(file: Path, static: Path, script: str, bundles: list[str]) -> None:
+    downloads = [static.parent / name for name in _RUNTIME] + [static / name for name in bundles]
+    worker = _WORKER.format(
+        top=".." if file.parent == static else ".",
+        pyodide=_PYODIDE,
+        script=f"{static.name}/js/site/{script}",
+        bundles=json.dumps(bundles),
+        size=sum(path.stat().st_size for path in downloads),
+    )
     file.write_text(worker, encoding="utf-8")
 
 
-def _compile(site: Path, bundles: list[str]) -> None:
+def _compile(folder: Path, bundles: list[Path]) -> None:
     node = shutil.which("node") or "node"
     script = Path(__file__).with_name("compile.mjs")
     done = subprocess.run(  # noqa: S603 - our own script
-        [node, script, site / _PYODIDE, *(site / name for name in bundles)],
+        [node, script, folder / _PYODIDE, *bundles],
         capture_output=True,
         text=True,
         errors="replace",
@@ -83,8 +102,21 @@ def _compile(site: Path, bundles: list[str]) -> None:
         raise SiteError(f"The pages don't run under Pyodide: {done.stderr.strip()[-500:]}")
 
 
-def _files() -> Iterator[tuple[Path, str]]:
-    """Yield each file to bundle, with its name in the zip file."""
+def _bundles(site: Site) -> dict[str, dict[str, bytes]]:
+    """Return each zip file's contents, by their names in it."""
+    application = dict(_application_files())
+    settings = {"static_folder": site.static_folder, "exercises": site.with_a_page}
+    application[SETTINGS_FILE] = json.dumps(settings).encode()
+    # By its folder, the Python in the browser would offer an exercise whose number a teacher has taken.
+    for replaced in set(folders(EXERCISES)) - set(folders()):
+        del application[f"exercises/{replaced.name}/task.md"]
+    if not site.can_build:
+        return {_BUNDLE: application}
+    return {_BUNDLE: application, _OWN_QUEUE_BUNDLE: dict(_exercise_files(site))}
+
+
+def _application_files() -> Iterator[tuple[str, bytes]]:
+    """Yield the name and the content of each file of the kit and its libraries that a page needs."""
     packages = [KIT / name for name in ("jobqueue", "webui", "exercises")]
     for library in _LIBRARIES.split():
         spec = find_spec(library)
@@ -95,15 +127,19 @@ def _files() -> Iterator[tuple[Path, str]]:
         for path in package.rglob("*"):
             name = path.relative_to(package.parent)
             if path.is_file() and _is_needed(name):
-                yield path, name.as_posix()
+                yield name.as_posix(), path.read_bytes()
 
 
-def _own_queues_files() -> Iterator[tuple[Path, str]]:
-    """Yield what the checks of ex18 need beside `_files`."""
-    for short in _OWN_QUEUE_EXERCISES:
-        for path in sorted(EXERCISES.glob(f"{short}_*/**/*.*")):
-            if path.suffix in {".py", ".toml"}:
-                yield path, path.relative_to(KIT).as_posix()
+def _exercise_files(site: Site) -> Iterator[tuple[str, bytes]]:
+    """Yield what the checks need. Even a kit's exercise without a page lends its checks or hints to others."""
+    for exercise in catalogue():
+        if not exercise.is_own:
+            for path in exercise.folder.rglob("*"):
+                if path.suffix in {".py", ".toml"}:
+                    yield path.relative_to(KIT).as_posix(), path.read_bytes()
+        elif site.can_check(exercise):
+            for name, text in without_solution(exercise).items():
+                yield f"{TEACHERS_FOLDER}/{exercise.id}/{name}", text.encode()
 
 
 def _is_needed(name: Path) -> bool:

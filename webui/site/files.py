@@ -20,7 +20,7 @@ from webui.site.pages import LITE_FOLDER, Site
 
 _TITLE = re.compile(r"<title>(.*?)(?: - jobkit)?</title>", re.DOTALL)
 _DESCRIPTION = re.compile(r'<meta name="description"\s+content="([^"]*)"')
-_HAS_NO_FILE = re.compile(r"/(play/moves|build/.*|missions/[^/]+/.*|free/.*|boards|b/.*)")
+_HAS_NO_FILE = re.compile(r"/(play/moves|build/(?!ex\d).*|missions/[^/]+/.*|free/.*|boards|b/.*)")
 """Matches the addresses that only a running Python can answer, such as a mission's moves."""
 _LINK_TO_PYTHON = re.compile(
     rf"""
@@ -44,8 +44,14 @@ class Writer:
         self._folder = folder
 
     def write_static(self) -> None:
-        """Copy the style sheets and scripts."""
-        shutil.copytree(str(self._app.static_folder), self._folder / "static", copy_function=shutil.copyfile)
+        """Copy the style sheets and scripts. They are in `static` too, which other pages can link to."""
+        for name in {"static", self._site.static_folder}:
+            shutil.copytree(
+                str(self._app.static_folder),
+                self._folder / name,
+                copy_function=shutil.copyfile,
+                dirs_exist_ok=True,
+            )
 
     def write(self, address: str) -> list[str]:
         """Write one page, and return the addresses of the pages that it links to.
@@ -71,6 +77,7 @@ class Writer:
 
     def _link(self, source: str, target: str) -> str:
         """Return the URL by which the file `source` links to the file `target`."""
+        target = self._site.versioned(target)
         # A host shows its page for missing files in any folder, so relative links wouldn't work there.
         if source == "404.html" and self._site.base_url:
             return self._site.base_url + target

@@ -1,10 +1,12 @@
-"""Runs in a visitor's browser: answers the requests of "Build your own queue", and checks the answer.
+"""Runs in a visitor's browser: answers the requests of an exercise's page, and checks the answer.
 
 `static/js/site/own_queue_worker.js` makes one `Board`, in a worker that the page can end. This Python has one
 thread. So the board answers requests *inside* a check, between two commands to the answer.
 
 The page keeps the learner's files in its storage, and the work folder here is only a copy. A request brings
-the files if another tab has changed them, and a reply takes them back if they have changed here.
+the files if another tab has changed them, and a reply takes them back if they have changed here. All
+exercises share the files. If two tabs change them at once, the page refuses the later reply, and that board
+merges its changes into the other's.
 """
 
 import json
@@ -14,17 +16,19 @@ from collections.abc import Callable
 from http import HTTPStatus
 from importlib import import_module
 from pathlib import Path, PurePosixPath
-from typing import Any, Protocol, TypedDict
+from typing import Any, NamedTuple, Protocol, TypedDict
 from urllib.parse import parse_qsl, urlsplit
 
 from exercises.course import IDEAS, OWN_QUEUE, PATHS, PAY_ONCE
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import save
+from exercises.grader.judging.catalogue import find
 from exercises.grader.process.browser_answer import CALL_SLOWDOWN, PAGE, BrowserAnswer
 from exercises.grader.process.watchdog import awake_seconds
+from exercises.grader.progress.progress_file import ExerciseProgress
 from webui.site import bridge
-from webui.workbench.bench import Workbench, own_queue
+from webui.workbench.bench import Workbench
 from webui.workbench.editor_requests import reply_to
 from webui.workbench.revisions import Revision
 from webui.workbench.tab import Tab
@@ -53,6 +57,13 @@ class StoredFile(TypedDict):
 
     content: str
     seconds: int
+
+
+class _Stored(NamedTuple):
+    """The files as the page has them, and what their progress says of this board's exercise."""
+
+    files: dict[str, StoredFile]
+    state: ExerciseProgress
 
 
 class Worker(Protocol):
@@ -100,19 +111,24 @@ class Board:
         worker: Brings the requests.
         folder: An empty work folder.
         trouble: Why the page has ended the last Python: "crash", one of `TROUBLES`, or empty if it hasn't.
+        exercise: The short name of the tab's exercise.
     """
 
-    def __init__(self, top: str, worker: Worker, folder: Path, trouble: str = "") -> None:
+    def __init__(
+        self, top: str, worker: Worker, folder: Path, trouble: str = "", exercise: str = OWN_QUEUE
+    ) -> None:
         self._top = top
         self._worker = worker
         self._folder = folder
-        self._files: dict[str, StoredFile] = {}  # as the page has them
+        self._stored = _Stored({}, ExerciseProgress())
+        self._stored_before_reply = self._stored
         self._checks = deque[Callable[[], None]]()
         self._scenes = deque[Callable[[], None]]()  # and examples: they are short, so a check lets them pass
         self._is_answering = False
         self._has_shown_revision = False
 
-        self._bench = _CautiousWorkbench(own_queue(), folder, self._start)
+        bridge.add_teachers_exercises()
+        self._bench = _CautiousWorkbench(find(exercise), folder, self._start)
         self._bench.trouble = TROUBLES.get(trouble, "")
 
         awake_seconds.longest_gap = 1.0
@@ -158,14 +174,18 @@ class Board:
         self._is_answering = False
 
     def _answer(self, request: dict[str, Any]) -> dict[str, Any]:
+        if request.get("hasRefusedReply"):
+            self._stored = self._stored_before_reply
         if "files" in request:
             self._copy_in(request["files"])
-        self._bench.create_files()
-        self._note_course(request["course"])
+        if self._bench.has_scenes and not self._bench.waits_for_part_one():
+            self._bench.create_files()
 
         address = urlsplit(request["url"])
         action = PurePosixPath(address.path).stem
         if action == "moves":
+            # Only a tab in view makes moves, so hidden tabs don't all store this at the same moment.
+            self._note_course(request["course"])
             step = dict(parse_qsl(address.query))["task"]
             status, body = self._move(step, dict(parse_qsl(request["body"])))
         else:
@@ -173,8 +193,10 @@ class Board:
             body = json.dumps(file)
 
         reply: dict[str, Any] = {"status": status, "body": body, "canRace": PAGE.can_race}
-        if (files := self._read_files()) != self._files:
-            self._files = files
+        self._stored_before_reply = self._stored
+        files = self._read_files()
+        self._stored = _Stored(files, self._state())
+        if files != self._stored_before_reply.files:
             reply["changed"] = {"files": files, **self._standing()}
         return reply
 
@@ -189,13 +211,23 @@ class Board:
 
     def _copy_in(self, files: dict[str, StoredFile]) -> None:
         """Make the changes that the page has seen. A check can have written other files meanwhile."""
-        for name in self._files.keys() - files.keys():
+        own_state = self._state()
+        has_unstored_result = own_state != self._stored.state
+        for name in self._stored.files.keys() - files.keys():
             (self._folder / name).unlink(missing_ok=True)
         for name, file in files.items():
-            if file != self._files.get(name):
+            if file != self._stored.files.get(name):
                 write_whole(self._folder / name, file["content"].encode("latin-1"))
                 os.utime(self._folder / name, (file["seconds"], file["seconds"]))
-        self._files = files
+
+        if has_unstored_result:  # all exercises have their progress in one file
+            progress = self._bench.progress()
+            progress.exercises[self._bench.exercise.id] = own_state
+            save(progress)
+        self._stored = _Stored(files, self._stored.state if has_unstored_result else self._state())
+
+    def _state(self) -> ExerciseProgress:
+        return self._bench.progress().of(self._bench.exercise.id)
 
     def _read_files(self) -> dict[str, StoredFile]:
         """Return the learner's own files. The task's text and pytest's set-up are the kit's."""
@@ -221,12 +253,20 @@ class Board:
     def _standing(self) -> dict[str, Any]:
         """Return what the page shows before Python has started, and what the site's map counts as done."""
         bench = self._bench
-        state = bench.progress().of(bench.exercise.id)
+        state = self._state()
         ticks = [str(task) for task in sorted(bench.earned_tasks())]
         if state.has_paid_once:
             ticks.append(PAY_ONCE)
-        done = [f"exercises/{OWN_QUEUE}#task-{tick}" for tick in ticks]
+        key = f"exercises/{bench.exercise.short}"
+        done = [f"{key}#task-{tick}" for tick in ticks]
         if state.has_passed:
-            done.append(f"exercises/{OWN_QUEUE}")
+            done.append(key)
+        undecided = [f"{key}#task-{task}" for task in state.undecided_tasks]
         opened, _status = reply_to(bench, "open", {})
-        return {"opened": opened, "step": bench.current_step(), "ticks": ticks, "done": done}
+        return {
+            "opened": opened,
+            "step": bench.current_step(),
+            "ticks": ticks,
+            "done": done,
+            "undecided": undecided,
+        }

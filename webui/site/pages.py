@@ -7,13 +7,14 @@ visitor's browser, so the interactive pages keep their own views.
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from flask import Blueprint, Flask, render_template, request, url_for
 
-from exercises.course import OWN_QUEUE_ID, PATHS, CourseStep, Idea
-from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders
+from exercises.course import OWN_QUEUE, OWN_QUEUE_ID, PATHS, CourseStep, Idea
+from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, find, folders
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.progress.outlook import steps_of
 from exercises.grader.progress.progress_file import Progress
@@ -30,8 +31,8 @@ from webui.course.pages import render_map
 from webui.jupyter.lite import NEEDS
 from webui.reading.outputs import Outputs
 from webui.site.addresses import ROOT
-from webui.workbench.bench import Workbench, own_queue
-from webui.workbench.editing import version_of
+from webui.workbench.bench import Workbench
+from webui.workbench.editing import NO_FILE, version_of
 from webui.workbench.tab import Tab
 
 LITE_FOLDER = "lite"
@@ -62,7 +63,7 @@ _INTERACTIVE = {
 site_pages = Blueprint("site", __name__)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Site:
     """The options of a static site. Templates see it as `site`; on a served board that name is undefined.
 
@@ -72,6 +73,8 @@ class Site:
         has_lite: whether the lessons, the front page, the missions and the labs also run in the browser.
         is_running: whether this is the Python in the browser.
         publishes_checks: whether a teacher's own exercises are checked in the browser too.
+        static_folder: where the scripts and the kit's Python are. With `--lite`, each version has its own.
+        packed_exercises: `with_a_page`, for the Python in the browser, which can't load the catalogue.
     """
 
     base_url: str = ""
@@ -79,11 +82,32 @@ class Site:
     has_lite: bool = False
     is_running: bool = False
     publishes_checks: bool = False
+    static_folder: str = "static"
+    packed_exercises: tuple[str, ...] = ()
 
     @property
     def can_build(self) -> bool:
         """Whether the site has the page "Build your own queue". A teacher's ex18 takes the kit's place."""
         return self.has_lite and EXERCISES / OWN_QUEUE_ID in folders()
+
+    @cached_property
+    def with_a_page(self) -> tuple[str, ...]:
+        """The short names of the exercises that have the page with the editor."""
+        if self.is_running:
+            return self.packed_exercises
+        if not self.can_build:
+            return ()
+        return tuple(exercise.short for exercise in catalogue() if self.can_check(exercise))
+
+    def can_check(self, exercise: Exercise) -> bool:
+        """Return whether a visitor's browser can check an exercise."""
+        is_private = exercise.is_own and not self.publishes_checks
+        return self.has_lite and not is_private and not missing_feature(exercise)
+
+    def versioned(self, file: str) -> str:
+        """Return the name under which the pages link to a file: a static one is in `static_folder`."""
+        folder, _, name = file.partition("/")
+        return f"{self.static_folder}/{name}" if folder == "static" else file
 
     def waits_for_python(self) -> bool:
         """Return whether the page being written needs Python in the browser before it can react to a click."""
@@ -110,8 +134,7 @@ class Site:
 
     def notebook_address(self, exercise: Exercise) -> str:
         """Return the JupyterLite URL of an exercise's notebook; empty if a browser can't check it."""
-        is_private = exercise.is_own and not self.publishes_checks
-        if not self.has_lite or is_private or missing_feature(exercise):
+        if not self.can_check(exercise):
             return ""
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={exercise.id}.ipynb"
 
@@ -147,6 +170,8 @@ def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
         app.view_functions |= dict.fromkeys(_NEED_PYTHON, _needs_python_page)
     if site.can_build:
         app.view_functions["workbench.page"] = _build_page
+        # A host ignores queries, so each exercise needs a path of its own.
+        app.add_url_rule("/build/<exercise>", "workbench.page")
     app.jinja_env.globals["site"] = site
     app.jinja_env.globals["missing_feature"] = missing_feature
     return app
@@ -180,17 +205,22 @@ def _front_page() -> str:
     )
 
 
-def _build_page() -> str:
-    """Render "Build your own queue" with every step's first picture, which needs no Python in the browser."""
+def _build_page(exercise: str = OWN_QUEUE) -> str:
+    """Render an exercise's page with every step's first picture, which needs no Python in the browser."""
     with TemporaryDirectory() as folder:
-        bench = Workbench(own_queue(), Path(folder))
-        bench.create_files()
+        bench = Workbench(find(exercise), Path(folder))
+        if bench.has_scenes:
+            bench.create_files()
+        if bench.is_part_two:  # else each picture would say that part one comes first
+            bench.open().replace("# The visitor's own queue")
+        answer = bench.open()
         views = {step: Tab(bench, step).first_view() for step in bench.steps}
 
     pictures = {step: render_template("workbench/world.html", **view) for step, view in views.items()}
-    starter = bench.exercise.text("starter.py")
-    file = {"text": starter, "version": version_of(starter.encode()), "earlier": []}
-    beginning = {"pictures": pictures, "file": file}
+    version = version_of(answer.text.encode()) if bench.has_scenes else NO_FILE
+    starter = {"text": answer.text, "version": version, "earlier": []}
+    # Only the visitor's Python knows the text of an answer that grows from another.
+    beginning = {"pictures": pictures, "file": None if bench.exercise.origin else starter}
     return render_template("site/build.html", beginning=beginning, **views[bench.steps[0]])
 
 

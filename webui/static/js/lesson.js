@@ -12,9 +12,13 @@ function stored(key, value) {
   }
 }
 
+// One host can have several sites. Up to release 0.8.0 they shared their guesses, which still open.
+const site = document.querySelector("meta[name=progress]") ? "" : new URL("..", location).pathname;
+
 for (const question of document.querySelectorAll("[data-question]")) {
-  const key = `guess ${question.dataset.question}`;
-  const before = [...question.querySelectorAll("input")].find((input) => input.value === stored(key));
+  const key = `guess ${site}${question.dataset.question}`;
+  const chosen = stored(key) ?? stored(`guess ${question.dataset.question}`);
+  const before = [...question.querySelectorAll("input")].find((input) => input.value === chosen);
   if (before) {
     before.checked = true;
     question.id = question.dataset.question.replace("/", "-");

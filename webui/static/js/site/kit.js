@@ -1,6 +1,6 @@
 // Starts Python (Pyodide) in a worker, with the kit's code in it.
 
-import { TOP } from "./played.js";
+import { STATIC } from "./played.js";
 
 /** Pyodide downloads its files itself, so the bytes are counted in `fetch`. Return a function that stops counting. */
 function countDownloads(size, onShare) {
@@ -23,7 +23,7 @@ function countDownloads(size, onShare) {
 export async function loadKit({ loadPython, bundles, size }, onShare) {
   const stopCounting = countDownloads(size, onShare);
   try {
-    const zips = bundles.map((name) => fetch(TOP + name, { cache: "no-cache" }).then((answer) => answer.arrayBuffer()));
+    const zips = bundles.map((name) => fetch(STATIC + name).then((answer) => answer.arrayBuffer()));
     const [python, ...archives] = await Promise.all([loadPython(), ...zips]);
     for (const archive of archives) python.unpackArchive(archive, "zip");
     return python;

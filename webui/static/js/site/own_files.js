@@ -1,25 +1,26 @@
-// Keeps the files of "Build your own queue" in the browser: the answer, its earlier versions and its progress.
+// Keeps the files of the exercises' pages in the browser: the answers, their earlier versions and their progress.
 //
 // They are one record, so a change is stored whole or not at all:
 //   files   by name, as site/own_queue.py has them
-//   opened  the answer as the editor opens it; with `step` and `ticks`, it's what the page shows before Python has started
+//   pages   by exercise, what its page shows before Python has started: the answer as it's `opened`, the `step` and the `ticks`
 
 import { TOP } from "./played.js";
+import { parsed, setAside } from "./unreadable.js";
 
 const VERSION = 1;
 const KEY = `own queue ${new URL(TOP).pathname}`;
 
-let record = { version: VERSION, files: {}, opened: null, step: "1", ticks: [] };
+let record = { version: VERSION, files: {}, pages: {} };
 let seen = null; // what was in the storage when this tab last read or wrote it
 let isUnstored = false;
 let isFromNewerSite = false; // the stored record
 
-function parsed(text) {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
+const isFile = (file) => typeof file?.content === "string" && !/[\u0100-\uffff]/.test(file.content) && Number.isFinite(file.seconds);
+const isReadable = (stored) => stored?.version === VERSION && stored.files instanceof Object && Object.values(stored.files).every(isFile);
+
+/** Release 0.8.0 had only the page of ex18, and kept its fields beside `files`. */
+function withPages({ opened, step, ticks, pages, ...rest }) {
+  return { ...rest, pages: opened ? { ...pages, ex18: { opened, step, ticks } } : { ...pages } };
 }
 
 /** Return whether this tab has changes that the browser hasn't stored. */
@@ -32,15 +33,21 @@ export function read() {
   if (isUnstored) write(); // there may be room by now
   if (isUnstored) return record;
   try {
-    const text = localStorage.getItem(KEY);
-    const stored = text === seen ? null : parsed(text);
-    if (stored?.version === VERSION && stored.files) record = { ...record, ...stored };
+    let text = localStorage.getItem(KEY);
+    if (text === seen) return record;
+    const stored = parsed(text);
+    const isNewer = stored?.version > VERSION;
+    if (isReadable(stored)) record = withPages(stored);
+    else if (text !== null && !isNewer) {
+      setAside(KEY);
+      text = null;
+    }
     const wasCleared = text === null && seen !== null;
     seen = text;
-    if (wasCleared || stored?.version > VERSION) write(); // this tab has the only copy, or has to warn
+    if (wasCleared || isNewer) write(); // this tab has the only copy, or has to warn
     if (wasCleared) document.dispatchEvent(new Event("jobkit:cleared"));
   } catch {
-    /* storage is forbidden, which `write` will find too */
+    /* storage is forbidden or full, which `write` will find too */
   }
   return record;
 }
@@ -49,7 +56,7 @@ function write() {
   const wasUnstored = isUnstored;
   try {
     const text = localStorage.getItem(KEY);
-    // Neither a newer site's record nor another tab's work must be overwritten.
+    // Never overwrite a newer site's record, another tab's work, or a record that couldn't be set aside.
     isFromNewerSite = parsed(text)?.version > VERSION;
     isUnstored = isFromNewerSite || (text !== null && text !== seen);
     if (!isUnstored) {
@@ -62,8 +69,23 @@ function write() {
   if (isUnstored !== wasUnstored) dispatchEvent(new StorageEvent("storage")); // for the editor's warning
 }
 
-/** Change some fields. Where they can't be stored, they last as long as this page. */
-export function change(fields) {
-  record = { ...read(), ...fields };
+/** Return what an exercise's page shows before Python has started. Python can make each field again from the files. */
+export function pageOf(exercise) {
+  const { opened, step, ticks } = read().pages[exercise] ?? {};
+  return { opened: opened?.version ? opened : null, step, ticks: Array.isArray(ticks) ? ticks : [] };
+}
+
+/** Store the files, and an exercise's page. Where they can't be stored, they last as long as this page. */
+export function change(exercise, { files, opened, step, ticks }) {
+  const before = read();
+  record = { ...before, files, pages: { ...before.pages, [exercise]: { opened, step, ticks } } };
   write();
+}
+
+let hasAskedToKeep = false;
+
+/** Ask the browser not to delete this site's storage when it needs room. */
+export function askToKeep() {
+  if (!hasAskedToKeep) navigator.storage?.persist?.().catch(() => {});
+  hasAskedToKeep = true;
 }

@@ -1,6 +1,6 @@
-// Starts the Python of "Build your own queue" in a worker, sends it requests, and replaces it when it hangs or crashes.
+// Starts the Python of an exercise's page in a worker, sends it requests, and replaces it when it hangs or crashes.
 
-import { TOP } from "./played.js";
+import { STATIC, isReplaced } from "./played.js";
 
 const BEAT_MILLIS = 500;
 const MOST_SILENT_BEATS = 11; // the grader stops a call after 4 s, unless that hangs inside one function of C
@@ -53,11 +53,17 @@ function restart(why) {
   start();
 }
 
+function offerReload() {
+  show("This site has been updated.");
+  Object.assign(bar.querySelector("button"), { textContent: "Reload", onclick: () => location.reload() });
+}
+
 function onCrash(message) {
   if (isReady()) return restart(canRace ? "crash" : "crash without races");
   const reason = message.trim().split("\n").at(-1).replace(/\.$/, "");
   end();
   show(`Python didn't start: ${reason}.`);
+  isReplaced().then((isOld) => isOld && offerReload());
   ready.reject(new Error("Python didn't start. Press Run to try again."));
 }
 
@@ -78,7 +84,7 @@ export function start() {
   if (worker) return;
   ready = deferred();
   showLoading(0);
-  worker = new Worker(`${TOP}own_queue.js`, { type: "module", name: trouble });
+  worker = new Worker(`${STATIC}own_queue.js`, { type: "module", name: JSON.stringify({ exercise: bar.dataset.exercise, trouble }) });
   worker.onmessage = onMessage;
   worker.onerror = ({ message }) => onCrash(message || "its files couldn't be loaded");
 }

@@ -1,6 +1,7 @@
-// "Build your own queue" on a site: Python in this browser takes the board's place, for the form and for the editor.
+// An exercise's page on a site: Python in this browser takes the board's place, for the form and for the editor.
 //
-// A new page would have to start Python again, so a link to another task only swaps the form's content.
+// A new page would have to start Python again, so a link to another task only swaps the form's content,
+// and a lesson opens in a tab of its own.
 
 import * as files from "./own_files.js";
 import * as python from "./own_python.js";
@@ -12,12 +13,13 @@ const NOTHING_TO_SWAP = 204;
 const world = document.getElementById("world");
 const pane = document.getElementById("code");
 const { pictures, file: starter } = JSON.parse(document.getElementById("beginning").textContent);
+const { exercise } = document.getElementById("loading").dataset;
 const MOVES = new URL(world.getAttribute("hx-post"), location).pathname;
 
 // -- requests ---------------------------------------------------------------------------------------------
 
 let line = Promise.resolve();
-let copied = {}; // a worker, and the files that it has
+let copied = {}; // a worker, the files that it has, and whether its last changes were refused
 
 /** Do one thing at a time, so that each request has the last one's files. */
 function inTurn(step) {
@@ -31,14 +33,16 @@ async function post(worker, url, type, body) {
   const sent = files.read().files;
   const { path, done } = visitor.read();
   const isCopied = copied.worker === worker && copied.files === sent;
-  const reply = await python.exchange({ url, type, body, course: { path, done }, files: isCopied ? undefined : sent });
+  const hasRefusedReply = copied.worker === worker && copied.isRefused;
+  const reply = await python.exchange({ url, type, body, course: { path, done }, hasRefusedReply, files: isCopied ? undefined : sent });
   if (!reply) return null;
 
-  const { done: newlyDone = [], ...changed } = reply.changed ?? {};
-  copied = { worker, files: changed.files ?? sent };
-  if (reply.changed && files.read().files !== sent) return null; // another tab was quicker
-  if (reply.changed) files.change(changed);
-  if (newlyDone.some((name) => !done.includes(name))) visitor.note({ done: newlyDone });
+  const { changed } = reply;
+  const isRefused = Boolean(changed) && files.read().files !== sent; // another tab was quicker
+  copied = { worker, files: changed?.files ?? sent, isRefused };
+  if (isRefused) return null;
+  if (changed) files.change(exercise, changed);
+  if (changed?.done.length || changed?.undecided.length) visitor.note(changed);
   return reply;
 }
 
@@ -58,7 +62,9 @@ export function warning() {
 }
 
 export async function send(address, fields) {
-  if (address === pane.dataset.open && !python.isReady()) return { status: OK, reply: files.read().opened ?? starter };
+  const known = files.pageOf(exercise).opened ?? starter;
+  if (address === pane.dataset.open && known && !python.isReady()) return { status: OK, reply: known };
+  if (address !== pane.dataset.open) files.askToKeep(); // only once there is work, since a browser can ask the visitor
   python.start();
   try {
     const url = new URL(address, location).href;
@@ -90,15 +96,16 @@ world.addEventListener("htmx:config:request", ({ detail: { ctx } }) => {
 
 /** Return the step that an address of this page names, or else the learner's current one. */
 function stepOf({ search }) {
-  const steps = [new URLSearchParams(search).get("task"), files.read().step, "1"];
+  const steps = [new URLSearchParams(search).get("task"), files.pageOf(exercise).step, "1"];
   return steps.find((step) => Object.hasOwn(pictures, step));
 }
 
 /** Return a step's first picture, with the ticks so far. Until Python has checked this version, they're earlier ones. */
 function firstPicture(step) {
   const picture = Object.assign(document.createElement("div"), { innerHTML: pictures[step] });
-  for (const tick of files.read().ticks) {
+  for (const tick of files.pageOf(exercise).ticks) {
     const link = picture.querySelector(`#step-${tick}`);
+    if (!link) continue; // a teacher has removed the task
     link.className = tick === "pay" || world.querySelector(`#step-${tick}.ok`) ? "ok" : "earlier";
     link.querySelector("b").prepend("✓ ");
   }
@@ -114,14 +121,33 @@ async function show(step) {
   document.dispatchEvent(new Event("jobkit:step"));
 }
 
-world.addEventListener("click", (event) => {
-  const link = event.target.closest("a[href]");
-  const opensElsewhere = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
-  if (!link || opensElsewhere || !link.pathname.endsWith("/build.html")) return;
-  event.preventDefault();
+/** Return whether a link leads to this page. Some hosts drop ".html" from the address. */
+const isThisPage = ({ pathname }) => [location.pathname, `${location.pathname}.html`].includes(pathname);
+
+function follow(link) {
   const step = stepOf(link);
   if (step !== visit.step) history.pushState(null, "", `?task=${step}`);
   show(step).then(() => scrollTo(0, 0));
+}
+
+world.addEventListener("click", (event) => {
+  const link = event.target.closest("a[href]");
+  const opensElsewhere = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
+  if (!link || opensElsewhere) return;
+  if (isThisPage(link)) {
+    event.preventDefault();
+    follow(link);
+  }
+  // A frame in another site has a storage of its own, which a new tab wouldn't see.
+  const needsTab = link.href.startsWith(`${TOP}lessons/`) && window === top;
+  if (needsTab && window.open(link.href)) event.preventDefault();
+});
+// The lesson's tab hands its link back; see visitor.js.
+document.addEventListener("jobkit:return", (event) => {
+  event.preventDefault();
+  const link = new URL(event.detail);
+  if (isThisPage(link)) follow(link);
+  else location.assign(link);
 });
 addEventListener("popstate", () => stepOf(location) !== visit.step && show(stepOf(location)));
 addEventListener("beforeunload", (event) => files.hasUnstored() && event.preventDefault());

@@ -1,4 +1,4 @@
-// The worker of "Build your own queue": it runs the kit's workbench, its grader and the visitor's code. See site/own_queue.py.
+// The worker of an exercise's page: it runs the kit's workbench, its grader and the visitor's code. See site/own_queue.py.
 
 import { loadKit } from "./kit.js";
 import { TOP } from "./played.js";
@@ -35,7 +35,7 @@ import os, sys
 from pathlib import Path
 sys.path.insert(0, os.getcwd())  # a check changes the folder
 from webui.site.own_queue import Board
-lambda top, worker, trouble: Board(top, worker, Path("/work"), trouble).work`;
+lambda top, worker, trouble, exercise: Board(top, worker, Path("/work"), trouble, exercise).work`;
 
 const crash = (error) => postMessage({ crash: String(error) });
 
@@ -44,7 +44,8 @@ export async function serve(kit) {
   addEventListener("unhandledrejection", ({ reason }) => crash(reason));
   try {
     const python = await loadKit(kit, (share) => postMessage({ share }));
-    const work = python.runPython(MAKE_BOARD)(TOP, forPython, self.name);
+    const { trouble, exercise } = JSON.parse(self.name);
+    const work = python.runPython(MAKE_BOARD)(TOP, forPython, trouble, exercise);
     let isWorking = false;
     self.onmessage = async ({ data }) => {
       requests.push(data);

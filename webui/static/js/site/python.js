@@ -1,6 +1,6 @@
 // A page of a site with Python in the browser: starts it when the visitor asks to play, and holds requests back until then.
 
-import { TOP, isPlayed } from "./played.js";
+import { STATIC, TOP, VERSION_HEADER, isPlayed } from "./played.js";
 
 const AWAKE_MILLIS = 10_000;
 const bar = document.querySelector("#python, #restart"); // the second is hidden until Python has to start again
@@ -20,10 +20,19 @@ function show(words, share) {
   else progress.removeAttribute("value");
 }
 
+/** Wait until the host's service worker has taken the place of an earlier version's. */
+async function update(registration) {
+  await registration.update().catch(() => {}); // offline, the installed one has to do
+  const next = registration.installing ?? registration.waiting;
+  while (next && !["activated", "redundant"].includes(next.state)) {
+    await new Promise((resolve) => next.addEventListener("statechange", resolve, { once: true }));
+  }
+}
+
 async function load() {
   if (!workers) throw new Error("this page needs an https address, and a browser that allows service workers");
   show("Loading Python ...", 0);
-  await register();
+  await update(await register());
   const { active } = await workers.ready,
     { port1, port2 } = new MessageChannel();
   await new Promise((resolve, reject) => {
@@ -32,7 +41,7 @@ async function load() {
       else if (problem) reject(new Error(problem));
       else show(share < 1 ? "Loading Python ..." : "Starting Python ...", share);
     };
-    active.postMessage("play", [port2]);
+    active.postMessage(STATIC, [port2]);
   });
   bar.hidden = true;
   dispatchEvent(new Event("resize")); // a stage takes the room
@@ -41,7 +50,7 @@ async function load() {
 function start() {
   started ??= load().catch((error) => {
     started = null;
-    show(`Python didn't start: ${error.message.split("\n")[0]}. Try again, or get the kit.`);
+    show(`Python didn't start: ${error.message.split("\n")[0].replace(/\.$/, "")}. Try again, or get the kit.`);
     throw error;
   });
   return started;
@@ -66,8 +75,11 @@ if (bar) {
   const plain = fetch,
     ignore = () => {}; // the bar says what went wrong
   window.fetch = async (address, options) => {
-    if (isPlayed(address)) await start();
-    return plain(address, options);
+    if (!isPlayed(address)) return plain(address, options);
+    await start();
+    const headers = new Headers(options?.headers);
+    headers.set(VERSION_HEADER, STATIC);
+    return plain(address, { ...options, headers });
   };
   const holdBack = (event) => {
     if (bar.hidden || !isPlayed(event.target.action)) return;

@@ -1,6 +1,7 @@
 // A site of files keeps its visitor's progress in the browser: the chosen path, the pages that are done, and the front page's cards.
 
 import { TOP } from "./played.js";
+import { parsed, setAside } from "./unreadable.js";
 
 const VERSION = 1;
 const KEY = `progress ${new URL(TOP).pathname}`;
@@ -9,38 +10,48 @@ const find = (selector) => document.querySelector(selector);
 const nameOf = (address) => new URL(address, location).href.slice(TOP.length).replace(/\.html.*/, "");
 const here = nameOf(location.href);
 
-function stored() {
-  try {
-    return JSON.parse(localStorage.getItem(KEY));
-  } catch {
-    return null; // also where storage is forbidden
-  }
-}
+const isReadable = (kept) => kept?.version === VERSION && Array.isArray(kept.done) && Array.isArray(kept.undecided ?? []);
 
 export function read() {
-  const none = { version: VERSION, path: "", begun: false, done: [], world: "", cards: "" },
-    kept = stored();
-  return kept?.version === VERSION && Array.isArray(kept.done) ? { ...none, ...kept } : none;
+  const none = { version: VERSION, path: "", begun: false, done: [], undecided: [], world: "", cards: "" };
+  try {
+    const text = localStorage.getItem(KEY),
+      kept = parsed(text);
+    if (isReadable(kept)) return { ...none, ...kept };
+    if (text !== null && !(kept?.version > VERSION)) setAside(KEY);
+  } catch {
+    /* storage is forbidden or full */
+  }
+  return none;
 }
 
 function change(how) {
-  if (stored()?.version > VERSION) return; // a newer site wrote it, and must find it unchanged
   const progress = read(); // only now: another tab can have written
   try {
+    const text = localStorage.getItem(KEY);
+    if (text !== null && !isReadable(parsed(text))) return; // it's a newer site's, or couldn't be set aside
     localStorage.setItem(KEY, JSON.stringify({ ...progress, ...how(progress) }));
   } catch {
     /* the site works without it */
   }
 }
 
-const finish = () => change(({ done }) => ({ done: [...new Set([...done, here])] }));
+const union = (keys, more = []) => [...new Set([...keys, ...more])];
+const finish = () => change(({ done }) => ({ done: union(done, [here]) }));
 const isDone = (address) => read().done.includes(nameOf(address));
 /** A step of the course has the same key wherever it was done. `Site.paths` lists each path's steps. */
 const isOpen = ({ key }) => !read().done.includes(key);
+/** A task that lacks only a race which this browser can't decide has no tick, but holds up nothing. */
+const isDue = (step) => isOpen(step) && !read().undecided.includes(step.key);
 
-/** Add what a Python reports: a notebook's kernel (lesson/browser.py), or the one that checks the visitor's own queue. */
+/** Add what a Python reports: a notebook's kernel (lesson/browser.py), or the one that checks an exercise's page. */
 export function note(news) {
-  change(({ done, path }) => ({ done: [...new Set([...done, ...news.done])], path: news.path || path, begun: true }));
+  change(({ done, undecided, path }) => ({
+    done: union(done, news.done),
+    undecided: union(undecided, news.undecided),
+    path: news.path || path,
+    begun: true,
+  }));
   show();
 }
 
@@ -76,10 +87,7 @@ function showNextInList(button) {
 
 /** Return the open steps, the next one first, as outlook.py does on a board. */
 function dueSteps({ steps, length }) {
-  // Some browsers can't decide the race before "Pay once", so it doesn't hold up a visitor who has gone on.
-  const pay = steps.findIndex(({ task }) => task === "pay"),
-    hasGoneOn = pay > 0 && !isOpen(steps[pay]) && !isOpen(steps[pay + 1]),
-    open = steps.filter((step, place) => isOpen(step) && !(hasGoneOn && place === pay - 1));
+  const open = steps.filter(isDue);
   if (length === steps.length && open.every(({ task }) => task)) return []; // such a path ends with its lessons
   // A lesson without a task, such as the first, holds up no task of a later lesson.
   const first = open.find((step) => steps.some(({ task, lesson }) => task && lesson === step.lesson));
@@ -90,10 +98,26 @@ function dueSteps({ steps, length }) {
 function showLessonsEnd(button, { steps, href }) {
   const place = steps.findIndex(({ key }) => key === here);
   let next = place < 0 ? undefined : steps.slice(place + 1).find(isOpen);
-  if (next?.task) next = steps.find((step) => step.task && isOpen(step));
+  if (next?.task) next = steps.find((step) => step === next || (Number.isInteger(step.task) && isDue(step)));
   const name = Number.isInteger(next?.task) ? `task ${next.task}` : next?.name;
   if (next) Object.assign(button, { href: next.href, text: `Finish lesson and open ${name} →` });
   else Object.assign(button, { href, text: "Finish lesson" });
+}
+
+/** If an exercise's page has opened this lesson, open a task there, where Python is running already. */
+function returnToPage(event) {
+  const link = event.target.closest?.('a[href*="?task="]');
+  if (!link || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  const request = new CustomEvent("jobkit:return", { detail: link.href, cancelable: true });
+  try {
+    if (!opener.closed) opener.document.dispatchEvent(request);
+  } catch {
+    /* there is no such tab, or it has another site by now */
+  }
+  if (!request.defaultPrevented) return;
+  event.preventDefault();
+  opener.focus();
+  close(); // a browser can ignore `focus`
 }
 
 /** Offer a way past a task that is due: to the next lesson, or to "Pay once". */
@@ -168,6 +192,7 @@ function show() {
 if (here.startsWith("paths/")) change(() => ({ path: here.slice("paths/".length) }));
 if (here.startsWith("lessons/")) change(() => ({ begun: true }));
 document.addEventListener("click", ({ target }) => target.closest?.(".finish a:not(.faint)") && finish());
+if (here.startsWith("lessons/")) document.addEventListener("click", returnToPage);
 document.addEventListener("jobkit:finished", finish);
 if (find("#world [name=world]") && !find("#world [name=bare]")) keepWorld(find("#world"));
 if (find("#moves")) {

@@ -2,8 +2,9 @@
 // Unlike a page's own worker it outlives a click on a link, so Python starts once for all pages and tabs.
 
 import { loadKit } from "./kit.js";
-import { TOP, isPlayed } from "./played.js";
+import { STATIC, TOP, VERSION_HEADER, isPlayed, isReplaced } from "./played.js";
 
+const RELOAD = "This site has been updated. Reload the page.";
 const listeners = new Set();
 let started = null;
 
@@ -24,8 +25,9 @@ export function serve(kit) {
   const start = () => (started ??= load(kit));
 
   async function respond(request) {
-    if (!started && request.method === "GET" && request.mode === "navigate") {
-      // Nobody has asked to play yet. The host's page is a first picture, and can start Python.
+    if (isFromAnotherVersion(request)) return new Response(RELOAD, { status: 409, headers: { "HX-Refresh": "true" } });
+    if (request.method === "GET" && request.mode === "navigate" && (!started || (await isReplaced()))) {
+      // Nobody has asked this version to play yet. The host's page is a first picture, and can start Python.
       const first = await fetch(request);
       return first.status === 404 ? fetch(`${TOP}404.html`).then(startingPage) : first;
     }
@@ -37,15 +39,22 @@ export function serve(kit) {
 
   addEventListener("install", () => skipWaiting());
   addEventListener("fetch", (event) => isPlayed(event.request.url) && event.respondWith(respond(event.request)));
-  // A message with a port asks to play. Any message keeps the browser from ending an idle worker.
+  // A message with a port asks to play, and names its version. Any message keeps the browser from ending an idle worker.
   addEventListener("message", (event) => {
     const [port] = event.ports;
     if (!port) return;
+    if (event.data !== STATIC) return port.postMessage({ problem: RELOAD });
     listeners.add(port);
     const tell = (news) => listeners.delete(port) && port.postMessage(news);
     const ready = Promise.all([start(), clients.claim()]);
     event.waitUntil(ready.then(() => tell({ isReady: true })).catch((error) => tell({ problem: String(error) })));
   });
+}
+
+/** Return whether another version's script has sent a request. Those up to release 0.8.0 name no version. */
+function isFromAnotherVersion({ headers, method, mode }) {
+  if (headers.has(VERSION_HEADER)) return headers.get(VERSION_HEADER) !== STATIC;
+  return method === "POST" && mode !== "navigate";
 }
 
 /** Return the page for an address without a file. It can stand in any folder, so it needs a base. */
