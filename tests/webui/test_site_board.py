@@ -3,15 +3,17 @@
 import json
 import sys
 from contextlib import contextmanager
-from dataclasses import fields
+from dataclasses import fields, replace
 from types import SimpleNamespace
 
 import pytest
 
 from exercises.grader.judging import answer_session
 from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.records import CheckResult, How, TaskByTaskResult, Verdict
 from exercises.grader.process import browser_answer, watchdog
 from exercises.grader.process.browser_answer import PAGE, BrowserAnswer
+from exercises.grader.progress.progress_file import Progress
 from tests.exercises import grown_queue_stages
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.exercises.test_in_browser import pytestmark, timer_ticks  # noqa: F401
@@ -212,7 +214,7 @@ def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_w
 
 
 @pytest.mark.slow
-def test_a_look_records_an_undecided_race_that_a_release_left_open_and_a_later_pass_ends_it(tmp_path):
+def test_a_look_records_an_undecided_race_that_a_release_left_open(tmp_path):
     tab = Tab(tmp_path, after_task(8) + KEYED_PAY)
     tab.settled(8)
     progress = tmp_path / "answers" / "progress.json"
@@ -221,9 +223,18 @@ def test_a_look_records_an_undecided_race_that_a_release_left_open_and_a_later_p
     later.settled(8)
     assert later.stored["undecided"] == ["exercises/ex18#task-8"]
 
-    with_races = Tab(tmp_path, has_jspi=True)
-    with_races.settled(8)
-    assert (with_races.stored["undecided"], with_races.stored["ticks"][-1]) == ([], "8")
+
+def test_a_task_stays_undecided_until_it_passes(tmp_path):
+    race = CheckResult("race", 1, 1, "", Verdict.INCONCLUSIVE, how=How.UNDECIDED_RACE)
+    later = CheckResult("later", 2, 1, "", Verdict.PASS)
+    result = TaskByTaskResult("ex19", "", (race, later))
+    assert (result.open_task, result.reported_check) == (2, race)
+
+    progress = Progress.read(tmp_path)
+    progress.note_result(result, b"")
+    for verdict, undecided in (Verdict.SKIPPED, [1]), (Verdict.PASS, []):
+        progress.note_result(replace(result, checks=(replace(race, verdict=verdict, how=""), later)), b"")
+        assert progress.of("ex19").undecided_tasks == undecided
 
 
 def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(tmp_path):

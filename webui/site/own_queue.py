@@ -33,7 +33,9 @@ from webui.workbench.editor_requests import reply_to
 from webui.workbench.revisions import Revision
 from webui.workbench.tab import Tab
 
-_OTHER_WAYS = "Download your file, and load it into this page in a recent Chrome, Edge or Firefox."
+_OTHER_WAYS = (
+    "To test that, download your file, and load it into this page in a recent Chrome, Edge or Firefox."
+)
 _NO_JSPI = f"This browser can't run two threads on your code, because it lacks JSPI. {_OTHER_WAYS}"
 _HAS_CRASHED = (
     "Python crashed in this browser, so it has stopped running two threads on your code. "

@@ -419,5 +419,6 @@ class TaskByTaskResult(Result):
         """The diagnosis's check, or else the usual choice among the checks of the open task."""
         if self.diagnosis or self.named(Verdict.GRADER_FAULT) or self.lacks_only_races:
             return super().reported_check
-        checks = tuple(check for check in self.checks if check.task == self.open_task)
+        open_task = self.open_task
+        checks = tuple(check for check in self.checks if check.task == open_task)
         return Result(self.exercise, self.path, checks).reported_check

@@ -4,19 +4,26 @@ import { loadKit } from "./kit.js";
 import { TOP } from "./played.js";
 
 const PAUSE_EVERY_MILLIS = 50;
+const LONGEST_TURN_MILLIS = 1000;
 const SIGN_EVERY_MILLIS = 250;
 const requests = [];
-let pausedAt = 0;
+let askedAt = 0;
+let nextPauseAt = 0;
 let signAt = -Infinity;
 
 /** The `Worker` of own_queue.py. */
 const forPython = {
   has_jspi: "Suspending" in WebAssembly,
   next_request: () => requests.shift() ?? "",
-  reply: (reply) => postMessage({ reply }),
+  reply(reply) {
+    postMessage({ reply });
+    // On a slow machine, the page's ticks would starve a check. So that gets twice the time that a reply has taken.
+    const now = performance.now();
+    nextPauseAt = now + Math.min(2 * (now - askedAt), LONGEST_TURN_MILLIS);
+  },
   pause() {
-    if (performance.now() - pausedAt < PAUSE_EVERY_MILLIS) return undefined;
-    pausedAt = performance.now();
+    if (performance.now() < nextPauseAt) return undefined;
+    nextPauseAt = performance.now() + PAUSE_EVERY_MILLIS;
     return new Promise((resolve) => setTimeout(resolve, 1));
   },
   answer_runs() {
@@ -48,6 +55,7 @@ export async function serve(kit) {
     const work = python.runPython(MAKE_BOARD)(TOP, forPython, trouble, exercise);
     let isWorking = false;
     self.onmessage = async ({ data }) => {
+      askedAt = performance.now();
       requests.push(data);
       if (isWorking) return;
       isWorking = true;
