@@ -106,6 +106,7 @@ RIGHT = {
             WRITE: "self.store[str(len(self.store) + 1)] = self.jobs, self.slot",
             LOAD: STORE + "        self.jobs, self.slot = self.store.get(str(len(self.store)), ({}, 0))\n",
             f"{EXPIRY}    {SAVED}": EXPIRY,
+            DRAW: "random.Random(job.id).randint(0, wait)",  # a new queue draws the same
         },
     ),
     "eager expiry": (6, {LOAD: LOAD + "        self._expire_due()\n"}),
@@ -131,6 +132,10 @@ WRONG = {
     "the pick is unlocked": (
         "turn_is_one_step",
         {"job = self._pick(ready)": "self.lock.release(); job = self._pick(ready); self.lock.acquire()"},
+    ),
+    "a redrive loses the tenant": (
+        "operators_keep_turns",
+        {"job.attempts = 0": "job.attempts = 0; job.tenant = ''"},
     ),
     "three waits": ("spread", {DRAW: "random.choice([0, wait // 2, wait])"}),
     "an empty range": ("waits_in_range", {DRAW: "random.randrange(wait)"}),

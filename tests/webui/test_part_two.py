@@ -13,6 +13,7 @@ from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.progress_file import Progress, mark
+from tests.exercises.grown_queue_stages import after_task
 from tests.webui.exercise_tab import Page, right
 from tests.webui.pages import words
 from webui.workbench.part_two import bad_day
@@ -70,7 +71,7 @@ TROUBLES = {
     "1": "J1 was handed out 3 times, and is DEAD.",
     "2": "L starves.",
     "3": "Ann was served 6 times while Cy got no turn.",
-    "4": "The bank fell over 5 times.",
+    "4": "The bank fell over 4 times.",
     "5": "Ann's order 7 is paid twice.",
     "6": "Your queue has lost 5 of 5 jobs.",
     "day": "6 of 6 troubles did harm.",
@@ -95,6 +96,7 @@ WRONG_IDEAS = {
     "1 renewals_pile_up": "Frozen A keeps J2 until 5.2 s after its last heartbeat.",
     "1 anybody_renews": "Your renew didn't refuse the zombie.",
     "2 idles_on_an_empty_band": "A worker stood idle beside waiting jobs.",
+    "2 one_step_when_borrowing": "N took L's turn. Up to there, your last polls served NNLNNN.",
     "3 turns_lose_their_place": "Bo was served 4 times while Cy got no turn.",
     "3 fewest_turns_first": "Cy was served 3 times while Ann got no turn.",
     "4 same_jitter_for_all": "The herd stays together. 200 of 200",
@@ -130,7 +132,7 @@ ODD_ANSWERS = {
         "method(*args[:2], 99_000)",
         "return dataclasses.replace(lease, lease_until=self.time.now() + args[2])",
     ),
-    "Your polls served HNLHNLHNL.": ("2", "__init__", "options['cycle'] = 'HNL'", "inherited()"),
+    "N took H's turn.": ("2", "__init__", "options['cycle'] = 'HNL'", "inherited()"),
     "Your __init__ raised AssertionError.": ("6", "__init__", "assert not options.get('store')", "inherited()"),
     "Your queue has forgotten J1.": ("6", "complete", "inherited()", "del self.store[args[0]]"),
 }
@@ -178,6 +180,13 @@ def test_waits_within_a_tenth_of_a_second_are_not_called_spread_out(width, headl
     assert ending(source, "4").startswith(f"ok: {headline}")
 
 
+def test_jitter_on_top_that_is_then_capped_spreads_only_the_first_retry():
+    source = right("ex19").replace(
+        "random.randint(0, wait)", "min(wait + random.randint(0, wait), self.policy.max_backoff_millis)"
+    )
+    assert ending(source, "4").startswith("dead: At the cap, the herd is back. 200 of 200")
+
+
 def test_three_equal_waits_by_chance_do_not_lose_the_day():
     source = drawing("next(first_draws, real.randint(0, backoff))") + "first_draws = iter([500] * 3)"
     assert frames_of(source, "day")[-1].notes.outcomes["A herd"] == ("equal waits, only by chance", True)
@@ -186,7 +195,7 @@ def test_three_equal_waits_by_chance_do_not_lose_the_day():
 def test_a_quarter_may_share_one_wait():
     assert Wave("", [0] * 50 + list(range(1, 151))).is_spread
     assert not Wave("", [0] * 51 + list(range(1, 150))).is_spread
-    assert Wave("", [0, 99, 100, 2000]).columns == [2, 1, *[0] * 18, 1]
+    assert Wave("", [0, 99, 100, 4000]).columns == [2, 1, *[0] * 38, 1]
 
 
 WITHOUT_ONE_CURE = {
@@ -290,6 +299,17 @@ def test_no_scene_ends_green_while_a_check_of_its_task_fails(tmp_path):
     page.run(right("ex19"))
     assert play_to_the_end(page).startswith("Slow A kept its job")
     assert 'class="caption ok"' in page.html
+
+
+def test_a_passed_tasks_page_gives_no_hint_for_the_next_task(tmp_path):
+    page = Page(tmp_path, "ex19", task=1)
+    page.run(after_task(1))
+    text = page.run(EXERCISE.mistake("renewal_shortens").applied_to(after_task(1)))
+    assert EXERCISE.tasks[0].first_step in text
+    assert "Hint for task 2" not in text
+
+    page.visit(task=2)
+    assert "Hint for task 2" in page.result()
 
 
 def test_a_pay_that_part_one_got_later_serves_the_finale(tmp_path):

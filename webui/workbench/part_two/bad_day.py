@@ -38,8 +38,11 @@ def bad_day(world: GrownWorld) -> Caption:
     """Play the troubles, and count those that did harm."""
     outcomes = world.notes.outcomes
     world.lease_for(LEASE_IN_A_CUT)
-    pays_with = "your own `pay`" if world.paying else "the job's id as their key, since you have no `pay`"
-    world.wait_for("Begin the day", "Everything goes wrong today.", f"The workers pay with {pays_with}.")
+    if world.paying:
+        text = "For each invoice, the workers call your own function `pay`."
+    else:
+        text = "You have no function `pay`, so the workers send the job's id to the bank as their key."
+    world.wait_for("Begin the day", "Everything goes wrong today.", text)
 
     outcomes[HERD.title] = _herd(world)
     slow_photo = world.add("photo", "slow", "slow")

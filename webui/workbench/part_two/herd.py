@@ -11,8 +11,8 @@ from webui.workbench.world import LEASE_MILLIS
 
 JOBS = 200
 MOST_ALIKE = JOBS // 4  # as the task says
-POLICY = RetryPolicy(max_attempts=20, base_backoff_millis=1000, max_backoff_millis=1000)
-"""From the second failure on, the cap holds the backoff down."""
+POLICY = RetryPolicy(max_attempts=20, base_backoff_millis=1000, max_backoff_millis=2000)
+"""No permitted wait exceeds the cap after the first failure. From the second on, the backoff is at the cap."""
 FAILURES = 4
 LONGEST_WAIT = 2 * POLICY.max_backoff_millis
 COLUMN_MILLIS = 100
@@ -38,6 +38,11 @@ class Wave(NamedTuple):
     def width(self) -> int:
         """The time from the first job's retry to the last one's."""
         return max(self.waits) - min(self.waits)
+
+    @property
+    def is_narrow(self) -> bool:
+        """Whether all jobs come back within a tenth of a second. The task allows that, but it helps little."""
+        return self.width <= COLUMN_MILLIS
 
     @property
     def columns(self) -> list[int]:

@@ -4,6 +4,7 @@ As in part one, a caption says only what the calls have returned in this run.
 """
 
 from collections import Counter
+from itertools import cycle
 
 from jobqueue import JobStatus
 from jobqueue.simulation.units import seconds
@@ -79,22 +80,36 @@ def flood(world: GrownWorld) -> Caption:
         urgent.append(world.add("mail", "H"))
         world.run(600)
     served = "".join(world.served())
-    wanted = (2 * CYCLE)[: len(served)]
     if idle := _idle_workers(world):
         return idle
     if "L" not in served:
         return Caption("L starves.", f"It came first, and {plural(len(served), 'job')} went past it.", "dead")
-    if served != wanted:
-        return Caption(f"Your polls served {served}.", f"The cycle asks for {wanted}.", "dead")
+    if problem := _wrong_shares(world):
+        return problem
     world.wait_for("Stop the flood", "L got the sixth turn.", "What becomes of H's turns when it has no jobs?")
 
-    world.say("No more urgent mails arrive, only four low ones.", "Watch the workers.")
-    for _ in range(4):
-        world.add("mail", "L")
-    world.run(10_000, until=world.is_quiet)
+    world.say("No more urgent mails arrive, only a few others.", "Watch the workers.")
+    for band in "LNNNN":
+        world.add("mail", band)
+    world.run(12_000, until=world.is_quiet)
     price = f"The price: an urgent mail waited up to {seconds(max(map(world.wait_of, urgent)))}."
     held = Caption("Each band got its share, and no turn was wasted.", price, "ok")
-    return _idle_workers(world) or _not_all_done(world) or held
+    return _idle_workers(world) or _not_all_done(world) or _wrong_shares(world) or held
+
+
+def _wrong_shares(world: GrownWorld) -> Caption | None:
+    """Name the first hand-out that doesn't follow the cycle, which skips a band without a waiting job."""
+    letters = cycle(CYCLE)
+    served = "".join(world.served())
+    for turn, band in enumerate(served):
+        arrived = [mark for job_id, mark in world.notes.marks.items() if world.arrivals[job_id].turn <= turn]
+        waiting = Counter(arrived) - Counter(served[:turn])
+        due = next(letter for letter in letters if letter in waiting or letter == band)
+        if band != due:
+            latest = served[: turn + 1][-len(CYCLE) :]
+            text = f"Up to there, your last polls served {latest}. The cycle is {CYCLE}."
+            return Caption(f"{band} took {due}'s turn.", text, "dead")
+    return None
 
 
 def _idle_workers(world: GrownWorld) -> Caption | None:
@@ -156,16 +171,15 @@ def retry_herd(world: GrownWorld) -> Caption:
     world.wait_for("Start all at once", "This bank can take two calls in one moment.", "What if three come?")
 
     world.say("Three calls in one moment knock the bank over.", "Watch the three waits.")
-    world.run(7600, until=world.is_quiet)
+    world.run(9600, until=world.is_quiet)
     fell = f"The bank fell over {plural(len(world.knock_outs), 'time')}"
     if "jitter" not in world.queue.features:
         paid = f"{len(world.bank.payments)} of 3 invoices are paid."
         return Caption(f"{fell}.", f"Jobs that fail together come back together. {paid}", "dead")
 
     # Three jobs can meet again by chance, so only the large herd decides.
-    world.run(WORK["invoice"], until=world.is_quiet)
     headline = "The retries came apart, and all three are paid." if world.is_quiet() else f"{fell} so far."
-    question = f"With three, that can be chance. What if {herd.JOBS} fail together, again and again?"
+    question = f"Three jobs are too few to judge. What if {herd.JOBS} fail together, again and again?"
     world.wait_for(f"Let {herd.JOBS} fail", headline, question)
     return _large_herd(world)
 
@@ -180,9 +194,8 @@ def _large_herd(world: GrownWorld) -> Caption:
         most_alike = max(wave.most_alike for wave in now)
         text = f"{most_alike} of {herd.JOBS} jobs share one wait. At most {herd.MOST_ALIKE} may."
         return Caption(headline, text, "dead")
-    narrowest = min(wave.width for wave in now)
-    if narrowest <= herd.COLUMN_MILLIS:
-        text = f"But all {herd.JOBS} calls still come within {narrowest} ms. A wider range helps the bank more."
+    if widths := [wave.width for wave in now if wave.is_narrow]:
+        text = f"But {herd.JOBS} calls still come within {min(widths)} ms. A wider range helps the bank more."
         return Caption("The waits differ, at the cap too.", text, "ok")
     busiest = max(*now.first.columns, *now.at_the_cap.columns)
     text = f"The busiest 0.1 s has {busiest} of {herd.JOBS} calls. But the bank still gets all of them."
