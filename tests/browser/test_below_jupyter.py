@@ -76,3 +76,16 @@ def test_only_a_hubs_page_rests_after_ten_idle_minutes(tab, prefix, rests):
             tab.keyboard.press("Shift")
         tab.wait_for_event("request")
         expect(tab.locator("#lost")).not_to_contain_text("resting")
+
+
+@pytest.mark.parametrize(
+    ("headers", "cause"),
+    [({"X-JupyterHub-Version": "6.1.1"}, "Your server has stopped"), ({}, "A server in front of the board")],
+    ids=["a hub", "another server"],
+)
+def test_only_a_hubs_refusal_is_put_down_to_a_stopped_server(tab, headers, cause):
+    with served({}) as address:
+        tab.goto(address)
+        tab.route("**/*", lambda route: route.fulfill(status=403, headers=headers, content_type="text/html"))
+        expect(tab.locator("#lost")).to_contain_text(cause)
+        tab.unroute_all(behavior="ignoreErrors")
