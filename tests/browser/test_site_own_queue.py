@@ -190,6 +190,13 @@ def test_the_main_buttons_lead_through_part_two_and_the_kit_agrees(tab, build, t
     expect(tab.locator("a.item.done[data-key*=ex19]")).to_have_count(6 - len(undecided))
 
 
+def test_part_two_can_be_loaded_into_a_browser_that_lacks_part_one(tab, top):  # noqa: F811
+    tab.goto(f"{top}/build/ex19.html")
+    tab.locator("#part-one-first").wait_for()
+    load(tab, grown_queue_stages.after_task(1).encode())
+    shows(tab, "#verdict", "Task 1 passes")
+
+
 @pytest.mark.parametrize("name", sorted({*Site(has_lite=True).with_a_page, "ex51"} - {"ex18", "ex19"}))
 def test_an_exercises_page_reports_a_mistake_as_the_kit_does_and_draws_a_pass(tab, top, name):  # noqa: F811
     exercise = find(name)
