@@ -201,7 +201,8 @@ def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_w
     part_one.settled(7)
     tab.stored["files"] = part_one.stored["files"]
     tab.has_news = True
-    assert tab.edit("open")[1]["text"].endswith(KEYED_PAY)
+    tab.edit("open")
+    assert tab.stored["files"]["answers/ex19_your_queue_grows.py"]["content"].endswith(KEYED_PAY)
 
     tab.edit("save", text=grown_queue_stages.after_task(2), replace="yes")
     page = tab.settled(1)
