@@ -158,6 +158,7 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     expect(tab.locator("a.item.done[href*='build.html']")).to_have_count(9)
 
 
+@pytest.mark.timeout(1800)  # eight checks and scenes, which a busy machine stretches to 14 minutes
 @pytest.mark.parametrize("has_jspi", [True, False])
 def test_the_main_buttons_lead_through_part_two_and_the_kit_agrees(tab, build, tmp_path, has_jspi):
     before_python(tab, "" if has_jspi else NO_JSPI)
