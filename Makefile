@@ -21,7 +21,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
 SAID := plan-fast plan-test plan-check-commit plan-check plan-check-long
-.PHONY: $(SAID) help lab fast test slow check-commit check check-long coverage format lint types notebooks-clean verify docs picture bench constraints clean
+.PHONY: $(SAID) help lab fast test slow check-commit check check-long coverage mutants format lint types notebooks-clean verify docs picture bench constraints clean
 
 help: ## list what make can do
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1|\2/' | awk -F'|' '{printf "%-22s %s\n", $$1, $$2}'
@@ -56,6 +56,10 @@ check-long: | plan-check-long $(OTHER_QUEUES) ## the heavy runs: soaks, long wal
 coverage: $(READY) ## the branches of the queue in memory that its contract tests don't take
 	@$(BIN)/coverage run -m pytest -m "not long and not store" --ignore tests/contract/test_schedules.py tests/contract
 	@$(BIN)/coverage report
+
+mutants: $(READY) ## the small changes to source files that no test notices: FILES=jobqueue/retry.py
+	@$(BIN)/python -m pip install --quiet --disable-pip-version-check --group mutants -c constraints.txt
+	@$(BIN)/python -m tests.project.mutants $(FILES) --tests $(TESTS)
 
 # Said first of all, before .venv is set up: nobody should wait without knowing for what.
 plan-fast:

@@ -96,6 +96,7 @@ def queue_that_must_stay_usable() -> Iterator[JobQueue]:
     assert set(queue.next_up(1000)) == {view.id for view in queue.list_jobs(status="PENDING", limit=1000)}
 
 
+@pytest.mark.unmutated
 def test_every_call_holds_the_lock() -> None:
     public = {name for name, _ in getmembers(JobQueue, isfunction) if not name.startswith("_")}
     queue = JobQueue(ManualClock())
@@ -112,6 +113,7 @@ def test_every_call_holds_the_lock() -> None:
         assert holds == [True], name
 
 
+@pytest.mark.unmutated
 def test_ctrl_c_in_a_loop_cannot_skip_releasing_the_lock() -> None:
     """Python handles signals where a loop jumps back, so the `with` block's cleanup must cover each jump.
 
@@ -131,6 +133,7 @@ def test_ctrl_c_in_a_loop_cannot_skip_releasing_the_lock() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("first", one_in(STRIDE, range(1, STRIDE + 1)))
 @pytest.mark.parametrize("name", ALL_CALLS)
+@pytest.mark.unmutated
 def test_other_threads_can_use_the_queue_after_ctrl_c_at_any_step(name: str, first: int) -> None:
     def interrupt_at_each_step(_number: int) -> None:
         for step in count(first, STRIDE):
@@ -164,6 +167,7 @@ def interrupt_each_call(times: int) -> None:
 
 @pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="there is no timer that sends signals")
 @pytest.mark.parametrize("times", [20, pytest.param(1000, marks=pytest.mark.long)])
+@pytest.mark.unmutated
 def test_other_threads_can_use_the_queue_after_real_signals(times: int) -> None:
     """Python versions handle signals at different places. This runs in a child, since pytest uses the timer."""
     child = multiprocessing.get_context("spawn").Process(target=interrupt_each_call, args=(times,), daemon=True)

@@ -572,7 +572,6 @@ def test_a_clock_that_goes_back_revives_no_lease(make_queue):
         (ValueError("a\0"), "ValueError: a\ufffd"),
         ("\U0001f600", "\U0001f600"),
     ],
-    ids=ascii,
 )
 def test_characters_that_no_store_could_keep_are_replaced(queue, error, text):
     """A NUL or lone surrogate becomes U+FFFD; reporting a failure never fails."""

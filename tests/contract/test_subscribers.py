@@ -56,6 +56,7 @@ def test_events_of_many_threads_arrive_once_and_in_order(queue: JobQueue, log: E
 
 
 @pytest.mark.one_store("tests the lock of the in-memory queue")
+@pytest.mark.unmutated
 def test_all_events_are_delivered_by_the_time_two_interleaved_calls_return(make_queue, clock) -> None:
     for step in count(1):
         queue, received = make_queue(clock, RetryPolicy(3, 1000, 60_000)), []  # type: ignore[var-annotated]

@@ -1,0 +1,103 @@
+"""`make mutants`: mutmut makes small changes to source files, and this lists those that no test notices.
+
+It works on a copy of the checkout, so you can go on editing.
+"""
+
+import argparse
+import json
+import os
+import shutil
+import subprocess
+import sys
+from collections import Counter
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+ROOT = Path(__file__).parents[2]
+PACKAGES = ("jobqueue", "exercises", "webui", "notebooks")
+CONTRACT = ("tests/contract",)
+OWN_TESTS = {
+    "jobqueue/core.py": CONTRACT,
+    "jobqueue/lifecycle.py": CONTRACT,
+    "jobqueue/memory.py": CONTRACT,
+    "jobqueue/retry.py": CONTRACT,
+}
+PYTEST_FLAGS = [
+    "--disable-plugin-autoload",
+    "-ptimeout",
+    "--timeout=120",  # a mutant can loop forever
+    "-pno:unraisableexception",
+    "-pno:cacheprovider",
+    "--assert=plain",
+    "--tb=line",
+]
+
+
+def settings(files, tests):
+    """Return mutmut's table for pyproject.toml."""
+    mutated = sorted({Path(file).parts[0] for file in files})
+    others = [package for package in PACKAGES if package not in mutated]
+    table = {
+        "source_paths": mutated,
+        "only_mutate": files,
+        "also_copy": [*others, "docs", *(page.name for page in ROOT.glob("*.md"))],
+        "disable_mutation_types": ["string", "argument"],  # mostly the wording of messages
+        "pytest_add_cli_args": PYTEST_FLAGS,
+        "pytest_add_cli_args_test_selection": ["-m", "not long and not store and not unmutated", *tests],
+        "pytest_add_cli_args_clean_run": ["--collect-only"],  # the run that maps tests to functions has passed
+        "timeout_constant": 5.0,
+    }
+    return "\n[tool.mutmut]\n" + "".join(f"{key} = {json.dumps(value)}\n" for key, value in table.items())
+
+
+def copy_checkout(copy):
+    for folder in (*PACKAGES, "tests", "docs"):
+        shutil.copytree(ROOT / folder, copy / folder, ignore=shutil.ignore_patterns("__pycache__"))
+    for file in (ROOT / "pyproject.toml", *ROOT.glob("*.md")):
+        shutil.copy(file, copy)
+
+
+def mutmut(copy, *arguments, output=subprocess.PIPE):
+    command = [Path(sys.executable).with_name("mutmut"), *arguments]
+    done = subprocess.run(command, cwd=copy, stdout=output, text=True, check=False)
+    if done.returncode:
+        sys.exit(f"mutmut {arguments[0]} has failed; see above.")
+    return done.stdout
+
+
+def report(copy):
+    """Print the change of each mutant that no test has caught, and then each module's counts."""
+    counts = Counter()
+    for line in mutmut(copy, "results", "--all=true").splitlines():
+        mutant, status = line.strip().split(": ")
+        module = mutant.rpartition(".")[0]
+        counts[module, status] += 1
+        if status != "killed":
+            print(mutmut(copy, "show", mutant))
+    for (module, status), count in sorted(counts.items()):
+        print(f"{module}: {count} {status}")
+
+
+def main():
+    parser = argparse.ArgumentParser(usage='make mutants FILES="jobqueue/retry.py ..." [TESTS="tests/..."]')
+    parser.add_argument("files", nargs="+", metavar="FILES", type=os.path.relpath)
+    parser.add_argument("--tests", nargs="*")
+    given = parser.parse_args()
+    for file in given.files:
+        if not (ROOT / file).is_file():
+            parser.error(f"There is no file {file}.")
+        if not given.tests and file not in OWN_TESTS:
+            parser.error(f"Name the tests of {file} in TESTS.")
+    tests = given.tests or sorted({test for file in given.files for test in OWN_TESTS[file]})
+
+    with TemporaryDirectory(prefix="jobkit-mutants-") as folder:
+        copy = Path(folder)
+        copy_checkout(copy)
+        with (copy / "pyproject.toml").open("a", encoding="utf-8") as project:
+            project.write(settings(given.files, tests))
+        mutmut(copy, "run", "--max-children=1", output=None)
+        report(copy)
+
+
+if __name__ == "__main__":
+    main()
