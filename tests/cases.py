@@ -12,6 +12,11 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 
+def slow(*values: Any) -> Any:
+    """Return one case of a test, marked so that `make test` leaves it out."""
+    return pytest.param(*values, marks=pytest.mark.slow)
+
+
 def one_in(step: int, cases: Iterable[Any]) -> list[Any]:
     """Return all cases; of each `step` in a row the first runs in `make test`, the others are heavy runs.
 

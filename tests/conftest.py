@@ -14,7 +14,6 @@ import pytest
 from exercises.grader.process.interpreter import usable_processors
 from tests import children, patience
 from tests.missing_tools import MissingTools, ModuleWithTools
-from tests.tiers import is_slow, is_weekly
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -49,15 +48,13 @@ def pytest_cmdline_main(config: pytest.Config) -> None:
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` looks at the marks
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark the slow and the weekly tests, and start with the workers' tests.
+    """Mark each weekly test as slow too, and start with the workers' tests.
 
     Those mostly wait, so at the end they'd leave the processors idle.
     """
     for item in items:
-        if is_slow(item.nodeid):
+        if item.get_closest_marker("weekly"):
             item.add_marker("slow")
-        if is_weekly(item.nodeid, {mark.name for mark in item.iter_markers()}):
-            item.add_marker("weekly")
     items.sort(key=lambda item: item.path.parent.name != "worker")
 
 

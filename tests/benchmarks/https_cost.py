@@ -13,7 +13,7 @@ from pathlib import Path
 from jobqueue.client import QueueClient, transport
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
-from tests.http.test_https import certificate, serving
+from tests.http.tls_server import certificate, serving
 
 REQUESTS = 100
 

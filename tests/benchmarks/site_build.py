@@ -10,9 +10,9 @@ from pathlib import Path
 
 from playwright.sync_api import sync_playwright
 
+from tests.browser.built_site import is_checked, type_in
 from tests.browser.conftest import CHROMIUM
-from tests.browser.test_editor import own_board
-from tests.browser.test_site_own_queue import is_checked, type_in
+from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import after_task
 from webui.running_boards import with_key
 

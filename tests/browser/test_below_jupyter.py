@@ -10,6 +10,8 @@ from tests.jupyter_servers import TOKEN, running_jupyter
 from tests.patience import PATIENCE
 from webui.jupyter.copies import copy_lessons
 
+pytestmark = pytest.mark.weekly
+
 
 @pytest.fixture
 def tab(browser):

@@ -6,6 +6,8 @@ from playwright.sync_api import expect
 from tests.browser.conftest import ALL_LOOKS, check_access, served, visit
 from webui.reading.outputs import run_lesson
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def with_outputs(monkeypatch):
@@ -62,6 +64,7 @@ def test_a_learner_chooses_a_path_guesses_finishes_and_reviews(page, with_output
     expect(page.get_by_text("jobkit start ex03").first).to_be_visible()
 
 
+@pytest.mark.weekly
 def test_a_story_that_is_played_to_its_answer_is_ticked(page):
     visit(page, "/scenarios/zombie")
     with page.expect_response("**/progress/guess"):
@@ -72,6 +75,7 @@ def test_a_story_that_is_played_to_its_answer_is_ticked(page):
     expect(page.locator("h3:has(.seen)")).to_have_text("The zombie ✓")
 
 
+@pytest.mark.weekly
 def test_a_rule_opens_its_function_over_the_story(page):
     visit(page, "/scenarios/zombie?position=10&drawer=rules")
     page.locator('a[href*="lifecycle.py#L"]:visible').first.click()
@@ -81,6 +85,7 @@ def test_a_rule_opens_its_function_over_the_story(page):
     expect(page.locator("dialog.function")).to_have_count(0)
 
 
+@pytest.mark.weekly
 def test_stories_that_a_release_ticked_in_the_browser_stay_ticked(page):
     page.goto("/stories")
     page.evaluate("localStorage.setItem('seen backoff', '1')")
@@ -91,6 +96,7 @@ def test_stories_that_a_release_ticked_in_the_browser_stay_ticked(page):
     expect(page.locator("h3:has(.seen)")).to_have_text("Backoff ✓")
 
 
+@pytest.mark.weekly
 def test_a_search_hit_opens_its_fold_and_skips_only_the_guesses_above_it(page, with_outputs):
     page.goto(f"{with_outputs}/lessons/06_exactly_one_worker#at-hints")
     expect(page.get_by_text("Find the place in the two columns")).to_be_in_viewport()
@@ -98,12 +104,14 @@ def test_a_search_hit_opens_its_fold_and_skips_only_the_guesses_above_it(page, w
     expect(page.get_by_role("heading", name="What you know now")).to_be_hidden()
 
 
+@pytest.mark.weekly
 def test_options_that_are_numbers_have_no_keys(page, with_outputs):
     page.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
     expect(page.locator("[data-question='03/outside'] kbd")).to_have_count(3)
     expect(page.locator("[data-question='03/invoices'] kbd")).to_have_count(0)
 
 
+@pytest.mark.weekly
 def test_a_reader_chooses_an_idea_for_a_puzzle(page, with_outputs):
     page.goto(f"{with_outputs}/lessons/00_start_here")
     expect(page.get_by_text("Solved!")).to_be_hidden()
@@ -113,6 +121,7 @@ def test_a_reader_chooses_an_idea_for_a_puzzle(page, with_outputs):
     expect(page.locator(".frames pre:visible")).to_contain_text("queue.submit")
 
 
+@pytest.mark.weekly
 def test_a_slider_chooses_its_picture(page, with_outputs):
     page.goto(f"{with_outputs}/lessons/06_exactly_one_worker#at-drag-intro")
     picture = page.locator(".frames:not(.names) > .output:visible")
@@ -121,6 +130,7 @@ def test_a_slider_chooses_its_picture(page, with_outputs):
     expect(picture).to_contain_text("A gets J1, B gets J2")
 
 
+@pytest.mark.weekly
 def test_names_get_buttons_and_no_slider(page, with_outputs):
     page.goto(f"{with_outputs}/lessons/12_the_queue_you_use_at_work#at-drag-intro")
     expect(page.get_by_role("radio", name="huey")).to_be_visible()

@@ -1,21 +1,20 @@
 """The editor of an exercise's page, with real keys; and the way to JupyterLab and back."""
 
-from contextlib import closing, contextmanager
-
 import pytest
 from playwright.sync_api import expect
 
 from exercises.grader.judging.catalogue import catalogue
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
+from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.patience import PATIENCE, until
 from tests.worker.boards import own_data
-from webui import create_app
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
-from webui.running_boards import editor_key, with_key
-from webui.server import listen, serving
+from webui.running_boards import with_key
 from webui.workbench.pay_once import STUB
+
+pytestmark = pytest.mark.slow
 
 LAPTOP = {"width": 1366, "height": 768}
 TASK_1 = {
@@ -28,15 +27,6 @@ TASK_1 = {
     'return Lease(job.id, "t", job.type, job.payload, job.attempts, self.time.now() + lease_millis)',
     "complete": "self.jobs[job_id].status = JobStatus.SUCCEEDED",
 }
-
-
-@contextmanager
-def own_board(work, port=0):
-    """Serve a learner's board, as `jobkit build` does; yield its address."""
-    with closing(listen("127.0.0.1", port)) as sock:
-        address = f"http://127.0.0.1:{sock.getsockname()[1]}/"
-        with editor_key(address) as key, serving(create_app({"WORK_FOLDER": work, "EDITOR_KEY": key}), sock):
-            yield address
 
 
 @pytest.fixture(autouse=True)
@@ -113,6 +103,7 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
     check_access(tab, [*ALL_LOOKS, ("light", 800)])
 
 
+@pytest.mark.weekly
 def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, answer):
     answer.write_text(after_task(3))
     tab.goto(with_key(f"{board}build?task=3"))
@@ -132,6 +123,7 @@ def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, a
     check_access(tab, ALL_LOOKS)
 
 
+@pytest.mark.weekly
 def test_the_repair_of_a_slip_is_in_sight(tab, board, answer):
     answer.write_text(after_task(3).replace("self.hand_outs = 0", "hand_outs = 0"))
     tab.goto(with_key(f"{board}build?task=1"))
@@ -139,6 +131,7 @@ def test_the_repair_of_a_slip_is_in_sight(tab, board, answer):
     expect(tab.locator(".cm-line.dead")).to_have_text("hand_outs = 0")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("text", ["\n        a = 1\n        b = 2", "\n"], ids=["lines", "a line break"])
 @pytest.mark.parametrize("sender", ["dictation", "an input method", "an extension"])
 def test_text_that_is_inserted_without_the_clipboard_changes_nothing_else(tab, board, answer, sender, text):
@@ -161,6 +154,7 @@ def test_text_that_is_inserted_without_the_clipboard_changes_nothing_else(tab, b
     assert answer.read_text() == source.replace(head, head + text)
 
 
+@pytest.mark.weekly
 def test_one_screen_holds_each_tasks_rules_the_editor_the_picture_and_the_verdict(tab, board, answer):
     answer.write_text(after_task(1))
     methods = ["submit", "poll", "complete", "fail", "dead_letters", "poll", "submit", "__init__"]
@@ -175,6 +169,7 @@ def test_one_screen_holds_each_tasks_rules_the_editor_the_picture_and_the_verdic
     expect(tab.locator(".cm-line", has_text="class JobStatus")).to_contain_text("…")
 
 
+@pytest.mark.weekly
 def test_two_tabs_share_one_draft_which_survives_a_reload(tab, board, answer):
     tab.goto(with_key(f"{board}build"))
     type_at_the_end(tab, "# one")
@@ -194,6 +189,7 @@ def test_two_tabs_share_one_draft_which_survives_a_reload(tab, board, answer):
     expect(second.locator("#code-state")).to_have_text("Saved")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("choice", "saved", "kept"), [("Load the file", "theirs", "mine"), ("Save this text", "mine", "theirs")]
 )
@@ -219,6 +215,7 @@ def test_an_edit_from_elsewhere_is_shown_and_beside_a_draft_both_are_kept(  # no
         expect(tab.locator(".cm-content")).to_have_text("# theirs")
 
 
+@pytest.mark.weekly
 def test_undo_reaches_past_a_reload_and_spares_an_edit_from_elsewhere(tab, board, answer):
     answer.write_text("# first\n")
     tab.goto(with_key(f"{board}build"))
@@ -237,6 +234,7 @@ def test_undo_reaches_past_a_reload_and_spares_an_edit_from_elsewhere(tab, board
     assert answer.read_text() == "# theirs\n# first\n# mine\n# their end"
 
 
+@pytest.mark.weekly
 def test_the_text_of_a_deleted_file_stays_in_the_editor(tab, board, answer):
     answer.write_text("# mine\n")
     tab.goto(with_key(f"{board}build"))
@@ -249,6 +247,7 @@ def test_the_text_of_a_deleted_file_stays_in_the_editor(tab, board, answer):
     assert answer.read_text() == "# mine\n"
 
 
+@pytest.mark.weekly
 def test_a_file_that_comes_back_unchanged_is_no_conflict(tab, board, answer):
     answer.write_text("# a")
     tab.goto(with_key(f"{board}build"))
@@ -262,6 +261,7 @@ def test_a_file_that_comes_back_unchanged_is_no_conflict(tab, board, answer):
     assert answer.read_text() == "# ab"
 
 
+@pytest.mark.weekly
 def test_a_draft_that_has_reached_the_file_overwrites_no_later_edit(tab, board, answer):
     answer.write_text("# a")
     tab.goto(with_key(f"{board}build"))
@@ -277,6 +277,7 @@ def test_a_draft_that_has_reached_the_file_overwrites_no_later_edit(tab, board, 
     assert answer.read_text() == "# ac"
 
 
+@pytest.mark.weekly
 def test_an_idle_tab_writes_no_draft_while_another_types_and_saves(tab, board, answer):
     answer.write_text("")
     tab.goto(with_key(f"{board}build"))
@@ -295,6 +296,7 @@ def test_an_idle_tab_writes_no_draft_while_another_types_and_saves(tab, board, a
     assert (answer.read_text(), idle.evaluate("writes")) == ("#0#1#2#3#4#5#6#7#8#9", 0)
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("reloads", [False, True])
 def test_an_edit_during_a_save_stays_and_is_no_conflict(tab, board, answer, reloads):
     answer.write_text("# a")
@@ -316,6 +318,7 @@ def test_an_edit_during_a_save_stays_and_is_no_conflict(tab, board, answer, relo
     assert answer.read_text() == "# a"
 
 
+@pytest.mark.weekly
 def test_an_old_link_and_an_oversized_paste_leave_the_editor_working(tab, board, answer):
     answer.write_text("if mine:\n\tpass")
     tab.goto(with_key(f"{board}course"))
@@ -327,6 +330,7 @@ def test_an_old_link_and_an_oversized_paste_leave_the_editor_working(tab, board,
     assert answer.read_text() == "if mine:\n\tpass;x\n\ty"
 
 
+@pytest.mark.weekly
 def test_after_a_restart_the_tab_keeps_its_draft_for_its_own_folder(tab, answer, tmp_path):
     with own_board(tmp_path) as board:
         tab.goto(with_key(f"{board}build"))
@@ -351,6 +355,7 @@ def test_after_a_restart_the_tab_keeps_its_draft_for_its_own_folder(tab, answer,
     assert answer.read_text() == f"{STARTER}# mine too"
 
 
+@pytest.mark.weekly
 def test_without_storage_the_editor_saves_and_warns_of_a_draft(tab, board, answer):
     tab.add_init_script("Object.defineProperty(window, 'localStorage', { get() { throw new Error('no') } })")
     tab.goto(with_key(f"{board}build"))
@@ -361,6 +366,7 @@ def test_without_storage_the_editor_saves_and_warns_of_a_draft(tab, board, answe
     assert answer.read_text() == f"{STARTER}# mine"
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("fragment", ["", "#key=of-an-earlier-board"])
 def test_without_the_key_the_page_says_how_to_get_the_editor(tab, board, fragment):
     tab.goto(f"{board}build{fragment}")
@@ -369,6 +375,7 @@ def test_without_the_key_the_page_says_how_to_get_the_editor(tab, board, fragmen
     expect(tab.locator("#editor")).to_be_hidden()
 
 
+@pytest.mark.weekly
 def test_a_page_in_a_frame_has_no_editor(tab, board):
     tab.goto(with_key(f"{board}course"))
     tab.route("**/framing", lambda route: route.fulfill(content_type="text/html", body='<iframe src="build">'))
@@ -378,6 +385,7 @@ def test_a_page_in_a_frame_has_no_editor(tab, board):
     expect(frame.locator("#editor")).to_be_hidden()
 
 
+@pytest.mark.weekly
 def test_on_a_phone_the_rules_come_first_and_the_verdict_comes_into_view(tab, board, answer):
     answer.write_text(after_task(1))
     tab.set_viewport_size({"width": 390, "height": 664})
@@ -392,6 +400,7 @@ def test_on_a_phone_the_rules_come_first_and_the_verdict_comes_into_view(tab, bo
     expect(tab.locator("#verdict")).to_be_in_viewport(ratio=1)
 
 
+@pytest.mark.weekly
 def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answer, tmp_path):
     lessons = tmp_path / "answers/lessons"
     copy_lessons(lessons)
@@ -425,6 +434,7 @@ def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answe
         jupyter.close()
 
 
+@pytest.mark.weekly
 def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_breaks_it_in_free_play(tab, board, answer):
     answer.write_text(after_task(8), encoding="utf-8")
     tab.goto(with_key(f"{board}build?task=pay"))
@@ -458,6 +468,7 @@ def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_breaks_it_in_free_pl
     expect(tab.locator("#card-twice")).to_have_class("ok")
 
 
+@pytest.mark.weekly
 def test_pay_is_not_added_while_a_draft_cannot_be_saved(tab, board, answer):
     answer.write_text(after_task(3), encoding="utf-8")
     tab.goto(with_key(f"{board}build?task=pay"))
@@ -501,6 +512,7 @@ def test_the_list_opens_an_exercise_and_run_shows_the_fault_and_the_damage(tab, 
     check_access(tab, ALL_LOOKS)
 
 
+@pytest.mark.weekly
 def test_the_rules_of_each_task_fit_a_laptops_screen(tab, board):
     tab.route("**/build/moves*", lambda route: route.fulfill(status=204))  # the rules need no check
     for exercise in catalogue():
@@ -512,6 +524,7 @@ def test_the_rules_of_each_task_fit_a_laptops_screen(tab, board):
             )
 
 
+@pytest.mark.weekly
 def test_a_still_page_asks_once_a_second_and_a_hidden_one_never(tab, board):
     tab.clock.install()
     tab.goto(with_key(f"{board}build?exercise=ex08"))
@@ -532,6 +545,7 @@ def test_a_still_page_asks_once_a_second_and_a_hidden_one_never(tab, board):
     assert tab.evaluate("asked") == 0
 
 
+@pytest.mark.weekly
 def test_an_edit_that_is_undone_between_two_requests_leaves_the_editor_too(tab, board, answer):
     answer.write_text("# a")
     tab.goto(with_key(f"{board}build"))

@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 
     from playwright.sync_api import BrowserContext
 
+pytestmark = pytest.mark.slow
+
 PAGES = {
     "front": "/",
     "course": "/course",
@@ -222,6 +224,7 @@ def test_a_recorded_answer_looks_like_every_other_story(page: Page, tmp_path: Pa
         assert page.evaluate(LOOKS_OF, running) == before
 
 
+@pytest.mark.weekly
 def test_an_open_card_stays_true_while_the_story_goes_on(page: Page, site: str) -> None:
     """And it opens beside its worker, even if the stage is drawn anew while the card loads."""
     visit(page, f"{site}/scenarios/zombie?position=1")
@@ -243,6 +246,7 @@ def test_an_open_card_stays_true_while_the_story_goes_on(page: Page, site: str) 
     expect(card).to_contain_text("It's frozen.")
 
 
+@pytest.mark.weekly
 def test_the_end_of_a_story_leads_to_the_next_one(page: Page, site: str) -> None:
     """Before the end there is no such button."""
     visit(page, f"{site}/scenarios/late_poll")
@@ -252,6 +256,7 @@ def test_the_end_of_a_story_leads_to_the_next_one(page: Page, site: str) -> None
     expect(page.locator("h1")).to_have_text(SCENARIOS["heartbeat"].title)
 
 
+@pytest.mark.weekly
 def test_a_lease_keeps_its_end_when_the_next_one_expires(page: Page, site: str) -> None:
     """On the timeline: the first at its own instant, of which the queue learned late, the second at another."""
     page.goto(f"{site}/missions")
@@ -266,6 +271,7 @@ def test_a_lease_keeps_its_end_when_the_next_one_expires(page: Page, site: str) 
     assert bars == [10, 22]
 
 
+@pytest.mark.weekly
 def test_two_tabs_of_a_board_miss_nothing(page: Page, site: str) -> None:
     """Each shows where it is itself: steps in one don't make the other one skip what it hasn't shown."""
     other = page.context.new_page()
@@ -279,6 +285,7 @@ def test_two_tabs_of_a_board_miss_nothing(page: Page, site: str) -> None:
     expect(page.locator("#narrator .sentence")).to_contain_text("A freezes")
 
 
+@pytest.mark.weekly
 def test_the_chosen_theme_is_remembered(new_context: Callable[..., BrowserContext], site: str) -> None:
     """On the next page and after the next visit."""
     page = new_context().new_page()
@@ -290,6 +297,7 @@ def test_the_chosen_theme_is_remembered(new_context: Callable[..., BrowserContex
     assert page.evaluate("() => document.documentElement.dataset.theme") == "dark"
 
 
+@pytest.mark.weekly
 def test_the_board_is_whole_without_scripts(plain: Page, site: str) -> None:
     """Step, back, moments, drawers, a crash: links and forms, and each job and worker with its state."""
     plain.goto(f"{site}/scenarios/zombie")
@@ -315,6 +323,7 @@ def test_the_board_is_whole_without_scripts(plain: Page, site: str) -> None:
     expect(plain.get_by_role("link", name="Load lab")).to_be_visible()
 
 
+@pytest.mark.weekly
 def test_a_board_behind_a_proxy_plays(page: Page) -> None:
     """Every request stays below the prefix, also those that scripts make."""
     asked: list[str] = []

@@ -1,10 +1,15 @@
 """An exercise's notebook in a real JupyterLab."""
 
+import pytest
 from playwright.sync_api import expect
 
-from tests.browser.test_jupyterlab import jupyter  # noqa: F401 - a fixture
-from tests.browser.test_own_board import lab  # noqa: F401 - a fixture
-from tests.exercises.test_tasks import ex01
+from tests.browser.lab import (
+    jupyter,  # noqa: F401 - a fixture
+    lab,  # noqa: F401 - a fixture
+)
+from tests.exercises.sample_answers import ex01
+
+pytestmark = pytest.mark.weekly
 
 
 def test_each_report_comes_into_sight_with_its_task(lab):  # noqa: F811 - the fixture

@@ -4,7 +4,9 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
-from tests.browser.test_front_page import FAULTS, open_after
+from tests.browser.page_steps import FAULTS, open_after
+
+pytestmark = pytest.mark.weekly
 
 STEP = "htmx.ajax('POST', '/play/moves', { source: '#world', values: { move: 'step' } })"
 

@@ -1,5 +1,7 @@
 """JupyterLab in a real browser: the tile that opens the board, and a lesson's questions."""
 
+# ruff: noqa: F811 - imported fixtures
+
 from __future__ import annotations
 
 import re
@@ -9,27 +11,17 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
-from tests.jupyter_servers import TOKEN, ask, running_jupyter
-from tests.recipes import blocks
+from tests.browser.lab import jupyter  # noqa: F401 - fixtures
+from tests.jupyter_servers import TOKEN, ask
 from webui import create_app
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.server import listen, serving
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
-
     from playwright.sync_api import Browser, Page
 
-
-@pytest.fixture(scope="module")
-def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """Return the address of a JupyterLab without the kit's extension, whose proxy serves a shared board."""
-    folder = tmp_path_factory.mktemp("jupyter")
-    settings = blocks.printed(blocks.page("docs/install.md"), "jpserver_extensions")
-    (folder / "jupyter_server_config.json").write_text(settings)
-    with running_jupyter(folder) as address:
-        yield address
+pytestmark = pytest.mark.weekly
 
 
 def test_without_the_extension_the_board_is_shared(jupyter):

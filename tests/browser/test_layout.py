@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 
     from playwright.sync_api import BrowserContext, Page, Request
 
+pytestmark = pytest.mark.weekly
+
 WINDOWS = [(1440, 900), (1366, 650), (390, 844)]
 OTHER_WINDOWS = [(1280, 800), (900, 620), (810, 620), (720, 844)]  # the second is a notebook's frame
 DARK = {1366, 810}  # the widths that are tried in the dark theme

@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 
     from playwright.sync_api import BrowserContext
 
+pytestmark = pytest.mark.slow
+
 
 class LiveSite:
     """A live queue served at an address of its own."""
@@ -126,6 +128,7 @@ def test_an_operator_signs_in_and_looks_after_the_queue(page: Page, live: LiveSi
     expect(page.get_by_label("Token")).to_be_visible()
 
 
+@pytest.mark.weekly
 def test_a_page_keeps_itself_up_to_date(page: Page, live: LiveSite) -> None:
     """What a worker does is seen without a reload: on the overview, in the list, on the job's page."""
     page.goto(f"{live.url}/")
@@ -152,6 +155,7 @@ COUNT_TICKS = """() => {
 }"""
 
 
+@pytest.mark.weekly
 def test_what_is_typed_is_not_disturbed(page: Page, live: LiveSite) -> None:
     """A form, and ticks on the list of dead letters, stay as they are while the queue goes on."""
     page.goto(f"{live.url}/submit")
@@ -172,6 +176,7 @@ def test_what_is_typed_is_not_disturbed(page: Page, live: LiveSite) -> None:
     expect(page.locator("#pulse")).to_have_text("live")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("tabs", [3, pytest.param(8, marks=pytest.mark.long)])
 def test_many_tabs_share_one_stream(context: BrowserContext, live: LiveSite, tabs: int) -> None:
     """Each opens and follows; when the tab that listens is closed, another one takes over."""
@@ -255,6 +260,7 @@ def test_the_last_letter_typed_counts(page: Page, live: LiveSite) -> None:
     expect(page.locator("#row-J8")).to_have_count(0)
 
 
+@pytest.mark.weekly
 def test_a_long_tenant_does_not_break_a_short_type(page: Page, live: LiveSite) -> None:
     """The type stays on one line, also where the table is tight."""
     page.set_viewport_size({"width": 760, "height": 700})
@@ -263,6 +269,7 @@ def test_a_long_tenant_does_not_break_a_short_type(page: Page, live: LiveSite) -
     assert page.locator("#row-J6").get_by_text("invoice").evaluate(lines) == 1
 
 
+@pytest.mark.weekly
 def test_instants_are_in_the_readers_zone(new_context: Callable[..., BrowserContext], live: LiveSite) -> None:
     """With their date, as long as it isn't today's; the title keeps UTC."""
     live.store.submit("mail", run_at_millis=1_627_824_019_000)
@@ -288,6 +295,7 @@ def test_hostile_text_does_not_run(page: Page, live: LiveSite) -> None:
     assert page.evaluate("window.__x") is None
 
 
+@pytest.mark.weekly
 def test_everything_can_be_done_without_scripts(plain: Page, live: LiveSite) -> None:
     """Submit, filter, cancel, pause, resume, redrive one and many: each is announced, done, and said."""
     notice = plain.locator("#notice")
@@ -325,6 +333,7 @@ def test_everything_can_be_done_without_scripts(plain: Page, live: LiveSite) -> 
     expect(loose).to_have_count(0)
 
 
+@pytest.mark.weekly
 def test_it_can_be_used_by_keyboard_alone(page: Page, live: LiveSite) -> None:
     """From the list to a cancelled job, with tab and enter."""
     page.goto(f"{live.url}/jobs?type=invoice")
@@ -336,6 +345,7 @@ def test_it_can_be_used_by_keyboard_alone(page: Page, live: LiveSite) -> None:
     expect(page.locator("#notice")).to_have_text("J6 is cancelled.")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("width", [390, 1280])
 @pytest.mark.parametrize(
     ("path", "button", "notice"),
@@ -353,6 +363,7 @@ def test_a_click_acts_on_what_the_pointer_was_put_on(page, live, *, path, button
     expect(page.locator("#notice")).to_contain_text(notice)
 
 
+@pytest.mark.weekly
 def test_an_update_on_its_way_waits_until_the_pointer_has_left(page, live):
     held = []
     page.goto(f"{live.url}/jobs")
@@ -368,6 +379,7 @@ def test_an_update_on_its_way_waits_until_the_pointer_has_left(page, live):
     expect(page.locator("#row-J7")).to_be_visible()
 
 
+@pytest.mark.weekly
 def test_a_button_with_the_keyboards_focus_keeps_its_meaning(page, live):
     page.goto(f"{live.url}/")
     page.get_by_role("region", name="Types").get_by_role("link", name="mail").press("Tab")
@@ -377,6 +389,7 @@ def test_a_button_with_the_keyboards_focus_keeps_its_meaning(page, live):
     expect(page.locator("#notice")).to_contain_text("Type mail is paused")
 
 
+@pytest.mark.weekly
 def test_a_tap_asks_first_and_a_second_click_does_nothing(new_context, live):
     page = new_context(has_touch=True).new_page()
     page.goto(f"{live.url}/jobs")
@@ -388,6 +401,7 @@ def test_a_tap_asks_first_and_a_second_click_does_nothing(new_context, live):
     assert live.store.view("J6").status == "PENDING"
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("fault", ["proxy's 502", "no connection", "no answer", "store"])
 def test_in_an_outage_a_page_marks_its_numbers_and_comes_back(page, live, complaints, monkeypatch, fault):
     def fail():
@@ -419,6 +433,7 @@ def test_in_an_outage_a_page_marks_its_numbers_and_comes_back(page, live, compla
     complaints[:] = [text for text in complaints if not re.search("50[23]|ERR_|htmx", text)]
 
 
+@pytest.mark.weekly
 def test_an_outage_greys_the_numbers_but_not_the_alert(page, live, complaints, monkeypatch):
     def fail():
         raise StoreError("it is down")
@@ -436,6 +451,7 @@ def test_an_outage_greys_the_numbers_but_not_the_alert(page, live, complaints, m
     complaints[:] = [text for text in complaints if not re.search("503|htmx", text)]
 
 
+@pytest.mark.weekly
 def test_on_a_phone_the_navigation_takes_two_rows(page, live):
     live.service.access = Access([(hash_of("secret"), Grant("ada", Role.OPERATOR))], is_configured=True)
     page.set_viewport_size({"width": 390, "height": 800})

@@ -5,6 +5,8 @@ from playwright.sync_api import expect
 
 from tests.browser.conftest import ALL_LOOKS, check_access
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.pages("load.html")
 def test_one_switch_ends_the_storm_and_the_address_keeps_the_moment(page):
@@ -25,6 +27,7 @@ def test_one_switch_ends_the_storm_and_the_address_keeps_the_moment(page):
     check_access(page, ALL_LOOKS[:2])
 
 
+@pytest.mark.weekly
 def test_bo_stands_behind_the_burst_and_a_projector_shows_all_three_charts(page):
     page.set_viewport_size({"width": 1280, "height": 720})
     page.goto("/load?preset=noisy")
@@ -36,6 +39,7 @@ def test_bo_stands_behind_the_burst_and_a_projector_shows_all_three_charts(page)
     assert last["y"] + last["height"] <= 720
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("preset", ["storm", "noisy"])
 def test_a_phones_first_screen_has_a_whole_chart(page, preset):
     page.set_viewport_size({"width": 390, "height": 720})
@@ -53,6 +57,7 @@ def test_the_load_lab_works_without_scripts_and_waits_for_a_run(plain, monkeypat
     expect(plain.locator("#verdict")).to_contain_text("tenants take turns")
 
 
+@pytest.mark.weekly
 def test_a_slider_tells_a_screen_reader_its_value_in_seconds(page):
     page.goto("/load")
     outage = page.get_by_role("slider", name="Outage")

@@ -3,11 +3,15 @@
 import re
 from urllib.parse import parse_qsl, urlsplit
 
+import pytest
+
 from exercises.grader.judging.catalogue import find
 from tests.browser.conftest import served
 from tests.exercises import grown_queue_stages, own_queue_stages
 from tests.patience import PATIENCE, until
-from tests.webui.test_pay_once import KEYED, with_pay
+from tests.webui.own_queue_tab import KEYED, with_pay
+
+pytestmark = pytest.mark.weekly
 
 # After a pass, #next-step leads where the scene's last button would. It saves minutes of watching.
 MAIN_BUTTON = ":is(.onward, .finish .primary, #go-on, #next-step):visible"

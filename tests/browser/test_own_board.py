@@ -1,18 +1,23 @@
 """A learner's own queue beside the cells of a real JupyterLab, which runs below a base URL."""
 
-import re
+# ruff: noqa: F811 - imported fixtures
 
-import nbformat
 import pytest
 from playwright.sync_api import expect
 
 from jobqueue import JobQueue, ManualClock
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
-from tests.browser.test_jupyterlab import TOKEN, jupyter  # noqa: F401 - a fixture
-from tests.webui.test_own_board import Notebook, Page
+from tests.browser.lab import (  # noqa: F401 - fixtures
+    ACCESS,
+    jupyter,
+    lab,
+    wake_a_zombie,
+)
+from tests.webui.notebook_board import Notebook, Page
 from webui.server import listen, serving
 
-ACCESS = {"Authorization": f"token {TOKEN}"}
+pytestmark = pytest.mark.slow
+
 NEW_QUEUE = """
 from jobqueue import JobQueue, ManualClock
 from webui.jupyter import board
@@ -21,60 +26,7 @@ queue.submit("parcel")
 """
 
 
-class Lab:
-    def __init__(self, page, base, name):
-        self.page = page
-        self.base = base
-        self.name = name
-        self.file = f"{base}api/contents/{name}"
-        self.inline = page.frame_locator(".jp-Notebook .jobkit-own[data-state=live] iframe")
-        self.pinned = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
-
-    def write(self, *cells):
-        kernel = {"kernelspec": {"name": "python3", "display_name": "Python 3"}}
-        content = nbformat.v4.new_notebook(cells=list(map(nbformat.v4.new_code_cell, cells)), metadata=kernel)
-        assert self.page.request.put(
-            self.file, headers=ACCESS, data={"type": "notebook", "content": content}
-        ).ok
-        self.open()
-
-    def open(self):
-        self.page.goto(f"{self.base}doc/tree/{self.name}?token={TOKEN}&reset")
-        self.page.get_by_text("(ipykernel) | Idle").wait_for()
-
-    def run(self, number):
-        cell = self.page.locator(f'.jp-Cell[data-windowed-list-index="{number}"]')
-        cell.locator(".cm-content").click()
-        self.page.keyboard.press("Shift+Enter")
-        expect(cell.locator(".jp-InputPrompt")).to_have_text(re.compile(r"\d"))
-        return cell.locator(".jp-OutputArea")
-
-    def end_kernels(self):
-        self.page.goto("about:blank")
-        for session in self.page.request.get(f"{self.base}api/sessions", headers=ACCESS).json():
-            self.page.request.delete(f"{self.base}api/sessions/{session['id']}", headers=ACCESS)
-
-
-@pytest.fixture
-def lab(browser, jupyter, tmp_path):  # noqa: F811 - the fixture
-    # Not the shared page, which must log no errors: here, frames lose their kernels.
-    with browser.new_page(viewport={"width": 1366, "height": 1100}) as page:
-        page.set_default_timeout(60_000)
-        lab = Lab(page, jupyter, f"{tmp_path.name}.ipynb")
-        yield lab
-        lab.end_kernels()
-
-
-def wake_a_zombie(board):
-    board.get_by_text("Press +1 s or Play.").wait_for()
-    board.get_by_role("button", name="+1 s").click()
-    board.get_by_role("button", name="Freeze").first.click()
-    board.get_by_role("button", name="Play").click()
-    board.get_by_text("Now wake A.").wait_for()
-    board.get_by_role("button", name="Wake").click()
-    board.get_by_text("A is refused").wait_for()
-
-
+@pytest.mark.weekly
 def test_a_zombie_charges_twice_and_after_the_fix_once(lab):
     show = f"{NEW_QUEUE}lesson.board(queue, workers=3, handler=charge)"
     lab.write(
@@ -99,6 +51,7 @@ def test_a_zombie_charges_twice_and_after_the_fix_once(lab):
     expect(lab.page.locator(".jobkit-pinned")).to_have_count(0)
 
 
+@pytest.mark.weekly
 def test_a_pinned_board_fits_a_laptop_and_leaves_the_keys_to_the_notebook(lab):
     lab.page.set_viewport_size({"width": 1366, "height": 768})
     lab.write(f"runs = []{NEW_QUEUE}board(queue, 3, runs.append)", "f'{len(runs)} runs'")
@@ -120,6 +73,7 @@ def test_a_pinned_board_fits_a_laptop_and_leaves_the_keys_to_the_notebook(lab):
     expect(lab.pinned.locator("time")).to_have_text("12.0 s")
 
 
+@pytest.mark.weekly
 def test_interrupt_stops_a_hanging_handler_and_its_fix_can_use_a_cells_connection(lab):
     lab.write(
         f"def work(context):\n    while True: print('still here'){NEW_QUEUE}board(queue, handler=work)",
@@ -139,6 +93,7 @@ def test_interrupt_stops_a_hanging_handler_and_its_fix_can_use_a_cells_connectio
     expect(lab.run(2)).to_contain_text("'42'")
 
 
+@pytest.mark.weekly
 def test_a_handlers_displays_stay_out_of_the_cell_and_a_second_look_keeps_the_workers(lab):
     lab.write(
         "import lesson, logging\nfrom IPython.display import clear_output\n"
@@ -153,6 +108,7 @@ def test_a_handlers_displays_stay_out_of_the_cell_and_a_second_look_keeps_the_wo
     expect(lab.run(1)).to_contain_text("WARNING:root:later")
 
 
+@pytest.mark.weekly
 def test_a_saved_notebook_has_a_still_picture_and_no_secret(lab):
     lab.write(f"{NEW_QUEUE}board(queue)")
     lab.run(0)
@@ -170,6 +126,7 @@ def test_a_saved_notebook_has_a_still_picture_and_no_secret(lab):
     expect(lab.page.get_by_text("J1 parcel")).to_be_visible()
 
 
+@pytest.mark.weekly
 def test_without_the_proxy_the_frame_tries_the_kernels_port_and_then_says_why_it_is_still(lab):
     lab.write(f"{NEW_QUEUE}board(queue)", "board(queue)")
     lab.page.route(f"{lab.base}proxy/**", lambda route: route.fulfill(status=404, body="No proxy here"))

@@ -3,29 +3,20 @@
 import json
 import threading
 from functools import partial
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 
 import pytest
 from playwright.sync_api import expect
 
 from exercises.course import IDEAS, PATHS
 from jobqueue.simulation.load import PRESETS
+from tests.browser.built_site import OnlyFiles, finish_lesson
 from tests.browser.conftest import ALL_LOOKS, check_access, visit
 from tests.released.sources import KEPT
 from webui.site.files import Writer
 from webui.site.pages import Site, static_board
 
-
-class OnlyFiles(SimpleHTTPRequestHandler):
-    """A host that has no rule for folders."""
-
-    extensions_map = {".js": "text/javascript"}  # noqa: RUF012 - as in the base class
-
-    def send_head(self):
-        return self.send_error(404) if self.path.partition("?")[0].endswith("/") else super().send_head()
-
-    def log_message(self, *_):
-        pass
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")
@@ -113,6 +104,7 @@ def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
     page.evaluate("localStorage.clear()")  # the chosen path would lead the next test away from the map
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("is_static", [False, True], ids=["board", "site"])
 def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(page, site, publish, is_static):
     pictures = [f"/manual/docs/{name}.webp" for name in ("front-page", "build", "notebook")]
@@ -148,6 +140,7 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     expect(page.get_by_role("link", name="Stories", exact=True)).to_be_visible()
 
 
+@pytest.mark.weekly
 def test_progress_of_a_newer_version_is_neither_read_nor_changed(new_context, publish):
     top, page = publish("/", "/paths/safe"), new_context().new_page()
     newer = '{"version": 2, "begun": true, "done": []}'
@@ -180,6 +173,7 @@ def test_a_story_plays_with_its_drawers_and_any_moment_is_an_address(page, publi
     expect(page.locator("dialog.function")).to_contain_text("def ")
 
 
+@pytest.mark.weekly
 def test_the_site_keeps_a_visitors_progress_and_continues_from_it(new_context, publish):
     first, second = PATHS["safe"].ideas[:2]
     lessons = [f"/lessons/{idea.lesson}" for idea in (first, second)]
@@ -200,6 +194,7 @@ def test_the_site_keeps_a_visitors_progress_and_continues_from_it(new_context, p
     page.wait_for_url(f"**{lessons[1]}.html")
 
 
+@pytest.mark.weekly
 def test_the_sites_buttons_lead_past_what_is_done(new_context, publish):
     top = publish("/lessons", "/exercises/ex01", "/exercises/ex02")
     page = new_context().new_page()
@@ -215,6 +210,7 @@ def test_the_sites_buttons_lead_past_what_is_done(new_context, publish):
     expect(page.locator("#score")).to_have_text("Worth 43 points.")
 
 
+@pytest.mark.weekly
 def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
     top, page = publish("/course", "/lessons/02b_heartbeats"), new_context().new_page()
     done = [f"lessons/{idea.lesson}" for idea in PATHS["first"].ideas]
@@ -229,6 +225,7 @@ def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
 FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("lessons", "tasks", "title", "target", "skip"),
     [
@@ -253,6 +250,7 @@ def test_continue_leads_to_the_task_that_is_due(new_context, lite_top, *, lesson
     expect(page.locator(".onward")).to_have_js_property("href", f"{lite_top}/{target}")
 
 
+@pytest.mark.weekly
 def test_paying_once_ends_the_path(new_context, lite_top):
     page = new_context().new_page()
     store_progress(page, lite_top, FIRST_PATH, range(1, 9))
@@ -263,6 +261,7 @@ def test_paying_once_ends_the_path(new_context, lite_top):
     expect(page.locator("a.item.done[data-key$=pay]")).to_have_count(1)
 
 
+@pytest.mark.weekly
 def test_an_undecided_race_has_no_tick_and_holds_up_no_visitor(new_context, lite_top):
     page = new_context().new_page()
     store_progress(page, lite_top, [*FIRST_PATH, "02b"], [*range(1, 8), "pay"])
@@ -277,6 +276,7 @@ def test_an_undecided_race_has_no_tick_and_holds_up_no_visitor(new_context, lite
     expect(page.locator("#after-lesson")).to_have_js_property("href", f"{lite_top}/build/ex19.html?task=2")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(("address", "stays"), [("build.html?task=3", True), ("build/ex19.html?task=2", False)])
 def test_a_lesson_opens_beside_the_page_and_its_end_returns_there(new_context, lite_top, address, stays):
     page = new_context().new_page()
@@ -292,12 +292,6 @@ def test_a_lesson_opens_beside_the_page_and_its_end_returns_there(new_context, l
     assert "lessons/0" in page.evaluate("localStorage['progress /a/b/c/']")
 
 
-def finish_lesson(lesson):
-    """Press the last button of a lesson that an exercise's page has opened."""
-    with lesson.expect_event("close"):
-        lesson.locator("#after-lesson").evaluate("button => { setTimeout(() => button.click()) }")
-
-
 STORE = "([key, text]) => localStorage.setItem(`${key} /a/b/c/`, text)"
 CHANGE_EX01 = """async () => {
   const record = await import("/a/b/c/static/js/site/own_files.js");
@@ -305,6 +299,7 @@ CHANGE_EX01 = """async () => {
 }"""
 
 
+@pytest.mark.weekly
 def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_its_page(new_context, lite_top):
     released = (KEPT / "10c8dc71" / "site_answers.json").read_text(encoding="utf-8")
     page = new_context().new_page()
@@ -323,6 +318,7 @@ def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_it
     assert page.evaluate("JSON.parse(localStorage['own queue /a/b/c/']).files") == json.loads(released)["files"]
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("key", "text"),
     [
@@ -348,6 +344,7 @@ def test_a_record_that_cannot_be_read_is_set_aside_and_offered(new_context, lite
     assert text in page.evaluate("Object.values(localStorage)")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("key", ["own queue", "progress"])
 def test_without_room_to_set_it_aside_a_record_stays(new_context, lite_top, key):
     page = new_context().new_page()
@@ -363,6 +360,7 @@ def test_without_room_to_set_it_aside_a_record_stays(new_context, lite_top, key)
     assert page.evaluate(f"localStorage['{key} /a/b/c/']") == "damaged"
 
 
+@pytest.mark.weekly
 def test_the_first_run_asks_the_browser_to_keep_the_storage(new_context, lite_top):
     page = new_context().new_page()
     page.add_init_script("window.asked = 0; navigator.storage.persist = async () => window.asked++")
@@ -373,6 +371,7 @@ def test_the_first_run_asks_the_browser_to_keep_the_storage(new_context, lite_to
     page.wait_for_function("asked === 1")
 
 
+@pytest.mark.weekly
 def test_each_site_keeps_its_own_guesses_and_a_releases_guesses_open(new_context, publish, lite_top):
     html = """<p id="resume" hidden><a href=""></a></p>
     <div data-question="q"><input type="radio" name="q" value="a"><input type="radio" name="q" value="b"></div>
@@ -387,18 +386,21 @@ def test_each_site_keeps_its_own_guesses_and_a_releases_guesses_open(new_context
         expect(page.locator(":checked")).to_have_value(guess)
 
 
+@pytest.mark.weekly
 def test_another_paths_map_has_only_the_tasks_that_are_done(new_context, lite_top):
     page = new_context().new_page()
     store_progress(page, lite_top, tasks=[1, 2], path="safe")
     expect(page.locator("[data-key*=task]:visible")).to_have_text(["✓ Task 2: leases expire your own queue"])
 
 
+@pytest.mark.weekly
 def test_the_whole_course_is_done_with_its_lessons(new_context, lite_top):
     page = new_context().new_page()
     store_progress(page, lite_top, IDEAS, path="all")
     expect(page.locator(".continue b")).to_have_text("✓ “Understand queues” is done.")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("path", "tasks", "words", "target"),
     [
@@ -418,6 +420,7 @@ def test_a_lessons_end_opens_the_first_open_task(new_context, lite_top, *, path,
     expect(page.locator(".cell.learn a.done").first).to_contain_text(IDEAS["03"].title)
 
 
+@pytest.mark.weekly
 def test_only_the_front_pages_form_is_kept(new_context, lite_top):
     page = new_context().new_page()
     html = '<form id="world"></form><script type="module" src="static/js/site/visitor.js"></script>'
@@ -430,6 +433,7 @@ def test_only_the_front_pages_form_is_kept(new_context, lite_top):
     assert "zombie" in page.evaluate("localStorage.getItem('progress /a/b/c/')")
 
 
+@pytest.mark.weekly
 def test_the_sites_map_shows_what_was_done_beyond_the_path(page, publish):
     page.goto(f"{publish('/paths/safe')}/paths/safe.html")
     expect(page.get_by_text("Beyond this path")).to_be_hidden()
@@ -439,6 +443,7 @@ def test_the_sites_map_shows_what_was_done_beyond_the_path(page, publish):
     expect(page.locator("#beyond a:visible")).to_have_text(["✓ Aging"])
 
 
+@pytest.mark.weekly
 def test_without_python_the_presets_are_there_and_each_link_to_a_mission_is_marked(page, publish):
     top = publish("/course", "/load", "/load?preset=outage", "/plot.css")
     page.goto(f"{top}/course.html")

@@ -1,6 +1,5 @@
 """The exercises' pages on a site of files, with Python in the browser."""
 
-import hashlib
 import json
 import re
 from pathlib import Path
@@ -12,13 +11,24 @@ from playwright.sync_api import expect
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.misconceptions import edited
+from tests.browser.built_site import (  # noqa: F401
+    NEEDS_NPM,
+    STARTED,
+    finish_lesson,
+    folder,
+    is_checked,
+    own_exercise,
+    top,
+    type_in,
+    visitor,
+)
 from tests.browser.conftest import ALL_LOOKS, check_access
-from tests.browser.test_site import finish_lesson
-from tests.browser.test_site_with_python import STARTED, folder, own_exercise, pytestmark, top, visitor  # noqa: F401
 from tests.exercises import grown_queue_stages
 from tests.exercises.own_queue_stages import SOLUTION, STARTER, after_task, with_a_deque
 from webui.cli import main
 from webui.site.pages import Site
+
+pytestmark = [pytest.mark.long, NEEDS_NPM]
 
 FINISHED = after_task(8) + "\nMINE = True\n"
 KEYED_PAY = "\n\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
@@ -48,17 +58,6 @@ def build(top):  # noqa: F811
 
 def shows(page, selector, text):
     expect(page.locator(selector)).to_contain_text(text, **STARTED)
-
-
-def type_in(page, source):
-    page.locator("#editor .cm-content").click()
-    page.keyboard.press("ControlOrMeta+a")
-    page.keyboard.insert_text(source)
-
-
-def is_checked(page, source, encoding="utf-8"):
-    version = hashlib.sha256(source.encode(encoding)).hexdigest()
-    expect(page.locator("#playback")).to_have_attribute("data-version", version, **STARTED)
 
 
 def run(page, source):

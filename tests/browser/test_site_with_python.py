@@ -1,75 +1,20 @@
 """`jobkit site --lite`, built whole and served as plain files below a path: Python runs in the browser."""
 
+# ruff: noqa: F811 - imported fixtures
+
 import re
-import shutil
-import threading
 from contextlib import contextmanager
-from functools import partial
-from http.server import ThreadingHTTPServer
-from urllib.parse import urljoin
 
 import pytest
-from click.testing import CliRunner
 from playwright.sync_api import expect
 
-from exercises import OWN_EXERCISES
 from exercises.grader.judging.catalogue import catalogue
 from exercises.grader.judging.in_browser import missing_feature
 from jobqueue.simulation.load import PRESETS
+from tests.browser.built_site import NEEDS_NPM, STARTED, Host, OnlyFiles, folder, own_exercise, top, visitor  # noqa: F401 - fixtures
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
-from tests.browser.test_site import OnlyFiles
-from webui.cli import main
-from webui.site.build import build
-from webui.site.pages import Site
 
-pytestmark = [pytest.mark.long, pytest.mark.skipif(not shutil.which("npm"), reason="Pyodide comes from npm")]
-
-STARTED = {"timeout": 300_000}
-
-
-class Host(OnlyFiles):
-    extensions_map = dict.fromkeys((".js", ".mjs"), "text/javascript") | {".wasm": "application/wasm"}
-    asked = []  # noqa: RUF012 - of all requests
-
-    def log_request(self, *_):
-        self.asked.append(self.path)
-
-
-@pytest.fixture(scope="module", autouse=True)
-def own_exercise(tmp_path_factory):
-    folder = str(tmp_path_factory.mktemp("own"))
-    CliRunner().invoke(main, ["new-exercise", "rate_limit", "--exercises", folder])
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv(OWN_EXERCISES, folder)
-        yield
-
-
-@pytest.fixture(scope="module")
-def folder(tmp_path_factory):
-    return tmp_path_factory.mktemp("host")
-
-
-@pytest.fixture(scope="module")
-def top(folder):
-    build(folder / "a" / "b", Site(has_lite=True, publishes_checks=True), print)
-    with ThreadingHTTPServer(("127.0.0.1", 0), partial(Host, directory=folder)) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        yield f"http://127.0.0.1:{server.server_port}/a/b"
-        server.shutdown()
-
-
-@pytest.fixture
-def visitor(new_context, top):
-    """The page of a browser that has never been here. It asks no other host, and no script throws."""
-    context, asked, errors = new_context(), [], []
-    context.on("request", lambda request: asked.append(request.url))
-    context.on("weberror", lambda error: errors.append(str(error.error)))
-    context.set_default_timeout(STARTED["timeout"])
-    Host.asked.clear()
-    yield context.new_page()
-    heartbeat = urljoin(top, "/api/service-worker-heartbeat")  # JupyterLite's, to its own service worker
-    assert [url for url in asked if not url.startswith(top) and url != heartbeat] == []
-    assert errors == []
+pytestmark = [pytest.mark.long, NEEDS_NPM]
 
 
 def loads_of_python():

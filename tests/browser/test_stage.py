@@ -23,6 +23,8 @@ from webui.board.payload import STEPS_PER_BATCH
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Locator
 
+pytestmark = pytest.mark.slow
+
 DRAWN = """() => {
   const drawn = {};
   for (const one of document.querySelectorAll('#scene-0 [data-job]')) {
@@ -69,6 +71,7 @@ def drawn(page: Page):
     return now
 
 
+@pytest.mark.weekly
 def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
     """From the map to the refusal of the zombie, by buttons that say what they do."""
     page.goto(f"{site}/course")
@@ -94,6 +97,7 @@ def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
     expect(page.locator("#lamps")).to_contain_text("9 promises kept")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("name", one_in(30, SCENARIOS))
 def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str, name: str) -> None:
     """A drawing depends on the position alone, not on the way to it; states are the server's."""
@@ -117,6 +121,7 @@ def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str,
     assert drawn(page) == opened
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("speed", one_in(2, ["20", "5"]))
 def test_a_fast_clock_keeps_its_speed_on_a_slow_line(page: Page, site: str, speed: str) -> None:
     """Even if no answer arrives, it runs at 0.9 or more of what the button says."""
@@ -134,6 +139,7 @@ def test_a_fast_clock_keeps_its_speed_on_a_slow_line(page: Page, site: str, spee
     assert rate >= 0.9 * float(speed)
 
 
+@pytest.mark.weekly
 def test_nothing_jumps_while_it_plays(page: Page, site: str) -> None:
     """From caption to caption, the controls, the words and the workers keep their places."""
     page.emulate_media(reduced_motion="reduce")
@@ -148,6 +154,7 @@ def test_nothing_jumps_while_it_plays(page: Page, site: str) -> None:
     assert places == [places[0]] * 5
 
 
+@pytest.mark.weekly
 def test_play_goes_to_the_answer_and_then_begins_again(page: Page, site: str) -> None:
     tinker(page, f"{site}/scenarios/zombie")
     page.locator("[data-speed='20']").click()
@@ -159,6 +166,7 @@ def test_play_goes_to_the_answer_and_then_begins_again(page: Page, site: str) ->
     expect(stage_of(page)).to_have_attribute("data-position", re.compile(r"^[0-5]$"))
 
 
+@pytest.mark.weekly
 def test_a_running_job_is_a_record_and_a_job_in_hand_on_a_tether(page: Page, site: str) -> None:
     """The tether snaps when the queue takes the job back, and hangs when the worker's report is lost."""
     for moment, tether, records in (
@@ -172,6 +180,7 @@ def test_a_running_job_is_a_record_and_a_job_in_hand_on_a_tether(page: Page, sit
         expect(row.locator("[data-record='J1']")).to_have_count(records)
 
 
+@pytest.mark.weekly
 def test_a_line_is_in_the_order_of_hand_out_also_on_a_phone(page: Page, site: str) -> None:
     page.set_viewport_size({"width": 390, "height": 844})
     visit(page, f"{site}/scenarios/retry_storm?position=49")
@@ -180,6 +189,7 @@ def test_a_line_is_in_the_order_of_hand_out_also_on_a_phone(page: Page, site: st
     assert shown == [job.id for job in animation_of(Recipe("retry_storm")).scene(49).in_state("ready")]
 
 
+@pytest.mark.weekly
 def test_a_tried_value_gets_a_row_and_a_switch_breaks_a_rule(page: Page, site: str) -> None:
     """Each stop has its address and its replay. The switch that is on leads back to the answer."""
     visit(page, f"{site}/scenarios/zombie")
@@ -215,6 +225,7 @@ def test_a_tried_value_gets_a_row_and_a_switch_breaks_a_rule(page: Page, site: s
     expect(number).to_be_visible()
 
 
+@pytest.mark.weekly
 def test_a_wrong_guess_of_an_instant_is_a_tick_in_the_picture(page, site):
     visit(page, f"{site}/scenarios/late_poll")
     page.keyboard.press("4")
@@ -223,6 +234,7 @@ def test_a_wrong_guess_of_an_instant_is_a_tick_in_the_picture(page, site):
     assert set(shown.evaluate_all("all => all.map((one) => one.dataset.guessed)")) == {"3"}
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "path",
     ["/scenarios/late_poll?position=99&at=999999", "/missions/zombie?made=a-polls.10-s-pass.a-reports-success"],
@@ -233,6 +245,7 @@ def test_an_answer_and_a_win_are_accessible_in_both_themes(page, site, path):
     check_access(page, ALL_LOOKS[:2])
 
 
+@pytest.mark.weekly
 def test_a_bare_stage_has_only_back_and_next(page: Page, site: str) -> None:
     visit(page, f"{site}/scenarios/zombie?bare=1")
     expect(page.locator("main :is(a, button, input):visible, header:visible")).to_have_text(
@@ -253,6 +266,7 @@ DESCRIBED = """async (names) => {
 }"""
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("names", one_in(3, [list(SCENARIOS)[first::3] for first in range(3)]))
 def test_the_page_describes_what_the_server_describes(page: Page, site: str, names: list[str]) -> None:
     """Who can't see the stage reads the same text from the script as without it, in every story."""
@@ -266,6 +280,7 @@ def test_the_page_describes_what_the_server_describes(page: Page, site: str, nam
         assert texts == [story.scene(position).words() for position in range(len(texts))]
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("name", "crack", "lamps"),
     [("flawed_by_id", 10, "1 promise broken"), ("flawed_borrowing", 14, "a rule is wrong")],
@@ -291,6 +306,7 @@ HEAR = """() => {
 }"""
 
 
+@pytest.mark.weekly
 def test_a_story_asks_and_answers_without_a_server(page: Page, site: str) -> None:
     """A digit picks a guess, the story plays with its future veiled, and the answer judges the guess."""
     tinker(page, f"{site}/scenarios/noisy_neighbour")
@@ -315,6 +331,7 @@ def test_a_story_asks_and_answers_without_a_server(page: Page, site: str) -> Non
     ]
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("speed", ["1", "5", "20"])
 def test_predicting_asks_at_every_speed(page: Page, site: str, speed: str) -> None:
     """The first answer has the focus, a digit picks one, and the focus stays on the stage."""
@@ -329,6 +346,7 @@ def test_predicting_asks_at_every_speed(page: Page, site: str, speed: str) -> No
     expect(page.locator("#stages")).to_be_focused()
 
 
+@pytest.mark.weekly
 def test_a_presenter_moves_from_caption_to_caption(page: Page, site: str) -> None:
     page.emulate_media(reduced_motion="reduce")
     page.set_viewport_size({"width": 1920, "height": 1080})
@@ -346,6 +364,7 @@ def test_a_presenter_moves_from_caption_to_caption(page: Page, site: str) -> Non
     expect(page.locator(".top")).to_be_visible()
 
 
+@pytest.mark.weekly
 def test_share_copies_the_link_to_this_moment(page: Page, site: str) -> None:
     page.context.grant_permissions(["clipboard-read", "clipboard-write"])
     visit(page, f"{site}/scenarios/zombie?position=10")
@@ -358,6 +377,7 @@ def test_share_copies_the_link_to_this_moment(page: Page, site: str) -> None:
     expect(page.get_by_role("link", name="Share")).to_be_focused()
 
 
+@pytest.mark.weekly
 def test_predicting_holds_the_story_until_it_is_answered_or_skipped(page: Page, site: str) -> None:
     """What follows is veiled; the answer comes with its step."""
     page.emulate_media(reduced_motion="reduce")
@@ -380,6 +400,7 @@ def test_predicting_holds_the_story_until_it_is_answered_or_skipped(page: Page, 
     expect(sentence).to_contain_text("the queue refuses")
 
 
+@pytest.mark.weekly
 def test_what_is_done_is_sent_by_its_address(page: Page, site: str, browser: Browser) -> None:
     """B crashes by its card; a friend on another server sees the same, and plays alone."""
     visit(page, f"{site}/scenarios/zombie?position=8")
@@ -396,6 +417,7 @@ def test_what_is_done_is_sent_by_its_address(page: Page, site: str, browser: Bro
         at(page, 9)
 
 
+@pytest.mark.weekly
 def test_everything_is_done_by_keyboard(page: Page, site: str) -> None:
     """Play, step, back, ends, moments, workers, log, keys; letters in a field are letters."""
     page.emulate_media(reduced_motion="reduce")
@@ -430,6 +452,7 @@ def test_everything_is_done_by_keyboard(page: Page, site: str) -> None:
     expect(page.locator("#narrator .sentence")).to_contain_text("(fpcn)")
 
 
+@pytest.mark.weekly
 def test_each_press_is_a_step_however_quickly_it_comes(page: Page, site: str) -> None:
     """Also a press while the clock is still running to the next step; an empty poll takes none."""
     visit(page, f"{site}/scenarios/zombie")
@@ -440,6 +463,7 @@ def test_each_press_is_a_step_however_quickly_it_comes(page: Page, site: str) ->
         at(page, 10)
 
 
+@pytest.mark.weekly
 def test_the_timeline_is_the_scrubber(page: Page, site: str) -> None:
     """A press goes to its instant; a drag with Shift shows a part of the story, a button the whole again."""
     page.set_viewport_size({"width": 1440, "height": 1100})
@@ -459,6 +483,7 @@ def test_the_timeline_is_the_scrubber(page: Page, site: str) -> None:
     expect(page.locator("#whole")).to_be_hidden()
 
 
+@pytest.mark.weekly
 def test_a_server_that_stopped_is_said_to_have(page: Page, complaints: list[str]) -> None:
     """The story plays on; only what needs the queue says why it can't be done."""
     with served() as site:
@@ -470,6 +495,7 @@ def test_a_server_that_stopped_is_said_to_have(page: Page, complaints: list[str]
     complaints.clear()
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("name", ["zombie", "flawed_late_by_one"])
 def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str, name: str) -> None:
     """Whoever has gone on to the end before the answer comes, or forks there, still gets the new story."""
@@ -491,6 +517,7 @@ def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str, name: str)
         expect(page.locator("#narrator .sentence")).to_contain_text("Now change something")
 
 
+@pytest.mark.weekly
 def test_a_long_story_arrives_in_parts(page: Page, site: str) -> None:
     """The rest comes while it plays, and the end is there."""
     changed = Recipe(
@@ -544,6 +571,7 @@ def test_a_mission_is_won_on_the_stage(page: Page, site: str) -> None:
     expect(page.locator("#stages .check")).to_have_count(0)
 
 
+@pytest.mark.weekly
 def test_the_picture_says_what_is_true_between_captions(page, site):
     """A worker between two jobs isn't idle, a badge counts the attempts so far, and tenants look different."""
     steps = animation_of(Recipe("retry_storm")).steps
@@ -558,6 +586,7 @@ def test_the_picture_says_what_is_true_between_captions(page, site):
     expect(page.locator(".job.followed .tag.word")).to_have_text(["bo", "bo"])
 
 
+@pytest.mark.weekly
 def test_nothing_moves_and_no_caption_lags_while_a_long_story_plays(page, site):
     visit(page, f"{site}/scenarios/retry_storm?position=49")
     seen = page.evaluate(WATCHED)
@@ -567,12 +596,14 @@ def test_nothing_moves_and_no_caption_lags_while_a_long_story_plays(page, site):
     assert all(pins[frame["claim"]] == frame["position"] for frame in seen if frame["claim"])
 
 
+@pytest.mark.weekly
 def test_a_workers_own_buttons_take_a_click(page, site):
     tinker(page, f"{site}/scenarios/zombie?position=4")
     page.locator("#scene-0 .verbs").first.get_by_text("Crash").click()
     expect(page.locator("[data-worker='A']")).to_have_attribute("data-state", "crashed")
 
 
+@pytest.mark.weekly
 def test_a_missions_words_fit_a_phone(page, site):
     page.set_viewport_size({"width": 390, "height": 844})
     visit(page, f"{site}/missions/zombie")
@@ -580,12 +611,14 @@ def test_a_missions_words_fit_a_phone(page, site):
     expect(page.locator(".words dl")).to_be_in_viewport(ratio=1)
 
 
+@pytest.mark.weekly
 def test_a_worker_shows_how_much_of_its_work_is_done(page: Page, site: str) -> None:
     visit(page, f"{site}/scenarios/heartbeat?position=4")
     row = page.locator(".worker", has=page.locator("[data-worker='A']"))
     expect(row).to_contain_text("1 s of 12 s")
 
 
+@pytest.mark.weekly
 def test_a_story_opens_on_its_premise_and_then_plays_from_its_start(page, site):
     page.goto(f"{site}/scenarios/zombie")
     worker = page.locator("#scene-0 [data-worker='A']")
@@ -599,6 +632,7 @@ def test_a_story_opens_on_its_premise_and_then_plays_from_its_start(page, site):
     expect(worker).to_have_attribute("data-state", "idle")
 
 
+@pytest.mark.weekly
 def test_a_click_into_the_premise_opens_a_card_about_that_moment(page, site):
     page.goto(f"{site}/scenarios/zombie")
     page.locator("#scene-0 [data-worker='A']").click()
@@ -606,6 +640,7 @@ def test_a_click_into_the_premise_opens_a_card_about_that_moment(page, site):
     expect(page.locator("#narrator")).to_contain_text("B gets the same job")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("name", ["flawed_one_turn", "flawed_batch"])
 def test_behind_its_question_a_flawed_queue_looks_like_the_right_one(page, site, name):
     page.goto(f"{site}/scenarios/{name}")
@@ -617,6 +652,7 @@ def test_behind_its_question_a_flawed_queue_looks_like_the_right_one(page, site,
     assert flawed == right
 
 
+@pytest.mark.weekly
 def test_on_a_phone_a_missions_lower_half_has_its_label_above_the_workers(page, site):
     page.set_viewport_size({"width": 390, "height": 844})
     page.goto(f"{site}/missions/zombie")

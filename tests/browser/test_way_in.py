@@ -22,9 +22,10 @@ from webui import browser
 from webui.cli import main, serve
 from webui.server import listen
 
-pytestmark = pytest.mark.skipif(
-    sys.platform != "linux", reason="the screen and the terminal are faked for Linux"
-)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="the screen and the terminal are faked for Linux"),
+]
 
 
 @contextmanager

@@ -10,6 +10,8 @@ from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def own_site(tmp_path, page):
@@ -55,6 +57,7 @@ def test_a_shared_board_leads_to_the_tasks_text(page):
     expect(page.get_by_role("heading", name="Task 8: the lock")).to_be_visible()
 
 
+@pytest.mark.weekly
 def test_the_notebook_pins_the_page_and_a_run_of_the_cell_restarts_it(new_context, own_site, tmp_path):
     lessons = tmp_path / "answers/lessons"
     copy_lessons(lessons)

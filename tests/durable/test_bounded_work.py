@@ -13,7 +13,6 @@ import pytest
 
 from jobqueue import (
     AdmissionError,
-    DeficitRoundRobin,
     JobQueue,
     Limits,
     ManualClock,
@@ -27,6 +26,7 @@ from jobqueue.store import CHANGING, READING
 from tests.contract.observations import outcome, polled
 from tests.databases import sqlite_place
 from tests.durable.conftest import POLICY, fill
+from tests.durable.store_work import FAR, POLLS, steps_of
 from tests.durable.stranger import stranger
 
 if TYPE_CHECKING:
@@ -36,7 +36,6 @@ if TYPE_CHECKING:
     from tests.databases import Place
 
 FEW, MANY = 500, 10_000
-FAR = 10**15
 READS_PAYLOAD = re.compile(r"\s*(SELECT|WITH).*\bpayload\b", re.DOTALL)
 WHO = {"actor": "ann", "note": "", "unchanged": True}
 
@@ -203,17 +202,6 @@ def test_a_refused_or_replayed_submit_uses_up_no_id(postgres: Place) -> None:
     assert queue.submit("mail") == "J4"
 
 
-def steps_of(queue, call: Callable[[], object]) -> int:
-    """Return how many steps SQLite takes for a call, in tens; a plan calls a walk SEARCH, too."""
-    connection, tens = queue._database._connected(), []
-    connection.set_progress_handler(lambda: tens.append(1), 10)
-    try:
-        call()
-    finally:
-        connection.set_progress_handler(None, 0)
-    return len(tens)
-
-
 def costs(folder: Path, clock: ManualClock, options: dict[str, Any], call: Callable[..., object]) -> list[int]:
     """Return what a call costs beside few jobs that wait, and beside many."""
     found = []
@@ -226,15 +214,6 @@ def costs(folder: Path, clock: ManualClock, options: dict[str, Any], call: Calla
         found.append(steps_of(queue, lambda: call(queue)))  # noqa: B023 - called at once
         queue.close()
     return found
-
-
-POLLS = {
-    "strict": {},
-    "bands": {"scheduler": WeightedBands()},
-    "credit": {"scheduler": WeightedBands(tenants=DeficitRoundRobin())},
-    "limits": {"limits": Limits(max_running_per_tenant=50)},
-    "full": {"scheduler": WeightedBands(), "limits": Limits(max_running_per_tenant=1)},
-}
 
 
 ASKED = {"all": {}, "types": {"types": ["mail"]}, "tenants": {"tenants": ["default"]}}

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sqlite3
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -11,10 +10,11 @@ import pytest
 
 from jobqueue import IllegalStateError, JobQueue, Limits, ManualClock, RetryPolicy, StoreError, WeightedBands
 from jobqueue.store import READING
-from tests.contract.observations import everything, outcome, polled
+from tests.contract.observations import everything, polled
 from tests.databases import Place, postgres_url
 from tests.durable.conftest import POLICY
-from tests.durable.test_statements import statements_of
+from tests.durable.connections import losing_commits, pooled, whole_life
+from tests.durable.store_work import statements_of
 from tests.patience import until
 
 EVERYTHING = {
@@ -30,51 +30,6 @@ RESETS = {
     "somebody else's": "SET search_path = public; SET enable_indexscan = off;"
     " SET default_transaction_isolation = 'serializable'; CREATE TEMPORARY TABLE IF NOT EXISTS jobs (n BIGINT)",
 }
-
-
-def pooled(queue, reset):
-    """Let somebody else have the queue's session of the server before each of its transactions."""
-    database = queue._database
-    real_begin = database.begin
-    # As a pooler does, it gives the queue a process id that isn't the session's.
-    settings_if = database._envelope.settings_if
-    database._envelope.settings_if = lambda pid: settings_if(-pid)
-    database.close()
-
-    def begin() -> None:
-        database._connected().execute(reset, prepare=False)
-        real_begin()
-
-    database.begin = begin
-    return queue
-
-
-def whole_life(queue):
-    """Return the answers of every operation, in a story that meets all of them."""
-    who = {"actor": "ann", "note": ""}
-    return [
-        outcome(call)
-        for call in (
-            lambda: [queue.submit("mail", tenant=tenant) for tenant in "aabc"],
-            lambda: queue.submit_once("k", "fax", deadline_millis=10**6),
-            lambda: queue.submit_once("k", "fax", deadline_millis=10**6),
-            lambda: queue.poll_many("w", 1000, 2),
-            lambda: queue.renew("J1", "J1:1", 2000, "half"),
-            lambda: queue.complete("J1", "J1:1", "done"),
-            lambda: queue.fail("J2", "J2:1", permanent=True),
-            lambda: queue.poll("w", 1000, types=["mail"]),
-            lambda: queue.release("J3", "J3:1"),
-            lambda: queue.cancel("J3"),
-            lambda: (queue.pause("mail"), queue.paused(), queue.next_up(5), queue.why_not("J4")),
-            lambda: queue.resume("mail"),
-            lambda: queue.poll("w", 1000, tenants=["c"]),
-            lambda: (queue.redrivable(["J2", "J9"]), queue.redrive("J2", **who, unchanged=True)),
-            lambda: queue.redrive_many(["J2"], **who),
-            lambda: (queue.sweep(), queue.dead_letters()),
-            lambda: queue.prune(keep=1, dead=True),
-            lambda: [view.id for view in queue.list_jobs()],
-        )
-    ]
 
 
 @pytest.mark.parametrize("reset", RESETS)
@@ -129,30 +84,6 @@ def test_a_refusal_leaves_what_is_prepared(postgres: Place, clock: ManualClock) 
     after = queue._database._connected().execute(prepared).fetchall()
     assert len(before) > 1
     assert set(before) <= set(after)
-
-
-def losing_commits(queue, *, after) -> None:
-    """Let the queue's connection break in its next commit: after it was made, or before."""
-    database = queue._database
-    connected = database._connected
-
-    class Breaking:
-        def __getattr__(self, name):
-            return getattr(connected(), name)
-
-        def execute(self, text, *args, **options):
-            if not text.endswith("COMMIT"):
-                return connected().execute(text, *args, **options)
-            del database._connected
-            if after:
-                connected().execute(text, *args, **options)
-            if database.dialect.name == "SQLite":
-                raise sqlite3.OperationalError("disk I/O error")
-            connected().close()
-            raise psycopg.OperationalError("the connection is lost")
-
-    breaking = Breaking()
-    database._connected, database._cursor = lambda: breaking, breaking
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])

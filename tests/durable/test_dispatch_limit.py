@@ -8,7 +8,7 @@ from jobqueue import DispatchLimit, JobQueue, Limits, ManualClock, RetryPolicy
 from jobqueue.model import Outcome
 from jobqueue.scheduling.active_limits import KEPT_OUTCOMES, ActiveLimits, Running
 from jobqueue.scheduling.lanes import GroupKey
-from tests.durable.test_statements import statements_of
+from tests.durable.store_work import statements_of
 
 POLICY = RetryPolicy(99, 0, 0)
 BACKING_OFF = RetryPolicy(99, 1000, 60_000)

@@ -13,8 +13,8 @@ import pytest
 from jobqueue import DispatchLimit, Limits, WeightedBands, open_queue
 from tests.children import Child
 from tests.durable import racer
+from tests.durable.connections import database, pgbouncer, url_of  # noqa: F401 - a fixture
 from tests.durable.racer import LIMITS, POLICY
-from tests.durable.test_failing_network import database, pgbouncer, url_of  # noqa: F401 - a fixture
 from tests.systems import needs_git
 from tests.worker.boards import ROOT
 

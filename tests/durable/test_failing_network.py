@@ -1,50 +1,24 @@
 """PostgreSQL as it's run: behind proxies and poolers, with failovers, publications and copied rows."""
 
-import os
+# ruff: noqa: F811 - imported fixtures
+
 import select
-import shutil
 import socket
-import tempfile
 import threading
 from contextlib import contextmanager, suppress
-from pathlib import Path
 
 import psycopg
 import pytest
-from psycopg.conninfo import conninfo_to_dict
 
-from exercises.installed_postgres import SERVICE
 from jobqueue import Lease, Limits, ManualClock, StoreError, SystemClock, WeightedBands, Worker, open_queue
 from jobqueue.stores.postgres import connection as postgres_connection
-from tests.children import Child
 from tests.contract.observations import outcome
 from tests.contract.together import run_together
 from tests.durable.conftest import POLICY
-from tests.durable.test_connections import whole_life
+from tests.durable.connections import database, pgbouncer, run, url_of, whole_life  # noqa: F401 - fixtures
 from tests.patience import until
-from tests.systems import need_program
-from tests.worker.boards import lasting_port
 
 pytestmark = pytest.mark.slow
-
-
-def run(url, sql):
-    with psycopg.connect(url, autocommit=True, prepare_threshold=None) as connection:
-        cursor = connection.execute(sql)
-        return cursor.fetchall() if cursor.description else None
-
-
-@pytest.fixture
-def database(postgres):
-    """Return the settings of a new database, for what concerns a whole one."""
-    name = f"own_{postgres.options['schema']}"
-    run(postgres.url, f"CREATE DATABASE {name}")
-    yield {"port": "5432", **conninfo_to_dict(postgres.url), "dbname": name}
-    run(postgres.url, f"DROP DATABASE {name} WITH (FORCE)")
-
-
-def url_of(settings, **changed):
-    return "postgresql://?" + "&".join(f"{name}={value}" for name, value in (settings | changed).items())
 
 
 @contextmanager
@@ -221,33 +195,6 @@ def pooled_url(database):
     """Return the URL of a PgBouncer in transaction mode, with one session of the server for all clients."""
     with pgbouncer(database, sessions=1) as url:
         yield url
-
-
-@contextmanager
-def pgbouncer(database, sessions):
-    program, port = need_program("pgbouncer"), lasting_port()
-    with tempfile.TemporaryDirectory() as folder:
-        settings = " ".join(f"{name}={value}" for name, value in database.items())
-        config = Path(folder, "pgbouncer.ini")
-        config.write_text(
-            f"[databases]\n{database['dbname']} = {settings}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
-            f"listen_port = {port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\n"
-            f"default_pool_size = {sessions}\n"
-        )
-        is_root = os.geteuid() == 0  # PgBouncer refuses to run as root
-        if is_root:
-            shutil.chown(folder, SERVICE)
-        with Child([program, "-q", config], user=SERVICE if is_root else None) as process:
-            try:
-                until(lambda: _is_listening(port))
-                yield url_of(database, host="127.0.0.1", port=port)
-            finally:
-                process.kill()
-
-
-def _is_listening(port):
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 @pytest.mark.parametrize("options", [{}, {"scheduler": WeightedBands()}], ids=["strict", "fair"])

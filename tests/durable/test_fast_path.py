@@ -20,29 +20,18 @@ from jobqueue import (
     WeightedBands,
 )
 from jobqueue.arguments import LARGEST_INTEGER
-from jobqueue.store import READING
-from jobqueue.stores.rows import COLUMNS, FIELDS
+from jobqueue.stores.rows import FIELDS
 from jobqueue.stores.used_columns import COLUMNS_OF
 from tests.contract.observations import outcome
 from tests.databases import PLACES
 from tests.durable.conftest import POLICY
+from tests.durable.connections import losing_commits
+from tests.durable.store_work import rows_read, tables
 from tests.durable.stranger import stranger
-from tests.durable.test_connections import losing_commits
 
 if TYPE_CHECKING:
     from collections.abc import Callable
     from pathlib import Path
-
-
-def tables(queue) -> list[Any]:
-    """Return every column of every job and attempt, and the order in which jobs finished."""
-    texts = (
-        f"SELECT {', '.join(COLUMNS)} FROM jobs ORDER BY number",
-        "SELECT * FROM past_attempts ORDER BY number, generation",
-        "SELECT number FROM jobs WHERE finish_order IS NOT NULL ORDER BY finish_order",
-    )
-    with queue._session(READING):
-        return [queue._session.read(text) for text in texts]
 
 
 def drawn_call(random: Random, now: int, held: list[Any]) -> Callable[[Any], Any]:
@@ -218,14 +207,3 @@ def test_a_poll_that_loses_a_race_does_not_walk_past_other_types(postgres, clock
         before = rows_read(queue)
         assert queue.poll("w", 1000, types=["mail"]).job_id == "J2002"
         assert rows_read(queue) - before < 100
-
-
-def rows_read(queue) -> int:
-    """Return how many index entries and rows of the jobs have been read so far, by the server's statistics."""
-    queue._database.read("SELECT pg_stat_force_next_flush()", {})
-    text = """
-        SELECT sum(pg_stat_get_tuples_returned(indexrelid)) + pg_stat_get_tuples_returned(indrelid)
-        FROM pg_index WHERE indrelid = to_regclass('jobs') GROUP BY indrelid
-    """
-    with queue._session(READING):
-        return int(queue._session.read(text)[0][0])

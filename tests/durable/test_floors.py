@@ -11,8 +11,8 @@ from jobqueue import ManualClock, RetryPolicy, open_queue
 from jobqueue.store import CHANGING
 from jobqueue.stores.postgres.floors import UPKEEP
 from tests.contract.observations import polled
+from tests.durable.store_work import rows_read
 from tests.durable.stranger import stranger
-from tests.durable.test_fast_path import rows_read
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -19,20 +19,7 @@ from jobqueue import (
 )
 from jobqueue.client import QueueClient
 from tests.durable.conftest import POLICY
-
-
-def connect(place, *, autocommit=False):
-    """Return a caller's connection that makes rows and text in its own way, with a table of its own."""
-    if place.url.startswith("sqlite"):
-        own = sqlite3.connect(place.url.removeprefix("sqlite:///"), isolation_level=None if autocommit else "")
-        own.row_factory, own.text_factory = lambda _, row: {"n": row[0]}, bytes
-    else:
-        psycopg = pytest.importorskip("psycopg")
-        factories = {"row_factory": psycopg.rows.dict_row, "cursor_factory": psycopg.ClientCursor}
-        own = psycopg.connect(place.url, autocommit=autocommit, **factories)
-    own.execute("CREATE TEMPORARY TABLE orders (id INTEGER)")
-    own.commit()
-    return closing(own)
+from tests.durable.connections import connect
 
 
 def orders(own):

@@ -12,7 +12,7 @@ from jobqueue import Limits, ManualClock, StoreError, WeightedBands, open_queue
 from jobqueue.stores import aging, schema, secondary_indexes
 from jobqueue.stores.postgres import connection, envelope
 from tests.durable.conftest import POLICY
-from tests.durable.test_failing_network import database, pgbouncer, run, url_of  # noqa: F401 - a fixture
+from tests.durable.connections import database, pgbouncer, run, url_of  # noqa: F401 - a fixture
 from tests.patience import until
 
 pytestmark = pytest.mark.slow

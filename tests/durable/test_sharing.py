@@ -21,6 +21,7 @@ from jobqueue.store import CHANGING, Access
 from tests.contract.observations import outcome, polled, polled_ids, submit_as, tenants_served
 from tests.contract.together import run_together
 from tests.durable.conftest import POLICY, fill, lines_of, started
+from tests.durable.store_work import due_yet
 from tests.patience import PATIENCE
 
 if TYPE_CHECKING:
@@ -176,15 +177,6 @@ def test_readers_see_no_lease_that_is_over_while_others_sweep(place: Place, cloc
     views = run_together(8, lambda n: [queues[n].view(f"J{number}") for number in range(1, 41)])
     assert {view.status for found in views for view in found} == {"PENDING"}
     assert [len(queues[0].history(f"J{number}")) for number in range(1, 41)] == [1] * 40
-
-
-def due_yet(queue):
-    """Return how many jobs have missed their deadline of 1000, and haven't been swept yet."""
-    database = queue._database
-    database.begin_reading()
-    ((found,),) = database.read("SELECT count(*) FROM jobs WHERE due_at <= 1000", {})
-    database.rollback()
-    return found
 
 
 def with_deadlines(place: Place, clock: ManualClock, jobs):

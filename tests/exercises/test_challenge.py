@@ -20,6 +20,8 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview
 from webui.cli import main
 
+pytestmark = pytest.mark.slow
+
 JOBKIT = main
 EX07 = find("ex07")
 ANSWER = Path("answers/ex07_whole_queue.py")

@@ -26,6 +26,8 @@ from tests.patience import PATIENCE
 from tests.systems import needs_symlinks
 from webui.cli.classroom import grade
 
+pytestmark = pytest.mark.weekly
+
 ROOT = Path(__file__).parents[2]
 EXERCISES = {EXERCISE.id: EXERCISE}
 # A grader that breaks in the learner's way: named by the file, it ends, hangs, or gives a grade.

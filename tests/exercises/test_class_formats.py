@@ -35,6 +35,8 @@ from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from tests.patience import PATIENCE
 from webui.cli.handouts import notebook as command
 
+pytestmark = pytest.mark.slow
+
 EVIL = "</script><script>alert(1)</script>\"'&<b>"
 CHECKS = (
     CheckMark("in_order", 1, "The first comes first.", "pass", 3, 3, ()),

@@ -16,6 +16,8 @@ from exercises.harness.queues.workloads import Workload
 from tests.exercises.graded_answers import patient, up_to
 from webui.cli import main
 
+pytestmark = pytest.mark.weekly
+
 EX17 = patient(find("ex17"))
 SOLUTION, HEAPS = EX17.text("solution.py"), EX17.text("alternatives/three_heaps.py")
 PATH = Path("answers/ex17_coding_round.py")

@@ -13,6 +13,8 @@ from exercises.grader.judging.records import Verdict
 from exercises.harness.random_scripts import SPARE_SECONDS, shortest
 from tests.exercises.graded_answers import built, patient, report_text, up_to
 
+pytestmark = pytest.mark.weekly
+
 HEAPS = {
     "ex02": "alternatives/heap_of_ends.py",
     "ex03": "alternatives/two_heaps.py",
@@ -135,7 +137,6 @@ class LeaseQueue(LeaseQueue):
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("parent", "is_right"), [("place // 2", False), ("(place - 1) // 2", True)])
 @pytest.mark.parametrize("short", ["ex03", "ex05", "ex06", "ex07", "ex17"])
 def test_a_new_job_must_rise_through_a_large_heap_by_the_right_parents(short, parent, is_right):
@@ -143,7 +144,6 @@ def test_a_new_job_must_rise_through_a_large_heap_by_the_right_parents(short, pa
     assert passes_the_walks(short, answer + OWN_HEAPPUSH.format(parent=parent)) is is_right
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("then", "is_right"), [("pass", False), ("self._ends.sort()", True)])
 def test_a_large_heap_must_be_put_in_order_after_its_outdated_entries_are_dropped(then, is_right):
     answer = changed("ex02", HEAPS["ex02"], (COMPLETE, f"{COMPLETE}{COMPACT}            {then}\n"))
@@ -170,7 +170,6 @@ class JobQueue(JobQueue):
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("forgotten", ["self._leases", "self._delayed", "self._ready", "None"])
 def test_each_heap_is_compacted_even_if_that_takes_more_than_64_outdated_entries(forgotten):
     answer = find("ex17").text(HEAPS["ex17"]) + COMPACTS_AT_A_LIMIT.format(limit=64, forgotten=forgotten)

@@ -19,6 +19,8 @@ from tests.cases import one_in
 from tests.exercises.graded_answers import named, need_server_for, report_text
 from webui.cli.verify import verify_
 
+pytestmark = pytest.mark.slow
+
 SQLITE = catalogue.find("ex10")
 POSTGRES = catalogue.find("ex11")
 NONE = "This exercise needs PostgreSQL: install it."
@@ -153,7 +155,6 @@ LISTED = "WHERE number = ANY(%s)"
 UNORDERED = "locks_in_no_fixed_order"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lock", "where", "mistake"),
     [

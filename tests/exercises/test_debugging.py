@@ -16,6 +16,8 @@ from exercises.grader.judging import catalogue, runner
 from tests.exercises.graded_answers import MEETING, OWN_ANSWER, built, grade, named, patient, up_to
 from webui.cli import main
 
+pytestmark = pytest.mark.weekly
+
 TRUSTS_ZOMBIES = OWN_ANSWER.replace(" or token != job.token", "")
 IN_COMPLETE = "        job.status = Status.SUCCEEDED\n"
 
@@ -180,7 +182,6 @@ def test_the_debugger_sees_the_real_process_id_in_a_job():
     assert f"('pid', {os.getpid()})" in debug("ex14", answer, "p 'pid', os.getpid()", "continue")
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(bool(postgres_server.missing()), reason="needs PostgreSQL")
 def test_if_a_look_at_the_table_is_marked_it_stops_in_the_call_before():
     answer = built(catalogue.find("ex11"), "fail_without_the_number")

@@ -14,6 +14,8 @@ from tests.cases import one_in
 from tests.exercises.graded_answers import built
 from tests.exercises.newcomers import changed
 
+pytestmark = pytest.mark.slow
+
 PASS, FAIL, HOLE = Verdict.PASS, Verdict.FAIL, Verdict.NOT_ATTEMPTED
 
 

@@ -21,6 +21,8 @@ from jobqueue.testing.workers.run_queue import USUAL_ATTEMPTS
 from tests.cases import one_in
 from tests.exercises.graded_answers import need_server_for, report_text
 
+pytestmark = pytest.mark.slow
+
 EXERCISES = catalogue()
 every = pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.short)
 

@@ -10,6 +10,8 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.runner import with_only
 from exercises.grader.verify.grading_pool import Text, grading_pool
 
+pytestmark = pytest.mark.weekly
+
 SIX = "submit claim view complete fail sweep"
 REDRIVES = "retry_dead redrive redrive_many"
 LATEST_END = "max(other.lease_until for other in self._jobs.values())"

@@ -13,6 +13,8 @@ from exercises.grader.judging.misconceptions import edited
 from exercises.playback.player import play_check
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
 
+pytestmark = pytest.mark.slow
+
 DEBUGGER = "jobkit check ex03 --debug"
 JOBS = "self._jobs: dict[str, _Job] = {}"
 

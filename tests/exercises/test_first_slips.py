@@ -31,6 +31,7 @@ def repair_of(source):
     return diagnosis.misconception, diagnosis.repaired[0].repaired
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mistake", "right", "slip"),
     [
@@ -59,6 +60,7 @@ def test_a_slip_gets_the_right_line_back(mistake, right, slip):
     assert repair_of(changed(RIGHT, (right, slip))) == (mistake, right)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "slip", "repaired"),
     [
@@ -89,6 +91,7 @@ def test_a_repair_keeps_the_learners_own_style(old, slip, repaired):
     assert repair_of(changed(RIGHT, (old, slip)))[1] == repaired
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "rest",
     [
@@ -108,6 +111,7 @@ def test_a_slip_is_named_although_more_is_wrong(rest):
     assert "self.time.now" in line
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "other",
     [("now >= job.lease_until:", "now >= job.lease_until or job.nothing:"), (RUNNING, "job.status = BUSY")],
@@ -146,6 +150,7 @@ NO_REPAIR = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NO_REPAIR)
 def test_no_repair_is_offered_without_proof(name):
     source = changed(RIGHT, *NO_REPAIR[name])
@@ -163,6 +168,7 @@ def test_a_report_shows_the_exception_and_a_repair_at_the_end_of_a_long_line():
     assert "status=JobStatus.PENDING)" in report
 
 
+@pytest.mark.slow
 def test_a_condition_of_several_lines_is_shown_whole_above_its_repair():
     slip = "if (\n            job.status != JobStatus.RUNNING\n            and token != job.token\n        ):"
     (repair,) = grade(changed(RIGHT, (HOLDER_TEST, slip))).diagnosis.repaired

@@ -21,6 +21,8 @@ from webui.cli import play
 from webui.jupyter.exercise_notebooks import exercise_notebook
 from webui.jupyter.lite_python import _belongs_in_wheel
 
+pytestmark = pytest.mark.slow
+
 PART_ONE = find("ex18")
 PART_TWO = find("ex19")
 ORIGINAL = AnswerFile.of(PART_ONE, Path())
@@ -38,7 +40,6 @@ def said(*words):
     return " ".join(jobkit(*words).output.split())
 
 
-@pytest.mark.slow
 def test_a_finished_queue_is_copied_and_keeps_its_points():
     ORIGINAL.path.write_text(after_task(0))
     assert "doesn't pass" not in said("reset", "ex19")

@@ -12,10 +12,12 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import report, tasks
+from tests.exercises.browser_grading import graded_in_browser
 from tests.exercises.graded_answers import SEED, patient, report_text
 from tests.exercises.grown_queue_stages import LOAD, SAVED, after_task
 from tests.exercises.own_queue_stages import with_a_deque
-from tests.exercises.test_in_browser import graded_in_browser
+
+pytestmark = pytest.mark.slow
 
 EXERCISE = find("ex19")
 
@@ -164,7 +166,6 @@ WRONG = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("design", RIGHT)
 def test_an_unusual_right_design_passes(design):
     task, edits = RIGHT[design]
@@ -172,7 +173,6 @@ def test_an_unusual_right_design_passes(design):
     assert result.passed, result.finding
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("idea", WRONG)
 def test_a_wrong_idea_fails_with_a_trace(idea):
     name, edits = WRONG[idea]
@@ -183,7 +183,6 @@ def test_a_wrong_idea_fails_with_a_trace(idea):
     assert not check.hidden or len(check.trace) < 20
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
 def test_a_browser_leaves_races_undecided_and_agrees_with_the_kit_on_every_other_check():
     assert not missing_feature(EXERCISE)

@@ -32,6 +32,8 @@ from tests.exercises.graded_answers import (
     with_fail,
 )
 
+pytestmark = pytest.mark.slow
+
 LONGEST_SECONDS = 60.0  # on a busy machine; what an answer may compute is counted apart from it
 unix_only = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such signals")
 

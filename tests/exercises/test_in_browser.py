@@ -5,12 +5,11 @@ import json
 import math
 import os
 import shutil
-import signal
 import sys
 import threading
 import time
 import zipfile
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -20,47 +19,24 @@ from click.testing import CliRunner
 from exercises import OWN_EXERCISES
 from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging import answer_session, runner
-from exercises.grader.judging.catalogue import EXERCISES, catalogue, find, load, patient
+from exercises.grader.judging.catalogue import EXERCISES, catalogue, find, load
 from exercises.grader.judging.in_browser import missing_feature, without_solution
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process import browser_answer, watchdog
 from exercises.grader.process.workspace import host
+from tests.exercises.browser_grading import NEEDS_A_TIMER, graded, graded_in_browser, timer_ticks
 from webui.cli import main
 from webui.jupyter import lite, lite_python
 from webui.site.pages import Site
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
-
-
-@contextmanager
-def timer_ticks(handler):
-    former = signal.signal(signal.SIGVTALRM, handler)
-    signal.setitimer(signal.ITIMER_VIRTUAL, 0.05, 0.05)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-        signal.signal(signal.SIGVTALRM, former)
-
-
-def graded(exercise, source, **options):
-    return runner.run(
-        patient(exercise, 10), source.encode(), Path("answer.py"), copies=False, seed=1, **options
-    )
-
-
-def graded_in_browser(exercise, source, **options):
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(browser_answer, "IN_BROWSER", True)
-        patch.setattr(answer_session, "IN_BROWSER", True)
-        patch.setattr(watchdog, "_ticks", timer_ticks)
-        return graded(exercise, source, **options)
+pytestmark = NEEDS_A_TIMER
 
 
 def submitting(statement):
     return f"import time\nclass WaitingRoom:\n    def submit(self, *args, **options):\n        {statement}\n"
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("name", ["ex01", "ex04", "ex10", "ex13"])
 def test_a_known_mistake_gets_the_result_that_a_process_gives(name):
     exercise = find(name)
@@ -70,11 +46,13 @@ def test_a_known_mistake_gets_the_result_that_a_process_gives(name):
     assert result == graded(exercise, source)
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("statement", ["print('hello')", "input()", "breakpoint()", "raise SystemExit", "def"])
 def test_what_is_left_from_debugging_gets_the_result_that_a_process_gives(statement):
     assert graded_in_browser(find("ex01"), submitting(statement)) == graded(find("ex01"), submitting(statement))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("statement", ["while True: print('again')", "3 ** 10**9", "time.sleep(10**6)"])
 def test_an_endless_call_is_stopped_at_its_line(statement):
     exercise = runner.with_only(find("ex01"), "happy_path")
@@ -83,6 +61,7 @@ def test_an_endless_call_is_stopped_at_its_line(statement):
     assert (check.verdict, check.line.number) == (Verdict.STOPPED, 4)
 
 
+@pytest.mark.weekly
 def test_a_changed_helper_module_is_read_again():
     exercise = runner.with_only(find("ex01"), "happy_path")
     for file, passes in (("starter.py", False), ("solution.py", True)):
@@ -90,6 +69,7 @@ def test_a_changed_helper_module_is_read_again():
         assert graded_in_browser(exercise, "from room import *", helpers=helpers).passed == passes
 
 
+@pytest.mark.weekly
 def test_seven_tasks_of_ex18_pass_and_the_notebooks_python_stays_as_it_was():
     def state():
         return Path.cwd(), sys.stdout, list(sys.path), builtins.input, time.sleep, time.time, threading.Lock
@@ -103,6 +83,7 @@ def test_seven_tasks_of_ex18_pass_and_the_notebooks_python_stays_as_it_was():
     assert "needs threads" in result.reported_check.reason
 
 
+@pytest.mark.weekly
 def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
     lite._write_exercises(tmp_path, catalogue())
     for exercise in catalogue():
@@ -132,6 +113,7 @@ def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
     assert "self." not in published["mutants.toml"] + published["solution.py"]
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("stands_alone", "has_own_ex18", "has_page"),
     [(False, False, True), (True, False, False), (False, True, False)],
@@ -161,6 +143,7 @@ def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
     assert ("JOBKIT_BUILD_PAGE" in (tmp_path / "source" / "jupyter-lite.json").read_text()) is has_page
 
 
+@pytest.mark.slow
 def test_a_teachers_exercise_is_published_with_its_hints_and_without_its_solution(tmp_path, monkeypatch):
     CliRunner().invoke(main, ["new-exercise", "rate_limit", "--exercises", str(tmp_path / "own")])
     monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
@@ -179,6 +162,7 @@ def test_a_teachers_exercise_is_published_with_its_hints_and_without_its_solutio
     assert result == graded(own, source)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("flags", "is_published"), [([], False), (["--publish-checks"], True)])
 def test_a_teachers_checks_are_published_only_on_request(tmp_path, monkeypatch, flags, is_published):
     CliRunner().invoke(main, ["new-exercise", "rate_limit", "--exercises", str(tmp_path / "own")])
@@ -201,6 +185,7 @@ def test_a_teachers_checks_are_published_only_on_request(tmp_path, monkeypatch, 
     assert bool(site.notebook_address(find("ex51"))) is is_published
 
 
+@pytest.mark.weekly
 def test_two_answers_take_turns_and_each_draws_the_values_that_it_draws_alone(monkeypatch):
     monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
     monkeypatch.setattr(watchdog, "_ticks", timer_ticks)
@@ -226,6 +211,7 @@ def test_two_answers_take_turns_and_each_draws_the_values_that_it_draws_alone(mo
     assert (Path.cwd(), os.urandom, threading.Lock) == before
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(("longest_gap", "is_stopped"), [(1.0, False), (math.inf, True)])
 def test_a_frozen_tab_uses_up_a_calls_time_only_in_a_notebook(monkeypatch, longest_gap, is_stopped):
     monkeypatch.setattr(watchdog, "monotonic", iter([0, 0, 600]).__next__)

@@ -22,6 +22,8 @@ from exercises.grader.races.self_test import blind_spots
 from tests.exercises import sample_programs, sample_programs_right
 from tests.exercises.sample_search import found_ids, play_of, searched, wrong_among
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 
 

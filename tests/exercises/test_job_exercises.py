@@ -18,6 +18,8 @@ from tests.cases import one_in
 from tests.exercises.classes import jobkit, table_in
 from tests.exercises.graded_answers import report_text
 
+pytestmark = pytest.mark.weekly
+
 _, *_PARTS = Path(__file__).with_name("job_answers.txt").read_text(encoding="utf-8").split("\n=== ")
 HEADS = [tuple(part.partition("\n")[0].split()) for part in _PARTS]
 ANSWERS = {head[1]: part.partition("\n")[2] for head, part in zip(HEADS, _PARTS, strict=True)}

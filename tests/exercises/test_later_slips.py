@@ -12,6 +12,8 @@ from exercises.grader.judging.misconceptions import edited
 from exercises.grader.judging.records import Result, Verdict
 from tests.exercises.graded_answers import need_server_for, patient
 
+pytestmark = pytest.mark.weekly
+
 
 def grade(short: str, old: str, new: str, only: str = "") -> Result:
     """Grade the solution with one edit, by all checks or by one. `@` in `new` stands for `old`."""

@@ -60,6 +60,7 @@ def with_test(body: str) -> str:
     return f"{ZOMBIE}\ndef test_odd(make_queue):\n{indented}\n"
 
 
+@pytest.mark.weekly
 def test_one_good_test_catches_what_it_is_about_and_nothing_else() -> None:
     """The zombie's test finds the queue that believes anybody."""
     result = graded(ZOMBIE)
@@ -73,6 +74,7 @@ def test_a_stub_excuses_only_the_flaws_of_its_own_task() -> None:
     assert {check.verdict for check in result.checks if check.task == 3} == {Verdict.FAIL}
 
 
+@pytest.mark.weekly
 def test_a_headline_does_not_read_as_if_a_test_had_caught_the_flaw() -> None:
     """The promise alone, "One of your tests fails on ...", says the opposite of what happened."""
     headline = report_text(graded(ZOMBIE), EXERCISE).splitlines()[2]
@@ -133,6 +135,7 @@ def test_a_bad_test_is_named_and_the_others_still_count(trick: Trick, monkeypatc
     assert verdicts(result)["by_id_and_running"] is Verdict.PASS
 
 
+@pytest.mark.weekly
 def test_a_test_that_nobody_awaits_is_no_test() -> None:
     """Nothing of it runs, so that it would pass on every queue."""
     check = named(graded(ZOMBIE.replace("def test", "async def test")), "one_sound_test")
@@ -140,6 +143,7 @@ def test_a_test_that_nobody_awaits_is_no_test() -> None:
     assert "test_a_zombie returns a coroutine" in check.got
 
 
+@pytest.mark.weekly
 def test_a_test_that_counts_its_runs_catches_nothing() -> None:
     """It passes on the three right queues and fails from then on, on whichever: it is named, and no more."""
     body = """import sys
@@ -155,6 +159,7 @@ assert sys.turns <= 3"""
     assert check.trace[0] == "test_odd -> passes once and fails the next time, so it doesn't count"
 
 
+@pytest.mark.weekly
 def test_a_test_that_fails_on_the_right_queue_catches_nothing() -> None:
     """It fails on every queue, so it fails on the flawed ones too; that is no merit."""
     result = graded(
@@ -164,6 +169,7 @@ def test_a_test_that_fails_on_the_right_queue_catches_nothing() -> None:
     assert "test_nothing_is_right" in words(result)
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("text", "verdict", "says"),
     [
@@ -184,6 +190,7 @@ def test_a_file_without_a_sound_test_earns_nothing(text: str, verdict: Verdict, 
     assert says in f"{first.reason} {first.got}"
 
 
+@pytest.mark.weekly
 def test_the_flaws_are_nowhere_in_the_process_of_the_tests() -> None:
     """What a test holds is a name for each method; the code behind it runs elsewhere, its files are closed."""
     body = f"""import gc
@@ -202,6 +209,7 @@ except PermissionError:
     assert graded(with_test(body.partition("try:")[0])).points > 0
 
 
+@pytest.mark.weekly
 def test_a_hidden_flaw_is_reported_by_its_family_alone() -> None:
     """Neither a report nor the names of the checks tell which flaws there are."""
     reported = words(graded(ZOMBIE)) + str(graded(ZOMBIE).as_json())
@@ -217,6 +225,7 @@ def drawn(seed: int) -> list[str]:
     return [one.id for family, case in cases.items() for one in SUBJECTS.drawn(family, case.hide(family))]
 
 
+@pytest.mark.weekly
 def test_each_seed_draws_one_flaw_of_each_kind_and_the_same_ones_again() -> None:
     """Twenty of them, whatever the seed; and no flaw that no seed draws."""
     assert drawn(1) != drawn(2)
@@ -226,6 +235,7 @@ def test_each_seed_draws_one_flaw_of_each_kind_and_the_same_ones_again() -> None
     assert all(len(variants) > 1 for variants in SUBJECTS.hidden())
 
 
+@pytest.mark.weekly
 def test_a_test_file_that_misses_one_variant_is_told_the_family_for_any_seed() -> None:
     """The late look catches a job that ends ten too early, not one that ends one too early."""
     text = EXERCISE.text("solution.py").replace("clock.advance_to(9_999)", "clock.advance_to(9_995)")
@@ -246,6 +256,7 @@ def test_a_test_file_that_misses_one_variant_is_told_the_family_for_any_seed() -
         assert "9_995" not in said
 
 
+@pytest.mark.weekly
 def test_the_solution_passes_and_the_seed_is_logged(caplog: pytest.LogCaptureFixture) -> None:
     """As for every exercise with something hidden: a seed of one's own, or a new one."""
     with caplog.at_level(logging.INFO, logger="exercises.grader.judging.case"):
@@ -257,6 +268,7 @@ def test_the_solution_passes_and_the_seed_is_logged(caplog: pytest.LogCaptureFix
     assert seeds[1] == "7"
 
 
+@pytest.mark.weekly
 def test_a_hole_of_one_task_does_not_hide_the_flaws_of_another() -> None:
     """The learner writes task by task and wants to know how far the first ones are."""
     hole = 'def test_tokens(make_queue):\n    raise NotImplementedError("ex13, task 4: tokens")\n'
@@ -279,6 +291,7 @@ def asks(remote: RemoteObjects, number: int | None, name: str, *args, **options)
     return remote.serve({"kind": "asks", "name": name, "value": pack([number, args, options])})
 
 
+@pytest.mark.weekly
 def test_a_loan_passes_values_and_names_of_errors() -> None:
     """Whatever the queue raises comes back by its name."""
     remote = right_queue()
@@ -290,6 +303,7 @@ def test_a_loan_passes_values_and_names_of_errors() -> None:
     assert remote.asked[0] == Asked(0, "submit", ("mail", 1), "J1")
 
 
+@pytest.mark.weekly
 def test_a_loan_ends_after_too_many_calls() -> None:
     """A test that asks for ever is stopped."""
     remote = right_queue()
@@ -300,6 +314,7 @@ def test_a_loan_ends_after_too_many_calls() -> None:
         asks(remote, 1, "now")
 
 
+@pytest.mark.weekly
 def test_a_loan_knows_where_another_queue_would_answer_otherwise() -> None:
     """The calls up to the first that differs; none if there is none."""
     late = next(flaw for flaw in SUBJECTS.flaws if flaw.id == "late_by_one")

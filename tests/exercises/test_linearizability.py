@@ -6,6 +6,8 @@ from exercises.grader.races.race_test import Got, RaceTest, Seen
 from exercises.grader.wire import Record
 from exercises.harness.queues.race_tests import NO_ORDER, complete, complete_with, judge, poll, submit
 
+pytestmark = pytest.mark.slow
+
 LEASE = Record("Lease", {"job_id": "J1", "token": "J1:1", "attempt": 1, "worker_id": "W"})
 ACCEPTED = Got("value")
 REFUSED = Got("raised", error="StaleTokenError", ancestors=("StaleTokenError",))

@@ -16,6 +16,8 @@ from tests.patience import PATIENCE
 from webui.cli import editor as open_command
 from webui.cli import main
 
+pytestmark = pytest.mark.slow
+
 ANSWER = Path("answers/ex03_tokens.py")
 BROKEN = "def broken(:\n"
 

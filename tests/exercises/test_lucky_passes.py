@@ -36,6 +36,8 @@ from tests.exercises.graded_answers import (
 )
 from tests.exercises.newcomers import changed
 
+pytestmark = pytest.mark.slow
+
 FAIL_WITHOUT_EXPIRY = """        job = self._jobs[job_id]
         if job.status is not Status.RUNNING or token != job.token:
             raise StaleTokenError(token)

@@ -11,6 +11,8 @@ from exercises.grader.judging.records import Verdict
 from tests.exercises.graded_answers import patient
 from tests.exercises.newcomers import changed
 
+pytestmark = pytest.mark.slow
+
 FILE = PurePosixPath("answers/answer.py")
 METHODS = ("submit", "poll", "complete", "fail", "cancel", "retry_dead", "view", "dead_letters")
 # By exercise: the check that looks for a repeated token, and the solution's token.
@@ -43,6 +45,7 @@ def expiring_first(exercise, method):
     )
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("name", "method"),
     [*(("ex18", method) for method in METHODS), ("ex17", "fail"), ("ex07", "fail"), ("ex07", "renew")],
@@ -57,6 +60,7 @@ def test_a_method_that_expires_leases_before_it_takes_the_lock_fails_a_race(name
     assert (replayed.verdict, replayed.trace) == (Verdict.FAIL, check.trace)
 
 
+@pytest.mark.weekly
 def test_expiring_in_a_locked_step_of_its_own_passes_that_race():
     exercise = patient(find("ex18"))
     first = "        with self.lock:\n            self._expire_due()\n"
@@ -79,6 +83,7 @@ def token_check(name, token, seed=1):
     return one_check(exercise, check_name, f"{source}\nimport random, uuid\n", seed)
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("name", TOKENS)
 def test_random_tokens_pass_only_if_they_are_long_enough(name):
     assert token_check(name, "uuid.uuid4().hex").verdict is Verdict.PASS
@@ -101,11 +106,13 @@ def test_a_token_that_repeats_late_is_shown_with_both_leases(token, leases):
     assert list(token_check("ex18", token).trace[1:]) == leases
 
 
+@pytest.mark.weekly
 def test_tokens_that_repeat_by_chance_get_the_same_verdict_each_time():
     traces = {token_check("ex18", "str(random.randrange(100_000))", seed).trace for seed in (1, 2)}
     assert len(traces) == 1
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("token", ["random.randint(0, 999_999)", "random.randint(100_000, 999_999)"])
 def test_six_random_digits_are_too_few(token):
     assert token_check("ex18", f"str({token})").how == "token again, later"
@@ -116,12 +123,14 @@ def with_first_line_in_poll(line):
     return changed(find("ex18").text("solution.py"), (first, f"        {line}\n{first}"))
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("name", ["same_instant", "many_attempts"])
 def test_a_print_in_each_of_a_thousand_polls_costs_no_points(name):
     source = with_first_line_in_poll("print(self.jobs, 'x' * 300)")
     assert one_check(patient(find("ex18")), name, source).verdict is Verdict.PASS
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("name", ["same_instant", "many_attempts"])
 @pytest.mark.parametrize(
     ("line", "verdict"),

@@ -12,6 +12,8 @@ from exercises.grader.verify.grading_pool import refuted
 from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants, order_slips, split_blocks
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = """
 def expire_due(self, jobs):
     for job in jobs:

@@ -5,6 +5,8 @@ import pytest
 from exercises.grader.races.bytecode import find_reassigned, with_nested_code
 from exercises.grader.races.module_state import ANSWER_MODULE, keeps_state
 
+pytestmark = pytest.mark.slow
+
 
 def is_executed_again(source: str) -> bool:
     code = compile(source, "answer.py", "exec")

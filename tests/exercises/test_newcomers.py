@@ -7,6 +7,8 @@ from tests.cases import one_in
 from tests.exercises import newcomers
 from tests.exercises.graded_answers import EXERCISE, grade, named, report_text
 
+pytestmark = pytest.mark.slow
+
 
 def reported(text: str) -> tuple[Result, str]:
     """The result and the words about it, without the breaks of lines."""

@@ -10,6 +10,8 @@ from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.verify.grading_pool import graded as graded_once
 from tests.cases import one_in
 
+pytestmark = pytest.mark.slow
+
 ANSWERS = Path(__file__).parent / "newcomers_answers"
 RIGHT = "right"
 Edit = tuple[str, str]

@@ -20,6 +20,8 @@ from tests.exercises.classes import EX01, RIGHT, STARTER, WRONG, sorted_out
 from tests.exercises.graded_answers import report_text
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
+pytestmark = pytest.mark.slow
+
 MAGIC = "%%exercise ex01\n"
 TRY_OUT = "room = WaitingRoom()\nprint(room.submit())\n"
 

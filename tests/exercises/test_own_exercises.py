@@ -39,6 +39,7 @@ def own(tmp_path_factory):
     return folder
 
 
+@pytest.mark.weekly
 def test_a_new_exercise_is_sound_and_a_weakened_one_is_not(own, tmp_path):
     said = jobkit("verify", "--exercises", own)
     assert (said.exit_code, said.output.splitlines()[-1]) == (0, "Verified: 1. Problems: 0.")
@@ -70,6 +71,7 @@ def test_a_contradiction_in_the_settings_is_named(own, tmp_path, old, new, said)
         load(folder)
 
 
+@pytest.mark.weekly
 def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     assert "ex51" not in jobkit("list").output
@@ -84,6 +86,7 @@ def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypat
     assert jobkit("check").exit_code == 0
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("name", "says"),
     [("rate_limit", "exists already"), ("ex03_mine", "ex03_tokens exists"), ("../x", "can't name")],
@@ -100,6 +103,7 @@ def test_a_folder_without_exercises_or_with_one_of_the_kits_numbers_is_named(tmp
     assert "have the same number" in jobkit("list", "--exercises", tmp_path).output
 
 
+@pytest.mark.weekly
 def test_a_teachers_ex18_from_an_earlier_release_takes_the_place_of_the_kits(own, tmp_path):
     shutil.copytree(own / "ex51_rate_limit", tmp_path / "ex18_rate_limit")
     listed = jobkit("list", "--exercises", tmp_path)
@@ -148,6 +152,7 @@ def submitted(image, files):
     return json.loads((root / "results/results.json").read_text(encoding="utf-8"))
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("files", "score", "says"),
     [
@@ -165,6 +170,7 @@ def test_each_submission_gets_its_results(image, files, score, says):
     assert says in results["output"]
 
 
+@pytest.mark.weekly
 def test_there_are_results_even_if_the_grader_fails(image):
     assigned = image[0] / "source/assigned.txt"
     hidden = assigned.rename(assigned.with_suffix(".gone"))
@@ -184,6 +190,7 @@ class Shares:
 """
 
 
+@pytest.mark.weekly
 def test_the_manuals_story_checks_floats_lists_and_exceptions_without_known_mistakes(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     manual = (Path(__file__).parents[2] / "docs/for-teachers.md").read_text(encoding="utf-8")
@@ -235,6 +242,7 @@ def test_the_manuals_story_checks_floats_lists_and_exceptions_without_known_mist
     assert json.loads(Path("out/gradescope/ee/results.json").read_text(encoding="utf-8"))["score"] == 0
 
 
+@pytest.mark.weekly
 def test_a_float_or_a_list_in_a_story_stays_text_in_quotes_or_where_the_starter_says_so():
     story = 'f 1.10 1.10 "1.10" [a, [2, "b; c"]] v1.10 x=0.5 -> [x]; g [unclosed -> 1.5'
     first, second = steps_of(story, {("f", 0), ("g", "gives")})
@@ -245,11 +253,13 @@ def test_a_float_or_a_list_in_a_story_stays_text_in_quotes_or_where_the_starter_
     assert (second.args, second.named) == (("[unclosed",), {"gives": "1.5"})
 
 
+@pytest.mark.weekly
 def test_a_whole_number_is_expected_as_a_float_where_the_starter_says_so():
     total, count = steps_of("total -> 0; count -> 0", {("total", FLOAT)})
     assert (repr(total.named["gives"]), repr(count.named["gives"])) == ("0.0", "0")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(("wanted", "passes"), [("0.3", True), ("0.4", False)])
 def test_a_dict_in_a_script_is_a_dict_as_argument_and_as_result(wanted, passes):
     declared = AnswerClass("Sums", (Method("add(first, others)", "add", "sums"),))
@@ -260,6 +270,7 @@ def test_a_dict_in_a_script_is_a_dict_as_argument_and_as_result(wanted, passes):
     assert runner.run(exercise, answer, Path("a.py")).passed == passes
 
 
+@pytest.mark.weekly
 def test_braces_stay_text_where_the_starter_says_str_or_they_are_no_dict():
     (step,) = steps_of("send {} {name} {1}", {("send", 0)})
     assert step.args == ("{}", "{name}", "{1}")

@@ -12,6 +12,8 @@ from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import VERSION, Progress
 from webui.cli import main
 
+pytestmark = pytest.mark.slow
+
 MINE = ExerciseProgress(points=39, best=39, possible=39, passed=True, answer="here", hints={"late in here": 3})
 THEIRS = ExerciseProgress(
     points=5, best=20, possible=39, answer="there", hints={"late in here": 2, "early in there": 4}

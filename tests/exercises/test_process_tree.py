@@ -14,7 +14,10 @@ from exercises.grader.process.answer_process import AnswerProcess, Limits
 from exercises.grader.process.interpreter import close_quietly
 from tests.children import Child
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="processes are found in /proc")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="processes are found in /proc"),
+]
 
 SLEEPER = [sys.executable, "-c", "import sys; sys.stdin.read()"]
 

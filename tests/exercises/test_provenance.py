@@ -33,6 +33,7 @@ def checked(text: str) -> Result:
     return runner.run(EXERCISE, text.encode(), SHOWN_PATH)
 
 
+@pytest.mark.slow
 def test_a_wrapper_around_the_library_is_refused_in_one_plain_line() -> None:
     """No check runs, no point is earned, the line is shown."""
     result = checked(WRAPPER)
@@ -90,6 +91,7 @@ def test_the_kits_own_answer_is_called_what_it_is(text: str) -> None:
     assert result.points == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text",
     [
@@ -108,6 +110,7 @@ def test_what_a_learner_may_write_meets_no_objection(text: str) -> None:
     assert objection(EXERCISE, text) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "demo",
     [
@@ -131,6 +134,7 @@ class TokenQueue:
 """
 
 
+@pytest.mark.slow
 def test_an_answers_random_values_follow_from_the_seed() -> None:
     def drawn(seed: int) -> list[str]:
         return runner.run(EXERCISE, DRAWS.encode(), SHOWN_PATH, seed=seed).checks[0].got.split(" | ")
@@ -141,6 +145,7 @@ def test_an_answers_random_values_follow_from_the_seed() -> None:
     assert set(first).isdisjoint(other)
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize(
     "text",
@@ -178,6 +183,7 @@ def restless() -> Iterator[None]:
     gc.set_threshold(*threshold)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("restless")
 def test_many_threads_can_read_at_once() -> None:
     def read(_: int) -> int:
@@ -188,17 +194,20 @@ def test_many_threads_can_read_at_once() -> None:
         assert list(pool.map(read, range(TIMES))) == [40] * TIMES
 
 
+@pytest.mark.slow
 def test_a_doubtful_text_is_read_without_a_warning() -> None:
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         assert parse(r"x = '\d'").body
 
 
+@pytest.mark.slow
 def test_what_is_no_python_is_said_as_python_says_it() -> None:
     with pytest.raises(SyntaxError):
         parse("def")
 
 
+@pytest.mark.slow
 def test_the_kits_queue_is_refused_however_it_was_found() -> None:
     """The text doesn't name it, so only the run can tell."""
     taken = "import sys\nkit = sys.modules['job' + 'queue']\n"
@@ -208,6 +217,7 @@ def test_the_kits_queue_is_refused_however_it_was_found() -> None:
     assert "uses the kit's queue" in result.checks[0].reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line", ["from exercises.examples import shop", "from exercises import examples"])
 def test_a_pasted_example_is_told_where_it_can_stay(line):
     guard = 'if __name__ == "__main__":'

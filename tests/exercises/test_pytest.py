@@ -76,6 +76,7 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     assert "Start with the check zombie_completes. A common cause of this failure: Somebody" in done.stdout
 
 
+@pytest.mark.weekly
 def test_checks_are_chosen_like_other_tests():
     start(TRUSTS_ZOMBIES)
     assert outcomes(f"{ANSWER}::zombie_completes") == {"zombie_completes": "failure"}
@@ -83,6 +84,7 @@ def test_checks_are_chosen_like_other_tests():
     assert list(outcomes("-k", "task1")) == [check.name for check in EXERCISE.checks if check.task == 1]
 
 
+@pytest.mark.weekly
 def test_the_answer_runs_in_one_process_that_is_not_pytests(tmp_path: Path):
     log = tmp_path / "processes"
     start(
@@ -94,6 +96,7 @@ def test_the_answer_runs_in_one_process_that_is_not_pytests(tmp_path: Path):
     assert len(set(log.read_text(encoding="utf-8").split())) == 1
 
 
+@pytest.mark.weekly
 def test_a_rehearsal_shows_no_diagnosis():
     start(TRUSTS_ZOMBIES, "--minutes", "20", "--no-hints")
     said = run_pytest("answers").stdout
@@ -103,6 +106,7 @@ def test_a_rehearsal_shows_no_diagnosis():
     assert "No hints until the time is over." in said
 
 
+@pytest.mark.weekly
 def test_an_unchanged_answer_doesnt_become_the_one_worked_on_last():
     start(TRUSTS_ZOMBIES)
     jobkit("check")
@@ -111,16 +115,19 @@ def test_an_unchanged_answer_doesnt_become_the_one_worked_on_last():
     assert Progress.read(Path()).last == "ex01_who_is_next"
 
 
+@pytest.mark.weekly
 def test_an_answer_that_cant_be_read_is_explained():
     start(OWN_ANSWER + "def (")
     assert "Python cannot read the file: SyntaxError" in run_pytest("answers", "-x").stdout
 
 
+@pytest.mark.weekly
 def test_a_syntax_error_fails_only_the_first_chosen_check():
     start(OWN_ANSWER + "def (")
     assert list(outcomes("answers", "-k", "task3").values()) == ["failure", *["skipped"] * 13]
 
 
+@pytest.mark.weekly
 def test_a_flaw_that_ex13s_tests_miss_doesnt_read_as_caught():
     jobkit("start", "ex13")
     Path("answers/ex13_break_the_queue.py").write_text(
@@ -132,6 +139,7 @@ def test_a_flaw_that_ex13s_tests_miss_doesnt_read_as_caught():
     assert "--pdb" not in said  # it would refuse
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "settings", [[], ["-c", str(ROOT / "pyproject.toml"), "--rootdir=."]], ids=["none", "ours"]
 )
@@ -159,6 +167,7 @@ def test_the_learners_own_tests_run(settings: list[str]):
     assert "assert 'J1' == 'J2'" in Path("report.xml").read_text(encoding="utf-8")
 
 
+@pytest.mark.weekly
 def test_a_learners_conftest_stays_and_one_line_makes_it_work():
     conftest = Path("answers/conftest.py")
     conftest.parent.mkdir()
@@ -170,6 +179,7 @@ def test_a_learners_conftest_stays_and_one_line_makes_it_work():
     assert f"{len(EXERCISE.checks)} tests collected" in run_pytest("answers", "--collect-only").stdout
 
 
+@pytest.mark.weekly
 def test_answers_of_an_earlier_release_work_after_a_check():
     ANSWER.parent.mkdir()
     ANSWER.write_text(OWN_ANSWER, encoding="utf-8")
@@ -177,11 +187,13 @@ def test_answers_of_an_earlier_release_work_after_a_check():
     assert run_pytest("answers").returncode == 0
 
 
+@pytest.mark.weekly
 def test_start_names_its_own_python_if_the_path_has_another_pytest(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(shutil, "which", lambda _: "/elsewhere/pytest")
     assert sys.executable in jobkit("start", "ex03").splitlines()[-2]
 
 
+@pytest.mark.weekly
 def test_a_pytest_without_jobkit_says_what_to_do():
     start(OWN_ANSWER)
     Path("without_jobkit.py").write_text("import sys\nsys.modules['webui'] = None\n", encoding="utf-8")
@@ -190,11 +202,13 @@ def test_a_pytest_without_jobkit_says_what_to_do():
     assert "Activate jobkit's virtual environment" in done.stdout
 
 
+@pytest.mark.weekly
 def test_an_exercises_own_folder_says_how_to_start():
     said = run_pytest(str(catalogue.find("ex03").folder), cwd=ROOT).stdout
     assert "jobkit start ex03\n    pytest answers/ex03_tokens.py" in said
 
 
+@pytest.mark.weekly
 def test_pdb_stops_in_the_answer_and_not_in_the_grader():
     start(TRUSTS_ZOMBIES)
     done = run_pytest(f"{ANSWER}::zombie_completes", "--pdb", typed="p token\ncontinue\n")
@@ -203,6 +217,7 @@ def test_pdb_stops_in_the_answer_and_not_in_the_grader():
     assert "1 failed" in done.stdout
 
 
+@pytest.mark.weekly
 def test_quitting_the_debugger_ends_the_run_and_keeps_the_failure():
     start(TRUSTS_ZOMBIES)
     done = run_pytest("answers", "--pdb", typed="quit\n")
@@ -211,12 +226,14 @@ def test_quitting_the_debugger_ends_the_run_and_keeps_the_failure():
     assert done.stdout.count("(Pdb) ") == 1
 
 
+@pytest.mark.weekly
 def test_a_learners_queue_py_doesnt_hide_pythons():
     start(OWN_ANSWER)
     Path("answers/queue.py").write_text("MINE = 1\n", encoding="utf-8")
     assert run_pytest("answers").returncode == 0
 
 
+@pytest.mark.weekly
 def test_a_run_whose_chosen_checks_all_wait_fails_and_names_what_they_wait_for():
     jobkit("start", "ex04")
     done = run_pytest("answers", "-k", "task4")
@@ -224,12 +241,14 @@ def test_a_run_whose_chosen_checks_all_wait_fails_and_names_what_they_wait_for()
     assert "decorrelated_at_first can't be judged until the check happy_path passes." in done.stdout
 
 
+@pytest.mark.weekly
 def test_a_waiting_check_fails_the_run_beside_one_that_passes():
     start(TRUSTS_ZOMBIES)
     found = outcomes(f"{ANSWER}::happy_path", f"{ANSWER}::any_story")
     assert found == {"happy_path": "passed", "any_story": "failure"}
 
 
+@pytest.mark.weekly
 def test_x_stops_at_the_report_of_jobkit_check_if_that_check_is_chosen():
     start(TRUSTS_ZOMBIES)
     jobkit("check", "ex03")  # the first one also shows the task that the answer has reached
@@ -237,6 +256,7 @@ def test_x_stops_at_the_report_of_jobkit_check_if_that_check_is_chosen():
     assert outcomes(f"{ANSWER}::made_up_token", "-x") == {"made_up_token": "failure"}
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("short", "answer"),
     [
@@ -252,6 +272,7 @@ def test_s_shows_what_a_passing_answer_prints(short: str, answer: str):
     assert (done.returncode, done.stdout.count("42 ms")) == (0, 1)
 
 
+@pytest.mark.weekly
 def test_a_file_that_matches_no_exercise_is_named_but_not_a_backup():
     start(OWN_ANSWER)
     jobkit("reset", "ex03")
@@ -261,6 +282,7 @@ def test_a_file_that_matches_no_exercise_is_named_but_not_a_backup():
     assert said.count("matches no exercise") == 1
 
 
+@pytest.mark.weekly
 def test_the_commands_that_are_printed_for_a_teachers_exercise_work():
     jobkit("new-exercise", "gate", "--exercises", "my own")
     *_, with_pytest, with_jobkit = jobkit("start", "ex51", "--exercises", "my own").splitlines()

@@ -9,30 +9,22 @@ from typing import TYPE_CHECKING
 import pytest
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.catalogue import Exercise, find
 from exercises.harness.queues.whole_queue import WholeQueue
-from exercises.playback.interfaces import INTERFACES, STORIES
+from exercises.playback.interfaces import STORIES
 from exercises.playback.player import play_check, play_scenario, shown_check
 from jobqueue import Event
 from jobqueue.simulation.guarantees.checker import guarantees_after
 from tests.cases import one_in
+from tests.exercises.sample_answers import EX03, EXERCISES, right
 from webui.answers.recording import story_of_recording
 
 if TYPE_CHECKING:
     from exercises.grader.judging.case import Case
+    from exercises.grader.judging.catalogue import Exercise
     from exercises.grader.judging.records import Result
     from exercises.playback.recording import Recording
 
-
-EX03 = find("ex03")
-SOLUTION = EX03.text("solution.py")
-EXERCISES = {name: find(name) for name in INTERFACES}
-
-
-def right(exercise: Exercise) -> dict[str, str]:
-    """Return all right answers of an exercise."""
-    others = {path.stem: path.read_text(encoding="utf-8") for path in exercise.alternatives()}
-    return {"solution": exercise.text("solution.py"), **others}
+pytestmark = pytest.mark.slow
 
 
 PLAYS = [(e, name, story) for e, one in EXERCISES.items() for name in right(one) for story in STORIES[e]]
@@ -76,14 +68,6 @@ def graded(exercise: Exercise, text: str) -> Result:
 def broken(recording: Recording) -> list[str]:
     """Return the lamps that went red, in order."""
     return [found.invariant.name for found in recording.violations]
-
-
-def edited(method: str, line: str, solution: str = SOLUTION) -> str:
-    """Return the solution with a line of its own at the beginning of a method."""
-    head = next(text for text in solution.splitlines() if text.strip().startswith(f"def {method}("))
-    start = solution.index(head)
-    body = solution.index('"""\n', solution.index('"""', start) + 3) + 4
-    return f"{solution[:body]}        {line}\n{solution[body:]}"
 
 
 @pytest.mark.parametrize(("short", "name", "story"), one_in(16, PLAYS))

@@ -17,8 +17,10 @@ from exercises.playback.player import play_check, play_scenario
 from exercises.playback.recording import MOST_FRAMES
 from jobqueue import Event
 from tests.cases import one_in
-from tests.exercises.test_recording import EX03, EXERCISES, SOLUTION, edited, right
+from tests.exercises.sample_answers import EX03, EXERCISES, SOLUTION, edited, right
 from webui.answers.recording import story_of_recording
+
+pytestmark = pytest.mark.slow
 
 HOSTILE = {
     "endless loop": ("while True: pass", "no answer within"),

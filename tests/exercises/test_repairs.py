@@ -11,8 +11,10 @@ from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import edited
 from exercises.grader.judging.repairs import REPAIRS, repaired
 from tests.exercises.graded_answers import OWN_ANSWER, need_server_for, patient
-from tests.exercises.test_verdicts import as_written
+from tests.exercises.sample_answers import as_written
 from webui.cli import main
+
+pytestmark = pytest.mark.weekly
 
 BY_IDENTITY = ("token != job.token", "token is not job.token")
 ON_THE_CLASS = [

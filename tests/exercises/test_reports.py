@@ -16,7 +16,7 @@ from exercises.grader.judging.records import RaceRow, RowKind, Verdict
 from exercises.grader.process import answer_process
 from exercises.grader.reports import report
 from exercises.grader.reports.trace import HERE, folded
-from tests.cases import differences
+from tests.cases import differences, slow
 from tests.exercises.graded_answers import (
     EXERCISE,
     LAST_TASK,
@@ -44,6 +44,7 @@ ENDS = {
 }
 
 
+@pytest.mark.slow
 def test_the_other_ends_are_reported_in_the_agreed_words(rewrite: bool) -> None:
     """Nothing written, nothing that Python reads, nothing that ends, nothing that is known, not one's own."""
     reports = {name: report_text(grade(text), EXERCISE) for name, text in ENDS.items()}
@@ -51,7 +52,7 @@ def test_the_other_ends_are_reported_in_the_agreed_words(rewrite: bool) -> None:
 
 
 @pytest.mark.parametrize("steps", [1, 12, 300])
-@pytest.mark.parametrize("place", [0, 0.5, 1])
+@pytest.mark.parametrize("place", [slow(0), 0.5, slow(1)])
 def test_a_report_fits_a_screen_and_shows_the_broken_step(steps: int, place: float) -> None:
     """30 lines, however long the story, whatever was printed; the whole story and every check on request."""
     here = round(place * (steps - 1))
@@ -69,6 +70,7 @@ def test_a_report_fits_a_screen_and_shows_the_broken_step(steps: int, place: flo
     assert sum(line.startswith("  pass  ") for line in whole) == len(result.named(Verdict.PASS))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("method", "headline"),
     [
@@ -85,6 +87,7 @@ def test_a_forgotten_return_is_reported_as_such(method: str, headline: str) -> N
     assert report_text(grade(text), EXERCISE).splitlines()[2] == headline
 
 
+@pytest.mark.slow
 def test_what_has_nothing_to_return_forgets_no_return() -> None:
     """`complete` is wrong for accepting a stale token, not for returning None."""
     text = SOLUTION.replace(
@@ -96,6 +99,7 @@ def test_what_has_nothing_to_return_forgets_no_return() -> None:
     assert (reported.got, reported.cause) == ("accepted", "")
 
 
+@pytest.mark.slow
 def test_of_threads_that_meet_the_interruption_is_shown() -> None:
     """Of the lines of code the last before it, and the first after it."""
     column = " " * 47
@@ -117,6 +121,7 @@ def test_of_threads_that_meet_the_interruption_is_shown() -> None:
     assert short.here == 7
 
 
+@pytest.mark.slow
 def test_an_error_is_shown_by_its_deepest_own_line() -> None:
     """Of all lines that an error passed through, the innermost of the learner's file is named."""
     result = grade(SOLUTION.replace("        return self._jobs[job_id]", "        return {}[job_id]"))
@@ -127,12 +132,14 @@ def test_an_error_is_shown_by_its_deepest_own_line() -> None:
     assert check.trace[-1].endswith("view J1 -> raised KeyError")
 
 
+@pytest.mark.slow
 def test_what_the_answer_printed_stands_in_the_report() -> None:
     """Whoever debugs with print finds it again."""
     text = report_text(grade(with_fail("print('here I am')")), EXERCISE)
     assert "    here I am" in text.splitlines()
 
 
+@pytest.mark.slow
 def test_each_check_shows_only_what_was_printed_during_it() -> None:
     """Checks share a process, but not their output."""
     result = grade(with_fail("print('fail', job_id, error)"))
@@ -140,6 +147,7 @@ def test_each_check_shows_only_what_was_printed_during_it() -> None:
     assert printed == ["fail J1 disk full\n", "fail J1 too late\n", "fail J1 disk full\n"]
 
 
+@pytest.mark.slow
 def test_an_answer_that_closes_its_output_is_judged_all_the_same() -> None:
     """Nothing printed is no reason to wait or to stumble."""
     result = grade(with_fail("import os\nos.close(1)\nos.close(2)"))
@@ -147,6 +155,7 @@ def test_an_answer_that_closes_its_output_is_judged_all_the_same() -> None:
     assert [named(result, name).printed for name in LAST_TASK] == ["", "", ""]
 
 
+@pytest.mark.slow
 def test_the_json_form_holds_the_same_record() -> None:
     """It survives the way through text, and its numbers are those of the record."""
     result = known(WRONG[0].applied_to(SOLUTION))
@@ -156,6 +165,7 @@ def test_the_json_form_holds_the_same_record() -> None:
     assert [check["verdict"] for check in reported["checks"]] == [str(check.verdict) for check in result.checks]
 
 
+@pytest.mark.slow
 def test_partial_points_are_given_for_each_check_that_passes() -> None:
     """Without task 4 everything else counts."""
     result = grade(with_fail("raise NotImplementedError('ex03, task 4: fail')"))
@@ -164,6 +174,7 @@ def test_partial_points_are_given_for_each_check_that_passes() -> None:
     assert named(result, "failed_and_ready").verdict is Verdict.NOT_ATTEMPTED
 
 
+@pytest.mark.slow
 def test_not_attempted_and_skipped_are_explained_where_they_occur() -> None:
     """One line says what the words mean; a report without them does not speak of them."""
     both = report_text(known(EXERCISE.text("starter.py")), EXERCISE, every=True)
@@ -172,6 +183,7 @@ def test_not_attempted_and_skipped_are_explained_where_they_occur() -> None:
     assert "skipped" not in report_text(known(SOLUTION), EXERCISE, every=True)
 
 
+@pytest.mark.slow
 def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hinted_at() -> None:
     """Where what is written cannot tell them apart, neither can the report."""
     result = known(WRONG[0].applied_to(SOLUTION))
@@ -185,6 +197,7 @@ def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hi
     assert "jobkit hint" not in text
 
 
+@pytest.mark.slow
 def test_what_speaks_against_a_diagnosis_is_reported() -> None:
     """A check that passes although the named mistake would break it."""
     result = known(WRONG[0].applied_to(SOLUTION))
@@ -244,6 +257,7 @@ def test_a_line_is_shown_that_says_something(place: tuple[int, ...], number: int
     assert (shown.number, shown.text) == (number, text)
 
 
+@pytest.mark.slow
 def test_a_text_that_python_cannot_read_still_has_lines() -> None:
     """Also the line of a syntax error is shown."""
     shown = source_line((1, "", 2), ["def broken(:", "    x = ("])
@@ -262,6 +276,7 @@ WAYS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS)
 def test_an_answer_with_a_lock_is_shown_its_return(way: str) -> None:
     """Seen through the whole grader: the wrong value comes from a `return`, and something is left after it."""
@@ -278,6 +293,7 @@ def test_an_answer_with_a_lock_is_shown_its_return(way: str) -> None:
     assert named(result, reported.name).line == reported.line
 
 
+@pytest.mark.slow
 def test_lines_are_those_that_python_counts() -> None:
     """A separator of Unicode or a form feed within a line is none to Python, so it is none in a report."""
     text = f"# one\u2028still one\n# two\x0cstill two\n{SOLUTION}".replace(
@@ -289,6 +305,7 @@ def test_lines_are_those_that_python_counts() -> None:
     assert text.split("\n")[reported.line.number - 1].strip().startswith(reported.line.text[:12])
 
 
+@pytest.mark.slow
 def test_a_loop_is_shown_by_its_line_although_nobody_asked_in_time(monkeypatch: pytest.MonkeyPatch) -> None:
     """On a busy machine the time can be over before anybody has asked where the code is."""
     monkeypatch.setattr(answer_process, "WATCHDOG_SHARE", 2.0)
@@ -297,6 +314,7 @@ def test_a_loop_is_shown_by_its_line_although_nobody_asked_in_time(monkeypatch: 
     assert (check.line.function, check.line.text) == ("fail", "while True: pass")
 
 
+@pytest.mark.slow
 def test_a_report_about_a_later_task_says_so() -> None:
     """Where a story of a later task shows the mistake best, the reader learns which task fails first."""
     by_clock = next(wrong for wrong in WRONG if wrong.id == "token_from_the_clock")
@@ -305,6 +323,7 @@ def test_a_report_about_a_later_task_says_so() -> None:
     assert ["(Task 2 fails too. This check of task 4 " in text for text in said] == [False, True, True]
 
 
+@pytest.mark.slow
 def test_an_endless_loop_comes_before_the_mistakes_of_later_tasks() -> None:
     """Of what is broken, the earliest task is reported, whether its code gave a wrong answer or none."""
     result = grade(with_fail(LOST_AT_THE_THIRD))

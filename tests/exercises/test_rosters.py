@@ -24,6 +24,8 @@ from exercises.grader.classroom.rosters.teams import share_with_members
 from exercises.grader.judging.catalogue import find
 from tests.exercises.classes import FILES, RIGHT, STARTER, WRONG, downloaded, jobkit, sorted_out, table_in
 
+pytestmark = pytest.mark.weekly
+
 CLASS = {"Ada Quill/ex01.py": RIGHT, "Zoë Marrón/ex01.py": RIGHT}
 NAMES = "Ada Quill\nZoë Marrón\nBo Tern\n"
 

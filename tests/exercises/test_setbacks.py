@@ -69,6 +69,7 @@ def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view(
     assert Progress.read(Path()).has_built(3)
 
 
+@pytest.mark.slow
 def test_a_known_mistake_of_the_current_task_is_offered_beside_the_changed_lines():
     report = check(after_task(3), changed(after_task(4), ("job.run_at <= now", "job.run_at < now")))
     assert "Task 1 has passed before" in report
@@ -78,12 +79,14 @@ def test_a_known_mistake_of_the_current_task_is_offered_beside_the_changed_lines
     assert "Hint 2 of 3" in jobkit("hint")
 
 
+@pytest.mark.slow
 def test_a_known_mistake_belongs_to_the_task_of_its_key_check():
     report = check(after_task(1), changed(after_task(2), ("job.attempts += 1", "pass")))
     assert "Task 1 has passed before" in report
     assert EXERCISE.mistake("attempt_miscounted").title in report
 
 
+@pytest.mark.slow
 def test_a_known_mistake_of_an_earlier_task_is_not_offered():
     report = check(after_task(3), changed(after_task(4), ("now >= job.lease_until", "now > job.lease_until")))
     assert [guess for guess in GUESSES if guess in report] == []
@@ -100,6 +103,7 @@ IMPORT = """def import_sales(context, source, db):
 """
 
 
+@pytest.mark.slow
 def test_a_checkpoint_before_the_commit_gets_its_cause_and_its_deciding_steps():
     early = changed(
         IMPORT,
@@ -119,12 +123,14 @@ def test_a_checkpoint_before_the_commit_gets_its_cause_and_its_deciding_steps():
     assert "Hint 1 of 3" in report
 
 
+@pytest.mark.slow
 def test_the_fields_of_json_stay():
     fields = json.loads(check(after_task(3), changed(after_task(4), MAX_FOR_MIN), options=["--json"]))
     assert list(fields) == ["points", "possible", "passed", "exercise", "path", "checks", "diagnosis"]
     assert list(fields["checks"][0])[-3:] == ["schedule", "note", "hidden"]
 
 
+@pytest.mark.slow
 def test_without_a_terminal_check_before_no_task_is_announced_as_done():
     """With --json, as under pytest, the progress doesn't note that a task was shown."""
     check(after_task(3), options=["--json"])
@@ -132,11 +138,13 @@ def test_without_a_terminal_check_before_no_task_is_announced_as_done():
     assert report.startswith("ex18 Build your own queue, task 4 of 8")
 
 
+@pytest.mark.slow
 def test_in_a_cell_the_lines_are_those_of_the_cell():
     slipped = changed(after_task(4), MAX_FOR_MIN)
     assert f"{number_of(SLIP, slipped) + 1}  {SLIP}\n" in check(after_task(3), slipped, options=["--in-cell"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kept", [STARTER.encode(), b"def (", b"# coding: rot13", None], ids=str)
 def test_without_a_kept_version_that_passes_the_report_is_the_usual_one_with_the_view(kept):
     check(after_task(3))
@@ -154,12 +162,14 @@ def test_without_a_kept_version_that_passes_the_report_is_the_usual_one_with_the
     assert "Changed lines" not in report
 
 
+@pytest.mark.slow
 def test_a_failure_of_the_own_task_keeps_its_guessed_cause():
     report = check(after_task(3), changed(after_task(4), ("(job.attempts - 1)", "job.attempts")))
     assert "A common cause of this failure" in report
     assert "Changed lines" not in report
 
 
+@pytest.mark.slow
 def test_a_failure_of_the_own_task_without_a_cause_shows_the_edit():
     slip = "job.run_at = at + 7 * min(backoff"
     report = check(after_task(3), changed(after_task(4), ("job.run_at = at + min(backoff", slip)))
@@ -169,12 +179,14 @@ def test_a_failure_of_the_own_task_without_a_cause_shows_the_edit():
     assert "no single known mistake" not in report
 
 
+@pytest.mark.slow
 def test_an_exception_is_named_as_the_cause():
     report = check(after_task(3), changed(after_task(4), ("at + min(backoff", "at + min(backof")))
     assert PASSED_BEFORE in report
     assert "_end_attempt stops with an error. NameError" in report
 
 
+@pytest.mark.slow
 def test_a_repair_of_a_changed_line_names_the_cause_with_its_hints():
     slipped = changed(after_task(4), ("token != job.token", "token is not job.token"))
     report = check(after_task(3), slipped)
@@ -184,12 +196,14 @@ def test_a_repair_of_a_changed_line_names_the_cause_with_its_hints():
     assert "Hint for task" not in report
 
 
+@pytest.mark.slow
 def test_a_new_method_without_self_gets_its_repair():
     report = check(after_task(1), changed(after_task(2), ("def _expire_due(self)", "def _expire_due()")))
     assert "Task 1 has passed before" in report
     assert "repaired     def _expire_due(self)" in report
 
 
+@pytest.mark.slow
 def test_an_endless_loop_shows_the_lines_of_that_call():
     loop = "while job.run_at < at + 1:\n            backoff += 0"
     report = check(after_task(3), changed(after_task(4), ("job.run_at = at + min(", f"{loop}\n        min(")))
@@ -198,6 +212,7 @@ def test_an_endless_loop_shows_the_lines_of_that_call():
     assert "backoff += 0" in report.partition("Changed lines")[2]
 
 
+@pytest.mark.slow
 def test_a_view_that_never_returns_is_left_out():
     hangs = (
         "        return JobView(",
@@ -209,6 +224,7 @@ def test_a_view_that_never_returns_is_left_out():
     assert "while job.attempts" not in report
 
 
+@pytest.mark.slow
 def test_a_method_that_has_gone_missing_is_a_setback_and_no_task_to_begin():
     report = check(after_task(3), changed(after_task(3), ("def complete(", "def finish(")))
     assert "Task 1 has passed before" in report
@@ -218,6 +234,7 @@ def test_a_method_that_has_gone_missing_is_a_setback_and_no_task_to_begin():
     assert "Task 1. " not in jobkit("hint")
 
 
+@pytest.mark.slow
 def test_a_learner_who_goes_back_works_on_from_that_version():
     check(after_task(2), after_task(3), after_task(4), after_task(2))
     assert "passed before" not in check(after_task(2) + "# once more\n")
@@ -226,6 +243,7 @@ def test_a_learner_who_goes_back_works_on_from_that_version():
     assert PASSED_BEFORE in report
 
 
+@pytest.mark.slow
 def test_a_race_after_the_last_task_shows_the_lines_that_ran_in_it():
     finished = after_task(8).replace("a job needs a type", "name a type")
     unlocked = changed(
@@ -241,6 +259,7 @@ def test_a_race_after_the_last_task_shows_the_lines_that_ran_in_it():
     assert "if True:" in report.partition("Changed lines that ran")[2]
 
 
+@pytest.mark.slow
 def test_a_rehearsal_shows_no_edit():
     check(after_task(3))
     jobkit("start", "ex18", "--clock", "--minutes", "30", "--no-hints")
@@ -250,6 +269,7 @@ def test_a_rehearsal_shows_no_edit():
     assert "Hint" not in report
 
 
+@pytest.mark.slow
 def test_an_answer_that_moves_the_clock_is_told_where():
     moves = "self.time.advance(min(backoff, self.policy.max_backoff_millis))"
     source = changed(after_task(4), (SLIP.replace("max(", "min("), moves))
@@ -259,11 +279,13 @@ def test_an_answer_that_moves_the_clock_is_told_where():
     assert "common cause" not in report
 
 
+@pytest.mark.slow
 def test_an_answer_can_move_a_clock_of_its_own():
     own_clock = "ManualClock().advance(1)\n        job.run_at = at + 7 * min("
     assert "was given" not in check(changed(after_task(4), ("job.run_at = at + min(", own_clock)))
 
 
+@pytest.mark.slow
 def test_an_answer_that_changes_its_policy_is_told_so():
     source = changed(
         after_task(4),
@@ -277,6 +299,7 @@ def test_an_answer_that_changes_its_policy_is_told_so():
     assert said in " ".join(check(source).split())
 
 
+@pytest.mark.slow
 def test_an_assignment_to_the_frozen_policy_gets_no_advice_to_copy_it():
     report = check(
         changed(after_task(4), ("backoff = self", "self.policy.max_attempts += 1\n        backoff = self"))
@@ -284,6 +307,7 @@ def test_an_assignment_to_the_frozen_policy_gets_no_advice_to_copy_it():
     assert "_end_attempt assigns to the policy." in report
 
 
+@pytest.mark.slow
 def test_an_error_in_a_decorator_is_shown_at_the_decorator():
     source = changed(after_task(4), ("    def view(", "    @lockd\n    def view("))
     assert f"{FILE.path}:{number_of('@lockd', source)}, in JobQueue" in check(source)
@@ -308,11 +332,13 @@ def edit(after, ran=range(100)):
     return [line.text for line in found.changed], [line.text for line in found.removed]
 
 
+@pytest.mark.slow
 def test_comments_docstrings_and_the_order_of_functions_are_no_change():
     first, second = BEFORE.replace("Return x.", "Other\n    words.").replace("1\n", "1  # more\n").split("\n\n")
     assert edit(f"{second}\n# between\n{first}") == ([], [])
 
 
+@pytest.mark.slow
 def test_only_what_ran_is_listed():
     after = BEFORE.replace("+ 1", "+ 2").replace("+= 1", "+= 2")
     assert edit(after, ran=[2, 7, 8, 9, 10]) == (["x += 2"], ["x += 1"])
@@ -320,11 +346,13 @@ def test_only_what_ran_is_listed():
     assert edit_between(BEFORE, after, None).lists[0].label == "Changed lines"
 
 
+@pytest.mark.slow
 def test_a_changed_part_of_a_long_statement_runs_with_it():
     after = BEFORE.replace("x + 1", "(\n        2\n    )")
     assert edit(after, ran=[4])[0] == ["y = (", "2", ")"]
 
 
+@pytest.mark.slow
 def test_a_changed_default_counts_only_if_the_function_is_called():
     after = BEFORE.replace("first(x)", "first(x=5)")
     assert edit(after, ran=[2, 4, 5])[0] == ["def first(x=5):"]
@@ -335,6 +363,7 @@ def moved(after, ran=range(100)):
     return [line.text for line in edit_between(BEFORE, after, set(ran)).moved]
 
 
+@pytest.mark.slow
 def test_indentation_alone_counts_only_if_nothing_else_is_left():
     body = "    y = x + 1\n    return y\n"
     locked = BEFORE.replace(body, "    with lock:\n" + textwrap.indent(body, "    "))
@@ -344,11 +373,13 @@ def test_indentation_alone_counts_only_if_nothing_else_is_left():
     assert [line.text for line in unlocked.moved] == ["return y"]
 
 
+@pytest.mark.slow
 def test_a_line_that_slips_into_a_branch_counts_beside_other_changes_and_without_running():
     after = BEFORE.replace("    return x", "        return x").replace("if x:", "if not x:")
     assert (edit(after, ran=[7, 8]), moved(after, ran=[7, 8])) == ((["if not x:"], ["if x:"]), ["return x"])
 
 
+@pytest.mark.slow
 def test_a_line_that_has_moved_behind_a_return_is_not_called_removed():
     after = BEFORE.replace("    y = x + 1\n", "").replace(
         "    return y\n", "    z = 2\n    return y\n    y = x + 1\n"
@@ -357,6 +388,7 @@ def test_a_line_that_has_moved_behind_a_return_is_not_called_removed():
     assert ([line.text for line in found.moved], found.removed) == (["y = x + 1"], ())
 
 
+@pytest.mark.slow
 def test_of_two_equal_lines_the_one_in_the_new_block_is_new():
     loop = "for job in jobs:\n  for _ in job:\n    if a:\n      continue\n"
     before = loop + "    x = job\n    y = x\n    z = y\n    print(z)\n"
@@ -364,5 +396,6 @@ def test_of_two_equal_lines_the_one_in_the_new_block_is_new():
     assert [line.number for line in edit_between(before, after, None).changed] == [5, 6]
 
 
+@pytest.mark.slow
 def test_other_quotes_are_no_change():
     assert edit_between("a = 'x'\nb = 1", 'a = "x"\nb = 2', {1, 2}).changed[0].text == "b = 2"

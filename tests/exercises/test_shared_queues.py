@@ -21,6 +21,8 @@ from tests.exercises.graded_answers import (
     report_text,
 )
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.long
 def test_a_run_is_replayed_by_its_id() -> None:

@@ -14,6 +14,8 @@ from exercises.grader.process.answer_process import AnswerProcess
 from tests.cases import one_in
 from tests.exercises.graded_answers import MEETING, SHARED, built, grade_patiently, meeting, named, up_to
 
+pytestmark = pytest.mark.slow
+
 LONGEST_SECONDS = 60.0  # on a busy machine; what an answer may compute is counted apart from it
 TRICK = """
 import threading

@@ -21,19 +21,12 @@ from exercises.grader.verify import verify_mistakes
 from exercises.grader.verify.grading_pool import graded
 from exercises.grader.verify.verdicts_file import as_text
 from tests.exercises.graded_answers import need_server_for
+from tests.exercises.sample_answers import as_written
+
+pytestmark = pytest.mark.slow
 
 EXERCISES = catalogue()
 every = pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.short)
-
-
-def as_written(exercise: Exercise, fails: dict[str, str]) -> list[CheckResult]:
-    """Results in which just these checks failed, in just this way."""
-    return [
-        CheckResult(check.name, check.task, check.points, check.promise, Verdict.FAIL, how=fails[check.name])
-        if check.name in fails
-        else CheckResult(check.name, check.task, check.points, check.promise, Verdict.PASS)
-        for check in exercise.checks
-    ]
 
 
 @every

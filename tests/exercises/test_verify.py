@@ -14,6 +14,8 @@ from exercises.grader.verify.verdicts_file import as_text
 from exercises.grader.verify.verify import PARTS, QUICK_PARTS, verify
 from tests.exercises.graded_answers import EXERCISE, need_server_for
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def copy(tmp_path: Path) -> Path:

@@ -13,6 +13,8 @@ from exercises.grader.verify import verify_flaws
 from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants
 from exercises.grader.verify.verify import PARTS
 
+pytestmark = pytest.mark.slow
+
 EXERCISE = find("ex13")
 
 

@@ -11,6 +11,8 @@ from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.records import Verdict
 from tests.exercises.graded_answers import need_server_for, patient
 
+pytestmark = pytest.mark.slow
+
 
 def graded(exercise, source):
     return runner.run(patient(exercise), source.encode(), Path("answer.py"), copies=False, seed=1)
@@ -37,6 +39,7 @@ def test_a_task_earns_points_although_a_method_that_it_never_calls_is_broken(sho
     assert result.reported_check.task < task
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("body", ["pass", "return 0", "raise ValueError"])
 @pytest.mark.parametrize("short", [exercise.short for exercise in catalogue() if exercise.independent])
 def test_an_answer_that_does_nothing_or_refuses_everything_gains_nothing(short, body):

@@ -25,6 +25,8 @@ from webui.cli import file_changes as watching
 from webui.cli import main
 from webui.cli import watch as watch_command
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 ANSWER = Path("answers/ex03_tokens.py")
 BROKEN = "def broken(:\n"

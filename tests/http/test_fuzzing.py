@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from tests.http.api_calls import Api, shared
-from tests.http.test_openapi import DOCUMENT, OPERATIONS, busy, token_for
+from tests.http.described_api import DOCUMENT, OPERATIONS, busy, token_for
 
 
 def fresh() -> Api:

@@ -7,19 +7,10 @@ import json
 import pytest
 from jsonschema import Draft202012Validator  # type: ignore[import-untyped]
 
-from jobqueue import JobQueue, Limits, ManualClock, RetryPolicy
-from tests.http.api_calls import Api, shared
+from tests.http.described_api import DOCUMENT, OPERATIONS, busy, token_for
 from webui import create_app
-from webui.api import DESCRIPTION, PREFIX, ROUTES, document  # type: ignore[attr-defined]
+from webui.api import DESCRIPTION, PREFIX, ROUTES  # type: ignore[attr-defined]
 from webui.auth import Role
-
-DOCUMENT = json.loads(json.dumps(document()))
-OPERATIONS = [
-    (method, path, operation)
-    for path, methods in DOCUMENT["paths"].items()
-    for method, operation in methods.items()
-]
-TOKENS = {"producer": "producer:default", "worker": "worker", "operator": "operator"}
 
 
 def checked(answer, path, method) -> None:
@@ -34,16 +25,6 @@ def checked(answer, path, method) -> None:
     if media.endswith("json"):
         schema = content["schema"] | {"components": DOCUMENT["components"]}
         Draft202012Validator(schema).validate(answer.json)
-
-
-def token_for(operation):
-    roles = (
-        operation.get("description", "For a token of the role operator.")
-        .split("role ")[1]
-        .strip(".")
-        .split(" or ")
-    )
-    return TOKENS[roles[-1]]
 
 
 def test_it_names_every_route_and_no_other(api) -> None:
@@ -86,21 +67,6 @@ def test_roles_are_described() -> None:
         for role in route.roles:
             assert Role(role).value in reported["description"]
     assert not DESCRIPTION.roles
-
-
-def busy() -> Api:
-    """Return an API whose queue has something in every state."""
-    clock = ManualClock()
-    store = JobQueue(clock, RetryPolicy(1, 1000, 60_000), limits=Limits(max_queued=50))
-    shared().serve(store, clock)
-    for _ in range(5):
-        store.submit("mail")
-    for lease in store.poll_many("w", 10**6, 4)[1:]:
-        store.fail(lease.job_id, lease.token, "x") if lease.job_id != "J2" else store.complete(
-            "J2", lease.token, "{}"
-        )
-    store.redrive("J3", actor="ann", note="again")
-    return shared()
 
 
 def test_what_is_answered_looks_as_described() -> None:

@@ -5,7 +5,7 @@ from functools import cache
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from tests.live.test_pages import HOSTILE, SHOWN, filled
+from tests.live.filled_queue import HOSTILE, SHOWN, filled
 from tests.webui.pages import Parsed
 
 

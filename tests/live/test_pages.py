@@ -7,8 +7,9 @@ import time
 
 import pytest
 
-from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
+from jobqueue import JobQueue, ManualClock, RetryPolicy
 from tests.live.conftest import BEGIN, Live
+from tests.live.filled_queue import HOSTILE, filled
 from tests.webui.pages import Parsed, spaced, words
 from webui.live.instants import iso, span, utc
 from webui.live.job_details import ATTEMPTS_ON_PAGE, attempts_page
@@ -241,29 +242,6 @@ def test_a_filter_that_no_text_could_fit_is_a_friendly_400(live, query) -> None:
 def test_a_page_that_is_none_is_a_friendly_400(live, query) -> None:
     """With a way on."""
     assert "no such page" in live.page(f"/jobs?{query}", 400)
-
-
-HOSTILE = "<script>window.__x=1</script>\"'&{{7*7}}</pre><b onclick=x>"
-
-
-def filled(text: str) -> Live:
-    """Return pages of a queue in which every text that a stranger can choose is this one."""
-    clock = ManualClock(BEGIN)
-    live = Live(JobQueue(clock, RetryPolicy(1, 0, 0), scheduler=WeightedBands()), clock)
-    name = text.strip()[:200] or "x"
-    for number in range(6):
-        live.store.submit_once(f"{number}{name}"[:200], name, text, tenant=name)
-    leases = live.store.poll_many(name, 9000, 5)
-    for lease in leases[:2]:
-        live.store.fail(lease.job_id, lease.token, text)
-    live.store.redrive(leases[1].job_id, actor=name, note=text)
-    live.store.complete(leases[2].job_id, leases[2].token, text)
-    live.store.pause(name)
-    live.service.workers.note_worker(name)
-    return live
-
-
-SHOWN = ["/", "/jobs", "/dead", "/jobs/J1", "/jobs/J2", "/jobs/J3", "/jobs/J6"]
 
 
 def test_hostile_text_is_seen_as_text() -> None:

@@ -1,24 +1,12 @@
 """A play: what is offered, what comes of it, and that the same moves lead to the same state."""
 
-from collections.abc import Sequence
-
 import pytest
 
 from jobqueue.model import JobStatus
-from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Move, Play, find_mission, played
+from jobqueue.simulation.missions import CHAPTERS, MISSIONS, find_mission
 from jobqueue.simulation.missions.proofs import proofs
 from jobqueue.simulation.missions.words import happened, refusal
-
-
-def moves(name: str, texts: Sequence[str]) -> list[Move]:
-    """Return the moves of a mission that say this."""
-    known = {move.text: move for move in MISSIONS[name].moves}
-    return [known[text] for text in texts]
-
-
-def play(name: str, *texts: str, right: bool = False) -> Play:
-    """Return a play after these moves."""
-    return played(MISSIONS[name], moves(name, texts), right=right)
+from tests.missions.playing import moves, play
 
 
 def test_there_are_twelve_missions_or_more_in_three_chapters() -> None:

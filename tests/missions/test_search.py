@@ -12,7 +12,7 @@ from jobqueue.simulation.missions.fingerprint import fingerprint
 from jobqueue.simulation.missions.own import FLAWS, example_of, own_mission
 from jobqueue.simulation.missions.proofs import NotProvenError, proofs, prove
 from jobqueue.simulation.missions.search import search
-from tests.missions.test_playing import moves
+from tests.missions.playing import moves
 from webui.cli import verify_missions as verifying
 from webui.cli.verify import verify_
 

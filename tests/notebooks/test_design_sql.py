@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 import pytest
 
 from tests.databases import need_postgres
-from tests.notebooks.test_design_round import STAGES, seconds_until_dead
+from tests.notebooks.design_round import STAGES, seconds_until_dead
 from tests.patience import until
 
 pytestmark = [pytest.mark.store, pytest.mark.slow]

@@ -13,7 +13,7 @@ from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell
 
 from exercises.postgres_server import NoServerError
-from tests.cases import one_in
+from tests.cases import one_in, slow
 from tests.databases import postgres_url
 from tests.notebooks.conftest import LESSONS, NAMES, NOTEBOOKS, WITH_A_PUZZLE, code_cells, read, run
 
@@ -72,7 +72,7 @@ def check_outputs(name: str, first) -> None:
         assert "“2”. You made no guess this time." in first["invoices-reveal"][-1]["data"]["text/plain"]
 
 
-@pytest.mark.parametrize("name", LESSONS)
+@pytest.mark.parametrize("name", [name if name[:2] in {"02", "03", "04"} else slow(name) for name in LESSONS])
 def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient) -> None:
     """No cell fails or warns, and none needs a name that another notebook has left.
 
@@ -135,6 +135,7 @@ def shuffled(name: str, seed):
     return [first, *others]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", LESSONS)
 def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
     """No cell fails. Each question is a folded cell with a picture; its experiment then gives the answer."""
@@ -157,6 +158,7 @@ def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
     assert len(REVEALED.findall("".join(code_cells(name).values()))) == len(asked)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in LESSONS if name not in WITH_A_PUZZLE])
 def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_to_bottom) -> None:
     """A slider, one rule of a small queue to edit, which as it stands breaks nothing, and questions."""
@@ -166,6 +168,7 @@ def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_t
     assert 3 <= len(top_to_bottom(name).names["questions"]) <= 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", one_in(2, IN_MEMORY))
 @pytest.mark.parametrize("seeds", [SEEDS, MANY], ids=["few", "many"])
 def test_no_order_of_the_cells_makes_a_check_lie(name: str, seeds, top_to_bottom) -> None:

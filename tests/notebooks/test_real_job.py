@@ -12,7 +12,7 @@ import pytest
 from lesson.props import l01b_shop
 
 from tests.notebooks.conftest import code_cells, prose, run
-from tests.recipes.test_stated_facts import RECIPE, during_an_outage
+from tests.recipes.outage import RECIPE, during_an_outage
 
 NAME = "01b_your_first_real_job"
 CELLS = code_cells(NAME)

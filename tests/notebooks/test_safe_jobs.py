@@ -10,6 +10,8 @@ import pytest
 from tests.notebooks.conftest import code_cells, prose, run
 from tests.recipes.blocks import printed
 
+pytestmark = pytest.mark.slow
+
 NAME = "08b_is_your_job_safe"
 KEY = ', key="order 17, payment 1"'
 
@@ -90,7 +92,6 @@ class FakeBank:
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("key", "verdict"), [("'payment 1'", "1 passed"), ("None", "unsafe when")])
 def test_the_test_to_copy_tells_a_safe_task_from_an_unsafe_one(key, verdict, tmp_path):
     (tmp_path / "shop").mkdir()

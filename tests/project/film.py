@@ -9,7 +9,7 @@ from playwright.sync_api import sync_playwright
 
 from jobqueue import ManualClock
 from tests.browser.conftest import CHROMIUM, MISSING, served
-from tests.browser.test_own_board import wake_a_zombie
+from tests.browser.lab import wake_a_zombie
 from tests.exercises.own_queue_stages import after_task
 from webui import create_app
 from webui.front.visitors import Visitors

@@ -25,7 +25,7 @@ OWN_TESTS = {
 PYTEST_FLAGS = [
     "--disable-plugin-autoload",
     "-ptimeout",
-    "--timeout=120",  # a mutant can loop forever
+    "--timeout=60",  # a mutant can loop forever
     "-pno:unraisableexception",
     "-pno:cacheprovider",
     "--assert=plain",

@@ -1,6 +1,5 @@
 """The manual is true: its examples run, its reference is fresh, and its limits are the code's."""
 
-import doctest
 import re
 import tomllib
 from inspect import signature
@@ -14,6 +13,7 @@ from jobqueue.client import QueueClient
 from jobqueue.simulation import SCENARIOS
 from tests.project import reference
 from tests.project.readme_blocks import PAGES
+from tests.recipes.blocks import run_examples
 from webui import create_app
 from webui.live import opening, service
 from webui.token_files import own_tokens
@@ -21,13 +21,6 @@ from webui.token_files import own_tokens
 
 def page(name):
     return (reference.DOCS / name).read_text(encoding="utf-8")
-
-
-def run_examples(path):
-    """Run a page's `pycon` blocks as one session; return the results and the names that it defined."""
-    text = path.read_text(encoding="utf-8").replace("\n```\n", "\n\n")
-    session = doctest.DocTestParser().get_doctest(text, {}, path.name, str(path), 0)
-    return doctest.DocTestRunner(optionflags=doctest.ELLIPSIS).run(session, clear_globs=False), session.globs
 
 
 @pytest.mark.parametrize(

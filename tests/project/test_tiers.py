@@ -1,5 +1,6 @@
 """`make test` and `make check-commit` keep a real run of each part of the kit."""
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -8,7 +9,6 @@ import pytest
 
 from exercises.grader.judging.catalogue import catalogue
 from tests.systems import need_library
-from tests.tiers import SLOW, WEEKLY, is_slow
 
 ROOT = Path(__file__).parents[2]
 
@@ -21,19 +21,11 @@ def collected(marks, *places):
 
 
 @pytest.mark.slow
-def test_make_test_has_each_sample_and_nothing_else_of_the_slow_places():
-    """A sample that is renamed, or marked slow, would drop out without a word."""
+def test_make_test_opens_a_browser_once():
+    """A new browser test that lacks its mark would slow it down."""
     need_library("playwright")
-    places = [f"tests/{place.removesuffix('::')}" for place, samples in SLOW.items() if samples]
-    kept = collected("not long and not slow", *places)
-    samples = [f"tests/{place}{sample}" for place, samples in SLOW.items() for sample in samples]
-    assert [sample for sample in samples if not any(test.startswith(sample) for test in kept)] == []
-    assert [test for test in kept if is_slow(test)] == []
-
-
-def test_each_weekly_place_exists():
-    """A costly file that is renamed would run for each commit again."""
-    assert [place for place in WEEKLY if not (ROOT / "tests" / place.removesuffix("::")).exists()] == []
+    (test,) = collected("not long and not slow", "tests/browser")
+    assert test.startswith("tests/browser/test_front_page.py")
 
 
 @pytest.mark.slow
@@ -42,7 +34,7 @@ def test_each_commit_checks_each_exercise_and_page_but_not_the_layout_tables():
     each_commit = collected("not long and not weekly", "tests/browser", "tests/exercises/test_verify.py")
     for exercise in catalogue():
         assert f"tests/exercises/test_verify.py::test_every_exercise_is_sound[{exercise.id}]" in each_commit
-    for sample in WEEKLY["browser/"]:
+    for sample in ("test_everywhere.py", "test_way_in.py"):
         assert any(test.startswith(f"tests/browser/{sample}") for test in each_commit)
     assert set(collected("pages and not long", "tests/browser")) <= set(each_commit)
     assert [test for test in each_commit if "test_layout.py" in test] == []
@@ -108,3 +100,9 @@ def test_any_other_failed_import_is_an_error(pytest_without_hypothesis, imported
     done = pytest_without_hypothesis(imported)
     assert "ERROR collecting test_with_tool.py" in done.stdout
     assert done.returncode == 2
+
+
+def test_no_test_module_is_imported():
+    files = ROOT.glob("tests/*/*.py")
+    imports_one = re.compile(r"(?m)^ *from tests\S*\.test_\w+ import ")
+    assert [file.name for file in files if imports_one.search(file.read_text(encoding="utf-8"))] == []

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any, ClassVar
 
+from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
@@ -311,3 +312,6 @@ class RandomWalk(RuleBasedStateMachine):
                 return
             if number % 3 == 0:
                 self.complete(0, 1, "latest", None)
+
+
+STEADY = settings(stateful_step_count=60)

@@ -16,13 +16,12 @@ from jobqueue import DeficitRoundRobin, JobQueue, JobQueueError, Limits, ManualC
 from jobqueue.scheduling import lanes
 from tests.databases import PLACES, need_postgres
 from tests.properties.operators_walk import OperatorsWalk
-from tests.properties.random_walk import all_seen, answer_of
+from tests.properties.random_walk import STEADY, all_seen, answer_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
 ENOUGH_FOR_RARE_ENDS = 130  # walks; with fewer, some refusal may not occur
-STEADY = settings(stateful_step_count=60)
 
 STALE = [
     (operation, "StaleTokenError", reason)

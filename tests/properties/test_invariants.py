@@ -18,7 +18,7 @@ from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.simulation.scenario import Promises
 from tests.properties.naive_rules import ModelOptions
 from tests.properties.operators_walk import OperatorsWalk
-from tests.properties.test_against_model import STEADY
+from tests.properties.random_walk import STEADY
 from tests.simulation.worlds import played
 
 LONGEST_LEASE = 2500  # of the walk's own leases

@@ -3,11 +3,9 @@
 Only addresses and placeholders are replaced: each server gets a free port on loopback.
 """
 
-import json
 import re
 import signal
 from contextlib import closing
-from urllib.request import ProxyHandler, build_opener
 
 import pytest
 
@@ -18,42 +16,10 @@ from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NAMES, prose
 from tests.patience import PATIENCE, until
 from tests.recipes.blocks import blocks_in, page, printed
-from tests.recipes.processes import free_ports
+from tests.recipes.shell import RUNNING, TEACHING, Shell, make_tokens
 from tests.systems import need_program
 
-pytestmark = pytest.mark.slow
-
-RUNNING, TEACHING = page("docs/running.md"), page("docs/for-teachers.md")
-
-
-class Shell:
-    """Runs lines in the test's folder. The manual's port 8000 or 8001 is `port` here."""
-
-    def __init__(self, processes):
-        self.processes, self.folder = processes, processes.folder
-        (self.port,) = free_ports(1)
-        processes.environment |= {
-            "JOBKIT_BOARD": f"http://127.0.0.1:{self.port}/",
-            "JOBKIT_COMPARE": "recorded",
-        }
-
-    def here(self, lines):
-        lines = re.sub(r":800[01]\b", f":{self.port}", lines).replace("0.0.0.0", "127.0.0.1")  # noqa: S104 - not used
-        return lines.replace("jobkit board", f"jobkit board --port {self.port}")
-
-    def run(self, lines, **variables):
-        return self.processes.run("sh", "-ec", self.here(lines), **variables)
-
-    def start(self, lines, until_it_says, **variables):
-        process = self.processes.start("sh", "-ec", self.here(lines), **variables)
-        self.processes.wait_for(process, until_it_says)
-        return process
-
-    def health(self):
-        with build_opener(ProxyHandler({})).open(
-            f"http://127.0.0.1:{self.port}/healthz", timeout=PATIENCE
-        ) as answer:
-            return json.load(answer)
+pytestmark = pytest.mark.weekly
 
 
 @pytest.fixture
@@ -69,17 +35,6 @@ def test_a_board_a_worker_and_the_demo_share_a_queue(shell):
     shell.run(load)
     shell.processes.wait_for(working, " done")
     assert shell.health()["ok"]
-
-
-def make_tokens(shell):
-    """Write tokens.toml. Return the tokens by their roles' initials, and the line that starts the board."""
-    *lines, board = printed(RUNNING, "jobkit token").splitlines()
-    shell.run("\n".join(lines))
-    text = (shell.folder / "tokens.toml").read_text()
-    roles, secrets = re.findall(r'role = "(\w)', text), re.findall(r"^#.* (\S+)$", text, re.MULTILINE)
-    tokens = dict(zip(map(str.upper, roles), secrets, strict=True))
-    (shell.folder / "tokens.toml").write_text(re.sub("#.*", "", text))  # as the manual says
-    return tokens, board
 
 
 def test_the_tokens_open_the_board_for_the_curl_lines(shell):

@@ -17,11 +17,11 @@ from jobqueue import Limits, open_queue
 from tests.databases import need_postgres
 from tests.patience import PATIENCE, until
 from tests.recipes.blocks import page, printed
-from tests.recipes.test_commands import Shell, make_tokens
+from tests.recipes.shell import Shell, make_tokens
 from tests.systems import need_library, need_program
 from tests.worker.boards import lasting_port
 
-pytestmark = [pytest.mark.slow, pytest.mark.store]
+pytestmark = [pytest.mark.weekly, pytest.mark.store]
 
 RUNNING = page("docs/running.md")
 API, PAGES = "--workers 2", "--workers 1"

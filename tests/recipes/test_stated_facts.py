@@ -9,13 +9,11 @@ from unittest.mock import Mock
 import pytest
 
 from tests.patience import PATIENCE, until
-from tests.recipes.blocks import page, printed
+from tests.recipes.blocks import printed
+from tests.recipes.outage import PAGE, RECIPE, during_an_outage
 from tests.recipes.processes import free_ports
 from tests.systems import need_library, need_program
 from webui.compare.systems import STORIES, SYSTEMS
-
-PAGE = page("docs/other-queues.md")
-RECIPE = printed(PAGE, "autoretry_for")
 
 
 def test_each_fact_that_is_marked_as_run_names_a_story_or_a_test():
@@ -30,24 +28,6 @@ def test_each_symptom_says_how_it_is_known():
     symptoms = PAGE.partition("## From symptom to setting")[2].partition("## Celery in production")[0]
     marks = re.findall(r"^\| .* \| (.*) \|$", symptoms, re.MULTILINE)
     assert {mark.partition(":")[0] for mark in marks} == {"Shown by", "run", "read"}
-
-
-def during_an_outage(recipe, seconds):
-    """Run the task in Celery's eager mode, where no countdown is waited for. Return its state and its waits."""
-    app, waits = need_library("celery").Celery(set_as_current=False), []
-
-    def mail_receipt(_):
-        if sum(waits) < seconds:
-            raise ConnectionRefusedError
-
-    def note(reason, **_):
-        waits.append(reason.when)
-
-    names = {"app": app, "mail_receipt": mail_receipt}
-    exec(recipe.replace("@app.task(", "@app.task(shared=False, "), names)  # noqa: S102 - the manual's block
-    task = app.tasks[names["send_receipt"].name]
-    need_library("celery.signals").task_retry.connect(note, sender=task)
-    return task.apply([17]).state, waits
 
 
 @pytest.mark.slow

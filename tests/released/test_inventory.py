@@ -1,6 +1,10 @@
 """The list of what a release offers."""
 
+import pytest
+
 from tests.released import inventory
+
+pytestmark = pytest.mark.slow
 
 
 def test_a_new_module_is_frozen_only_with_a_public_name(tmp_path):

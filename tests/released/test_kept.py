@@ -19,13 +19,15 @@ from exercises.grader.progress.progress_file import Progress
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, World
 from tests.notebooks.conftest import NOTEBOOKS, WITH_A_PUZZLE, Session, one_address  # noqa: F401 - a fixture
-from tests.notebooks.test_first_lesson import learner as kernel  # noqa: F401 - a fixture
+from tests.notebooks.first_lesson import learner as kernel  # noqa: F401 - a fixture
 from webui import create_app
 from webui.cli import main
 from webui.live.service import serving_queue
 from webui.workbench.editing import OpenAnswer
 
 from lesson.cell_errors import is_changed  # isort: skip - tests.notebooks.conftest puts it on the path
+
+pytestmark = pytest.mark.slow
 
 KEPT = Path(__file__).parent / "kept"
 RELEASES = sorted(path.name for path in KEPT.iterdir())

@@ -12,6 +12,8 @@ from tests.exercises.classes import RIGHT, downloaded, jobkit
 from tests.http.api_calls import served
 from tests.worker.boards import says, worker_process
 
+pytestmark = pytest.mark.slow
+
 TIMED = """
 import functools
 def timed(function):

@@ -11,7 +11,7 @@ from webui.course.questions import find_question
 
 import lesson  # isort: skip - tests.notebooks.conftest puts it on the path
 
-pytestmark = pytest.mark.parametrize("release", RELEASES)
+pytestmark = [pytest.mark.slow, pytest.mark.parametrize("release", RELEASES)]
 
 # Numbers that a question now gives in other words, or that don't decide its answer.
 REWORDED = {

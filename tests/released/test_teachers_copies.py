@@ -11,6 +11,8 @@ from exercises.grader.verify.grading_pool import graded
 from tests.exercises.graded_answers import need_server_for
 from tests.released.sources import RELEASES, sources
 
+pytestmark = pytest.mark.slow
+
 COPIES = [
     (release, path.parent.name)
     for release in RELEASES

@@ -22,6 +22,8 @@ from jobqueue.simulation.trace import differences, parting
 from tests.cases import one_in
 from tests.simulation.worlds import a_poke, played, poke, whole_state
 
+pytestmark = pytest.mark.slow
+
 FLAWED = [name for name, scenario in SCENARIOS.items() if scenario.flaw is not None]
 
 WITHOUT_A_LAMP = ["flawed_borrowing", "flawed_idle_cycle"]
@@ -144,7 +146,6 @@ def test_two_equal_worlds_do_not_part() -> None:
 
 
 @pytest.mark.parametrize("name", FLAWED)
-@pytest.mark.slow
 def test_a_flawed_world_bears_whatever_somebody_does(name: str) -> None:
     """Crashes, freezes, cancels, redrives, pauses at random: the queue is wrong, but the board goes on."""
     for seed in range(4):
@@ -227,7 +228,6 @@ def with_hands(name: str, seed: int) -> Recipe:
 
 @pytest.mark.parametrize("name", one_in(3, FLAWED))
 @pytest.mark.parametrize("seed", one_in(3, range(3)))
-@pytest.mark.slow
 def test_the_right_queue_beside_a_flawed_one_is_the_story_without_the_flaw(name: str, seed: int) -> None:
     """What hands do happens in both, so the twin is what the same hands make of a right queue."""
     recipe = with_hands(name, seed)
@@ -246,7 +246,6 @@ def test_the_right_queue_beside_a_flawed_one_is_the_story_without_the_flaw(name:
 
 
 @pytest.mark.parametrize("name", one_in(3, FLAWED))
-@pytest.mark.slow
 def test_a_flawed_story_is_whole_in_its_link(name: str) -> None:
     """Lamps, jobs and the right queue beside it: another server shows the same."""
     recipe = with_hands(name, 7)

@@ -13,9 +13,11 @@ from jobqueue.simulation.captions.measures import Millis
 from jobqueue.simulation.captions.model import GROUPS
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
 from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
-from jobqueue.simulation.scenarios import GUIDES, VARIANTS, find_scenario
+from jobqueue.simulation.scenarios import GUIDES, find_scenario
+from tests.simulation.worlds import TOLD
 
-TOLD = GUIDES | {name: stop.guide for name, stop in VARIANTS.items() if stop.guide}
+pytestmark = pytest.mark.slow
+
 KNOBS = {name: guide.knob for name, guide in GUIDES.items() if guide.knob}
 every_story = pytest.mark.parametrize("name", SCENARIOS)
 every_story_and_stop = pytest.mark.parametrize("name", TOLD)

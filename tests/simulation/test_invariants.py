@@ -8,6 +8,8 @@ from jobqueue import Event, EventKind, Limits, RetryPolicy, WeightedBands
 from jobqueue.simulation.guarantees.checker import MOST_VIOLATIONS, GuaranteeChecker
 from jobqueue.simulation.scenario import Promises
 
+pytestmark = pytest.mark.slow
+
 PROMISES = Promises(
     RetryPolicy(3, 1000, 60_000),
     scheduler=WeightedBands("HL"),

@@ -22,6 +22,8 @@ from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSett
 from tests.cases import one_in
 from tests.simulation.worlds import FREE_LABS, poke, whole_state
 
+pytestmark = pytest.mark.slow
+
 
 def interfered(name: str) -> Recipe:
     """Return a story in which somebody did everything that can be done."""
@@ -37,7 +39,6 @@ def interfered(name: str) -> Recipe:
 
 
 @pytest.mark.parametrize("name", one_in(3, SCENARIOS))
-@pytest.mark.slow
 def test_a_scenario_with_interventions_comes_back_from_its_link(name: str) -> None:
     """The same recipe, and so the same world, within the length of an address."""
     recipe = interfered(name)
@@ -49,7 +50,6 @@ def test_a_scenario_with_interventions_comes_back_from_its_link(name: str) -> No
 
 
 @pytest.mark.parametrize("name", one_in(3, SCENARIOS))
-@pytest.mark.slow
 def test_rules_come_back_as_they_were(name: str) -> None:
     """What is read from a scenario gives its very policy and rules; changed ones come back from a link."""
     scenario = SCENARIOS[name]
@@ -257,7 +257,6 @@ WORK = {
 
 
 @pytest.mark.parametrize("what", WORK)
-@pytest.mark.slow
 def test_the_work_that_a_link_can_ask_for_is_bounded(what: str) -> None:
     """The most that can be put into one takes a bounded number of calls, and stops at the limit of events."""
     code = encode([WORK[what].at_instant(7_200_000)])

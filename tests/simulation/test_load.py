@@ -8,6 +8,8 @@ import pytest
 from jobqueue.simulation.load import PRESETS, LoadRun, LoadSettings, Sample, simulate, verdict_of
 from jobqueue.simulation.load.run import _arrivals
 
+pytestmark = pytest.mark.slow
+
 
 @cache
 def run_of(preset, seed=1, **changes):
@@ -24,7 +26,6 @@ def test_the_storm_outlives_the_outage_and_a_budget_ends_it(seed):
     assert (verdict_of(storm).word, verdict_of(cured).word) == ("Stuck", "Recovers")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("preset", "changes", "word", "words"),
     [
@@ -113,7 +114,6 @@ OUT_OF_EITHER = "jobs run out of attempts or of time"
 OVERLOAD = "so many calls at once make the bank too slow to answer"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("preset", "changes", "reason"),
     [
@@ -148,7 +148,6 @@ def test_the_verdict_names_the_cause_that_the_run_shows(preset, changes, reason)
     assert verdict_of(run_of(preset, **changes)).reason.partition(" works off")[0] == reason
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("turns", [False, True])
 def test_a_backlog_that_has_died_is_no_recovery(turns):
     verdict = verdict_of(run_of("noisy", workers=200, turns=turns))
@@ -156,19 +155,16 @@ def test_a_backlog_that_has_died_is_no_recovery(turns):
     assert verdict.reason == "so many calls at once make the bank too slow, and jobs run out of attempts"
 
 
-@pytest.mark.slow
 def test_a_deadline_that_drops_the_neighbours_burst_is_no_stuck_queue():
     verdict = verdict_of(run_of("noisy", deadline=True, turns=True))
     assert str(verdict).startswith("Recovers. bo waits up to 0.2 s")
 
 
-@pytest.mark.slow
 def test_a_queue_that_is_stuck_without_a_backlog_says_that_jobs_die():
     verdict = verdict_of(run_of("steady", work_millis=850, arrivals=10, attempts=2, workers=40))
     assert verdict.claim == "Jobs keep dying in the last 20 s, and 26 have died"
 
 
-@pytest.mark.slow
 def test_more_workers_than_the_bank_can_serve_are_told_its_limit():
     assert verdict_of(run_of("burst", workers=30)).reason.endswith(BANK.format(50))
     assert "bank" not in verdict_of(run_of("burst")).reason
@@ -193,14 +189,12 @@ def test_a_backlog_that_shrinks_slowly_does_not_shrink_by_zero():
     assert "shrinks by less than 1 a second" in verdict_of(replace(run, samples=samples)).claim
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("work_millis", [100, 150, 200, 400, 750])
 def test_busy_workers_finish_what_littles_law_says(work_millis):
     run = run_of("steady", arrivals=80, workers=7, work_millis=work_millis)
     assert run.rate("done", 120, window=100) == pytest.approx(7000 / work_millis, rel=0.02)
 
 
-@pytest.mark.slow
 def test_each_presets_question_has_an_answer_on_its_slider():
     assert [verdict_of(run_of("steady", workers=workers)).word for workers in (12, 13)] == ["Stuck", "Keeps up"]
     for workers, seconds in ((20, 52), (40, 51)):

@@ -10,6 +10,8 @@ from jobqueue.simulation.scenario import Outage
 from jobqueue.simulation.worker import WorkerState
 from tests.simulation.worlds import REST, at, mails, reported, state, world
 
+pytestmark = pytest.mark.slow
+
 A = Habits("A", work_millis=3000, lease_millis=10_000)
 
 FREEZING = Habits("A", work_millis=3000, lease_millis=60_000, mishap=Mishap(MishapKind.FREEZE, 1000, 10_000))

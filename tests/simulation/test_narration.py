@@ -18,6 +18,8 @@ from jobqueue.simulation.units import in_seconds, seconds
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+pytestmark = pytest.mark.slow
+
 PLAIN = re.compile(r'[A-Za-z][^{}<>_\n]*[\w".)]')
 
 

@@ -16,6 +16,8 @@ from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.saved_test import as_test
 from tests.simulation.worlds import FREE_LABS, SETTINGS, poke, walk
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 HOSTILE = 'a "quoted" \\ text\\\'s \u202e end""" {x} \N{ZOMBIE}\n'
 
@@ -59,7 +61,6 @@ def sources(request: pytest.FixtureRequest) -> dict[str, str]:
     return {name: as_test(recipe) for name, recipe in stories(request.param).items()}
 
 
-@pytest.mark.slow
 def test_every_saved_test_passes(tmp_path: Path, sources: dict[str, str]) -> None:
     """Each in a file of its own, in a folder that knows nothing of this one. The last is of hostile words."""
     for name, source in sources.items():
@@ -78,7 +79,6 @@ OTHERWISE = [
 ]
 
 
-@pytest.mark.slow
 def test_a_saved_test_fails_if_anything_comes_out_otherwise(tmp_path: Path, sources: dict[str, str]) -> None:
     """A state, an instant, an outcome, a worker, an effect: each is looked at."""
     for number, (old, new) in enumerate(OTHERWISE):
@@ -88,7 +88,6 @@ def test_a_saved_test_fails_if_anything_comes_out_otherwise(tmp_path: Path, sour
     assert f"{len(OTHERWISE)} failed" in result.stdout, result.stdout
 
 
-@pytest.mark.slow
 def test_a_saved_test_is_readable_and_plain(sources: dict[str, str]) -> None:
     """Plain letters, a sentence of what it is about, and no line that nobody could read."""
     for name, source in sources.items():

@@ -18,6 +18,8 @@ from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from tests.cases import one_in
 from tests.simulation.worlds import played
 
+pytestmark = pytest.mark.slow
+
 RIGHT = [name for name, scenario in SCENARIOS.items() if scenario.flaw is None]
 
 

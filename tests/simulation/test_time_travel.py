@@ -20,6 +20,8 @@ from tests.simulation.worlds import keys, played, poke, walk, whole_state
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
+pytestmark = pytest.mark.slow
+
 
 def check(seeds: Iterable[int]) -> None:
     for seed in seeds:
@@ -41,7 +43,6 @@ def test_ten_thousand_random_walks_come_to_what_a_replay_gives(first: int) -> No
     check(range(first, first + 1000))
 
 
-@pytest.mark.slow
 def test_what_a_branch_does_leaves_its_origin_alone() -> None:
     """Two playbacks of one recipe share nothing."""
     for seed in range(12):
@@ -54,7 +55,6 @@ def test_what_a_branch_does_leaves_its_origin_alone() -> None:
 
 
 @pytest.mark.parametrize("name", one_in(3, SCENARIOS))
-@pytest.mark.slow
 def test_stepping_is_playing_the_scenario(name: str) -> None:
     """Without a hand in it, a playback tells the scenario's story, step by step and in one leap."""
     stepped, leapt, reported = Playback(Recipe(name)), Playback(Recipe(name)), played(name)
@@ -105,7 +105,6 @@ def test_a_full_story_goes_no_further() -> None:
     assert playback.world.now() == 0
 
 
-@pytest.mark.slow
 def test_files_hold_what_links_hold() -> None:
     """Whatever a walk has come to, its file brings it back."""
     for seed in range(12):
@@ -193,7 +192,6 @@ def play(name: str, seed: int, pokes: list[Any], move: Callable[[World, int], No
 
 @given(names, st.integers(0, 5), pokes)
 @STEADY
-@pytest.mark.slow
 def test_steps_seconds_and_leaps_give_the_same_events(name: str, seed: int, pokes: list[Any]) -> None:
     """Event by event, second by second or in one leap: the same chronicle, notes included."""
     stepped, ticked, leapt = (play(name, seed, pokes, move) for move in (by_events, by_seconds, leap))
@@ -205,7 +203,6 @@ def test_steps_seconds_and_leaps_give_the_same_events(name: str, seed: int, poke
 
 @given(names, pokes)
 @STEADY
-@pytest.mark.slow
 def test_stopping_at_any_instant_changes_nothing(name: str, pokes: list[Any]) -> None:
     """Looking at a world in between, wherever, is no interference."""
     world = World(SCENARIOS[name])
@@ -267,7 +264,6 @@ def test_a_chronicle_is_in_order(name: str, pokes: list[Any]) -> None:
     assert all(0 <= entry.at <= world.now() for entry in entries)
 
 
-@pytest.mark.slow
 def test_the_random_walks_meet_what_they_are_for() -> None:
     """Interference at fixed instants leads to refusals, zombies, crashes, redrives and cancels."""
     pokes = [

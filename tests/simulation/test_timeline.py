@@ -16,6 +16,8 @@ from jobqueue.simulation.timeline import Bar, Gap, Mark, Rest, Timeline, Wait
 from jobqueue.simulation.timeline_text import timeline_text
 from tests.simulation.worlds import mails, played, world
 
+pytestmark = pytest.mark.slow
+
 
 def seen(name: str, instant: int) -> Timeline:
     """Return the timeline of a scenario at an instant."""
@@ -188,7 +190,6 @@ OTHERS = [(name, width) for name in SCENARIOS for width in (320, 440, 920) if (n
 @pytest.mark.parametrize(
     ("name", "width"), [*IN_TURN, *(pytest.param(*one, marks=pytest.mark.long) for one in OTHERS)]
 )
-@pytest.mark.slow
 def test_every_moment_of_a_scenario_fits_into_its_frame(name: str, width: int) -> None:
     """At each event the picture is well-formed, and no word is over the edge or on another."""
     w = World(SCENARIOS[name])
@@ -211,7 +212,6 @@ def test_looks_are_classes(name: str) -> None:
         assert len(sheets) == standalone
 
 
-@pytest.mark.slow
 def test_every_class_has_a_look() -> None:
     """What the picture names is defined in the sheet that it brings along."""
     used: set[str] = set()

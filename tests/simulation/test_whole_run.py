@@ -14,7 +14,9 @@ from jobqueue.simulation.drawing.labels import labels_of
 from jobqueue.simulation.drawing.rows import FAILED, LANE, Flag, Lane, Line, Pin, Row, Span, width_of
 from jobqueue.simulation.drawing.time_axis import WIDTHS, TimeAxis
 from jobqueue.simulation.scenarios import GUIDES
-from tests.simulation.test_guides import TOLD
+from tests.simulation.worlds import TOLD
+
+pytestmark = pytest.mark.slow
 
 TIMES = "\N{MULTIPLICATION SIGN}"
 SVG = "{http://www.w3.org/2000/svg}"

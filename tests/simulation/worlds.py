@@ -12,6 +12,7 @@ from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
 from jobqueue.simulation.saved_runs.playback import REFUSALS, Playback
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
+from jobqueue.simulation.scenarios import GUIDES, VARIANTS
 
 if TYPE_CHECKING:
     from jobqueue import Event
@@ -155,3 +156,6 @@ def walk(seed: int, length: int = 14) -> list[Playback]:
             case "fork":
                 branches.append(Playback(current.recipe))
     return branches
+
+
+TOLD = GUIDES | {name: stop.guide for name, stop in VARIANTS.items() if stop.guide}

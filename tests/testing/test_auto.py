@@ -26,6 +26,8 @@ from jobqueue.testing.outside.hooks_off import hooks_off
 from tests.testing import jobs
 from tests.testing.fakes import Bank
 
+pytestmark = pytest.mark.slow
+
 
 def report_of(*work, **options):
     return crash_test(lambda trial: trial.run(*work), auto=True, **options).report()
@@ -273,7 +275,6 @@ def test_a_database_from_connect_is_compared_and_restored(tmp_path):
         assert database.execute("SELECT * FROM paid").fetchall() == []
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("body", jobs.JOBS, ids=lambda body: body.__name__)
 def test_auto_gives_hand_wired_tests_the_same_verdicts(body):
     report = crash_test(body, auto=True, faults=["crash", "error", "lost_reply", "zombie"]).report()
@@ -301,7 +302,6 @@ def test_a_search_without_any_story_is_no_pass(folder):
         report_of(lambda: archive(folder), faults=["overlap"])
 
 
-@pytest.mark.slow
 def test_a_slow_worker_and_a_second_fault():
     def body(trial):
         done = trial.watch(set(), "done")

@@ -4,6 +4,8 @@ import pytest
 
 from jobqueue.testing import crash_test
 
+pytestmark = pytest.mark.slow
+
 celery = pytest.importorskip("celery")
 app = celery.Celery("shop", broker="memory://")
 bank = None

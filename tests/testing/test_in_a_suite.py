@@ -13,6 +13,8 @@ from jobqueue.testing import crash_test
 from tests.testing import fakes
 from tests.testing.conftest import ROOT
 
+pytestmark = pytest.mark.slow
+
 patch = mock.patch("tests.testing.fakes.bank")
 
 
@@ -77,7 +79,6 @@ def test_the_folder_jobqueue_alone_is_enough_and_no_simulator_is_loaded(tmp_path
     run_alone(tmp_path, tmp_path)
 
 
-@pytest.mark.slow
 def test_the_manuals_install_adds_only_the_names_that_it_lists(manual, tmp_path):
     pytest.importorskip("pip")
     words = re.search(r"pip install .*path/to/jobkit", manual)[0].split()[:-1]

@@ -11,6 +11,8 @@ import pytest
 
 from jobqueue.testing import crash_test
 
+pytestmark = pytest.mark.slow
+
 LOCAL, KEPT = threading.local(), {}
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from tests.databases import need_postgres
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.weekly
 
 PROJECT = Path(__file__).parent / "project"
 NEEDED = (

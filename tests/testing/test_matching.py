@@ -2,7 +2,11 @@
 
 import sys
 
+import pytest
+
 from jobqueue.testing.verdict.matching import _maximum_matching
+
+pytestmark = pytest.mark.slow
 
 
 def test_a_chain_of_exchanges_can_be_longer_than_the_recursion_limit():

@@ -8,6 +8,8 @@ import pytest
 
 from jobqueue.testing import crash_test
 
+pytestmark = pytest.mark.slow
+
 WARNING = r"If midnight passes before a retry, .* extra effect: pay\. .* at test_midnight\.py:\d+"
 
 

@@ -6,6 +6,8 @@ import pytest
 
 from jobqueue.testing import FAULTS, crash_test
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("fault", FAULTS)
 def test_each_producer_starts_once_and_a_later_job_is_still_retried(fault):

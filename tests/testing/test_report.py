@@ -14,6 +14,8 @@ from jobqueue.testing.databases import sql
 from jobqueue.testing.verdict.advice import advice
 from tests.testing import jobs
 
+pytestmark = pytest.mark.slow
+
 BODIES = {body.__name__: body for body in jobs.JOBS}
 
 
@@ -77,7 +79,6 @@ def test_a_jobs_text_stays_text():
     assert "\x1b" not in str(report)
 
 
-@pytest.mark.slow
 def test_a_notebook_shows_a_picture_and_no_traceback(tmp_path, monkeypatch):
     nbclient, v4 = pytest.importorskip("nbclient"), pytest.importorskip("nbformat.v4")
     for name in ("JUPYTER_RUNTIME_DIR", "IPYTHONDIR"):

@@ -13,6 +13,8 @@ from jobqueue.testing import crash_test
 from jobqueue.testing.outside.effects import Effect, Outcome
 from jobqueue.testing.verdict.comparison import Reference
 
+pytestmark = pytest.mark.slow
+
 SCHEMA = """
     CREATE TABLE invoices (number INTEGER PRIMARY KEY, name UNIQUE);
     CREATE TABLE orders (name PRIMARY KEY, invoice, total);

@@ -16,6 +16,8 @@ from jobqueue.testing import CrashTestError, UnsafeJobError, crash_test
 from tests.testing import fakes, jobs
 from tests.testing.fakes import AsyncBank, Bank
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def no_thread_is_left():

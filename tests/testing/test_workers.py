@@ -14,6 +14,8 @@ import pytest
 
 from jobqueue.testing import CrashTestError, UnsafeJobError, UnwatchedError, crash_test
 
+pytestmark = pytest.mark.slow
+
 TENANT = contextvars.ContextVar("tenant")
 LINE = r"test_workers\.py:\d+"
 

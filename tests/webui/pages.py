@@ -145,3 +145,17 @@ class BoardClient:
         answer = self.client.get(f"{self.base}{path}", query_string=self.query)
         assert answer.status_code == 200
         return answer.text
+
+
+def check_page(html: str) -> Parsed:
+    """Check what holds of every page, and return it read."""
+    page = Parsed(html)
+    assert html.startswith("<!DOCTYPE html>")
+    assert page.all("html") == [{"lang": "en"}]
+    assert len(page.all("h1")) == 1
+    assert len(page.all("main")) == 1
+    assert [name for name, times in page.ids.items() if times > 1] == []
+    assert re.search(r"<title>[^<]+ - jobkit</title>", html)
+    targets = {a["href"][1:] for a in page.all("a") if a.get("href", "").startswith("#")}
+    assert targets <= set(page.ids)
+    return page

@@ -27,6 +27,8 @@ if TYPE_CHECKING:
 
     from flask.testing import FlaskClient
 
+pytestmark = pytest.mark.slow
+
 EX03 = find("ex03")
 
 SOLUTION = EX03.text("solution.py")

@@ -22,7 +22,7 @@ from webui.jupyter import proxy
 from webui.jupyter.copies import NOTEBOOKS, copy_lessons
 from webui.jupyter.own_board import own_board
 
-pytestmark = pytest.mark.skipif(os.name != "posix", reason="needs Unix sockets")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.name != "posix", reason="needs Unix sockets")]
 
 BASE_URL = "/user/ada%2B1/"
 WITH_A_GUEST = """

@@ -17,6 +17,8 @@ from webui.cli import board_link
 from webui.running_boards import noted, noted_addresses
 from webui.server import listen, serving
 
+pytestmark = pytest.mark.slow
+
 EX03 = find("ex03")
 FAILED = Result(EX03.id, "x.py", (CheckResult("made_up_token", 1, 1, "", Verdict.FAIL, trace=("A polls",)),))
 NO_LINK = "Watch it: jobkit play ex03"

@@ -21,6 +21,8 @@ from webui.board.boards import Board
 if TYPE_CHECKING:
     from flask import Flask
 
+pytestmark = pytest.mark.slow
+
 
 def last(board: Board) -> str:
     """Return what the last step that is shown says."""

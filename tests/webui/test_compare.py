@@ -13,6 +13,8 @@ from webui.compare.outcome import FAILED, LOOPS, LOST, NEVER, ONCE, REPEATED, ST
 from webui.compare.recorded import recorded, recorded_runs, save
 from webui.compare.systems import STORIES, SYSTEMS
 
+pytestmark = pytest.mark.weekly
+
 TABLE = {  # crash, zombie, slow, delayed, poison; first with the default settings, then with the safer ones
     "celery": [(LOST, ONCE, ONCE, REPEATED, FAILED), (ONCE, REPEATED, REPEATED, REPEATED, LOOPS)],
     "rq": [(FAILED, ONCE, FAILED, NEVER, FAILED), (ONCE, REPEATED, FAILED, ONCE, FAILED)],

@@ -29,6 +29,8 @@ from webui.board.drawers import TITLES
 if TYPE_CHECKING:
     from flask import Flask
 
+pytestmark = pytest.mark.slow
+
 
 HOSTILE = "</script><script>x=1</script><b>\"'&amp;"
 

@@ -44,6 +44,7 @@ def jobkit(*arguments):
     return CliRunner().invoke(main, list(map(str, arguments)), catch_exceptions=False).output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WITHOUT_SCENES)
 def test_a_starter_a_known_mistake_and_a_right_answer_get_their_verdicts(work, name):
     need_server_for(find(name))
@@ -60,6 +61,7 @@ def test_a_starter_a_known_mistake_and_a_right_answer_get_their_verdicts(work, n
     assert Progress.read(work).has_passed(page.exercise.id)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in WITHOUT_SCENES if find(name).task_by_task])
 def test_each_example_prints_its_comments(work, name):
     exercise = find(name)
@@ -71,6 +73,7 @@ def test_each_example_prints_its_comments(work, name):
         assert output.problem == ""
 
 
+@pytest.mark.slow
 def test_an_example_that_fails_drops_its_schema(work):
     exercise = find("ex11")
     need_server_for(exercise)
@@ -87,6 +90,7 @@ def test_an_example_that_fails_drops_its_schema(work):
         assert connection.execute("SELECT to_regnamespace(%s)", [schema]).fetchone() == (None,)
 
 
+@pytest.mark.slow
 def test_the_editor_opens_at_a_function_of_the_starter():
     for exercise in catalogue():
         for task in exercise.tasks:
@@ -99,6 +103,7 @@ def test_the_editor_opens_at_a_function_of_the_starter():
     ]
 
 
+@pytest.mark.slow
 def test_the_given_types_have_a_tables_columns():
     lease, table = types_of(find("ex11"))
     assert (lease.name, table.name) == ("Lease", "table jobs")
@@ -137,6 +142,7 @@ def test_a_look_keeps_a_pass_that_a_repaired_module_has_earned(work):
     assert Progress.read(work).has_passed(page.exercise.id)
 
 
+@pytest.mark.slow
 def test_going_back_before_the_first_run_writes_the_text_too(work):
     page = Page(work, "ex04")
     page.edit("go-back", name="starter", draft="# mine")
@@ -144,6 +150,7 @@ def test_going_back_before_the_first_run_writes_the_text_too(work):
     assert page.file.with_suffix(".md").exists()
 
 
+@pytest.mark.slow
 def test_an_endless_loop_is_named_while_the_checks_go_on(work, monkeypatch):
     may_end = Event()
     monkeypatch.setattr("exercises.grader.checking.way_on", lambda *_: may_end.wait(PATIENCE) and [])
@@ -156,6 +163,7 @@ def test_an_endless_loop_is_named_while_the_checks_go_on(work, monkeypatch):
     assert "checks have run" not in page.result()
 
 
+@pytest.mark.slow
 def test_going_back_to_the_starter_reaches_the_progress(work):
     page = Page(work, "ex01")
     page.run(right("ex01"))
@@ -197,6 +205,7 @@ def test_the_verdict_is_there_before_the_picture(work, monkeypatch):
     assert "Looking at" not in page.html
 
 
+@pytest.mark.slow
 def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
     page = Page(work, "ex15", task=2)
     source = """def import_sales(context, source, db):
@@ -212,6 +221,7 @@ def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
     assert "common cause" in page.run(source).lower()
 
 
+@pytest.mark.slow
 def test_a_line_that_has_merely_run_is_not_blamed(work):
     page = Page(work, "ex15")
     result = page.run(right("ex15").replace("enumerate(page, start)", "enumerate(page)"))
@@ -219,6 +229,7 @@ def test_a_line_that_has_merely_run_is_not_blamed(work):
     assert "Line " not in result
 
 
+@pytest.mark.slow
 def test_prints_show_after_a_pass_and_stay_text(work):
     page = Page(work, "ex01")
     page.run(
@@ -227,6 +238,7 @@ def test_prints_show_after_a_pass_and_stay_text(work):
     assert "&lt;blink&gt;" in page.html.partition("Your prints")[2]
 
 
+@pytest.mark.slow
 def test_a_rehearsal_that_begins_later_takes_the_hints_away(work):
     page = Page(work, "ex17")
     assert "Hint" in page.result()
@@ -237,6 +249,7 @@ def test_a_rehearsal_that_begins_later_takes_the_hints_away(work):
     assert "The clock: 0 of 45 minutes." in page.html
 
 
+@pytest.mark.slow
 def test_a_teachers_exercise_opens_and_follows_an_edit(work, tmp_path, monkeypatch):
     jobkit("new-exercise", "Rate limit", "--exercises", tmp_path / "own")
     monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
@@ -252,6 +265,7 @@ def test_a_teachers_exercise_opens_and_follows_an_edit(work, tmp_path, monkeypat
     assert "TOML" in page.client.post(page.addresses["open"], headers={"Editor-Key": "key"}).json["problem"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "is_implied"), [("ex18_your_own_queue", True), ("ex68_mine", False)])
 def test_a_released_copy_of_ex18_has_the_settings_that_its_name_implied(tmp_path, name, is_implied):
     settings = shutil.copytree(find("ex18").folder, tmp_path / name) / "exercise.toml"
@@ -261,6 +275,7 @@ def test_a_released_copy_of_ex18_has_the_settings_that_its_name_implied(tmp_path
     assert [getattr(load(settings.parent), field) for field in fields] == [is_implied] * 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("address", ["/course", "/exercises", "/exercises/ex02"])
 def test_only_a_learners_own_board_leads_to_the_page(work, address):
     link = 'href="/build?exercise=ex02"'
@@ -275,6 +290,7 @@ def test_a_shared_board_has_only_the_text():
     assert client.post("/build/save?exercise=ex08", json={"text": "", "replace": "yes"}).status_code == 403
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "said"),
     [("exercise=ex49", "There is no exercise"), ("exercise=ex08&task=pay", "ex08 has 1, 2, 3, 4.")],
@@ -285,11 +301,13 @@ def test_a_wrong_address_says_what_there_is(work, query, said):
     assert said in response.text
 
 
+@pytest.mark.slow
 def test_the_workbench_needs_no_flask():
     code = "import sys, webui.workbench.tab, webui.workbench.editor_requests; sys.exit('flask' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
 
 
+@pytest.mark.slow
 def test_a_wrong_idea_after_a_pass_still_has_a_hint(work):
     page = Page(work, "ex08", task=2)
     page.run(right("ex08"))
@@ -298,6 +316,7 @@ def test_a_wrong_idea_after_a_pass_still_has_a_hint(work):
     assert page.exercise.tasks[1].first_step in result
 
 
+@pytest.mark.slow
 def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypatch):
     monkeypatch.syspath_prepend(find("ex08").folder.parents[1] / "notebooks")
     from lesson import progress  # noqa: PLC0415 - it's beside the notebooks
@@ -313,18 +332,21 @@ def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypat
     assert "%%exercise ex09" in progress.finish("07").html
 
 
+@pytest.mark.slow
 def test_a_learners_only_test_that_never_ends_is_shown_with_its_line(work):
     result = Page(work, "ex13").run("def test_mine(make_queue):\n    while True: pass\n")
     assert "Line 2: while True" in result
     assert "no call" not in result
 
 
+@pytest.mark.slow
 def test_a_later_tasks_failure_is_not_announced_for_this_one(work):
     bench = Workbench(find("ex08"), work, start=lambda check, **_: check())
     bench.open().replace(bench.exercise.mistake("strict_priority").applied_to(right("ex08")))
     assert [bench.revision().has_failed_by(task) for task in (1, 2)] == [False, True]
 
 
+@pytest.mark.slow
 def test_a_tasks_block_of_sql_stays_among_its_rules(tmp_path):
     (tmp_path / "task.md").write_text("## Task 1: a table\n\n```sql\nSELECT a FROM b\n```\n")
     exercise = replace(find("ex08"), folder=tmp_path)

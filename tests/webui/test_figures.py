@@ -98,6 +98,7 @@ def no_swallowed_error(caplog):
     assert not [record for record in caplog.get_records("call") if record.exc_info]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("short", DRAWN)
 def test_a_starter_has_no_picture(short, tmp_path):
     assert of_file(short, find(short).text("starter.py"), 1, tmp_path) is None
@@ -148,6 +149,7 @@ MISTAKES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_a_mistake_shows_its_cause_and_its_damage(mistake):
     headline, steps = MISTAKES[mistake]
@@ -184,6 +186,7 @@ DANGERS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("task", DANGERS)
 def test_each_right_answer_meets_the_danger(task):
     short, number = task.split()
@@ -201,15 +204,18 @@ def test_a_zombie_doubles_the_rows_that_it_had_counted():
     assert_in_order(figure, "A: SELECT count(*) FROM sales > 0 | ! A: freezes | B: INSERT | x A: INSERT")
 
 
+@pytest.mark.slow
 def test_a_passing_import_crashes_after_a_commit():
     assert_in_order(of_pass("ex15", 2), "A: db.commit | ! A: crashes | B: source.read(0) | > 0 rows")
     assert_in_order(of_pass("ex15", 3), "A: context.checkpoint | ! A: crashes | B: source.read(3)")
 
 
+@pytest.mark.slow
 def test_a_cancel_that_has_waited_gets_its_result():
     assert_in_order(of_pass("ex11", 4), "! B: waits | aborts B's | A:  > ['J1', 'J2'] | B: cancels J2, J1 > []")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["waits_for_others", "locks_in_the_callers_order", "cancelled_one_by_one"])
 def test_an_interrupted_call_is_not_blamed_for_its_return(name):
     exercise = find("ex11")
@@ -220,6 +226,7 @@ def test_an_interrupted_call_is_not_blamed_for_its_return(name):
     assert check.line_label == "returned at"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("short", "old", "new", "title"),
     [
@@ -236,11 +243,13 @@ def test_a_common_cause_is_true_of_a_near_miss(short, old, new, title, tmp_path)
     assert title in check_answer(exercise, file, source.encode()).result.diagnosis.title
 
 
+@pytest.mark.slow
 def test_a_step_is_shown_with_the_job_that_it_belongs_to(tmp_path):
     figure = of_file("ex14", LOOKS_FIRST, 2, tmp_path)
     assert_in_order(figure, "A: takes J1 | ! A: freezes | B: takes J1 | spent+1200 | x A: UPDATE")
 
 
+@pytest.mark.slow
 def test_lanes_say_when_a_job_came_and_keep_its_whole_id():
     html = html_of(of_mistake("ex09", "idle_keeps_credit"))
     assert "Submitted at the start: J1 for A" in html
@@ -248,11 +257,13 @@ def test_lanes_say_when_a_job_came_and_keep_its_whole_id():
     assert ">J14<small>" in html
 
 
+@pytest.mark.slow
 def test_the_books_mark_only_what_is_wrong():
     holdings = of_mistake("ex14", "counts_again").holdings
     assert [held.text for held in holdings if held.flaw] == ["ada has spent 2400, not 1200"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mistake", "headline", "wrong"),
     [
@@ -272,6 +283,7 @@ def test_lanes_mark_the_first_wrong_poll(mistake, headline, wrong):
     assert 'data-mark="dead"' in html_of(figure)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("short", ["ex08", "ex09"])
 @pytest.mark.parametrize("number", [1, 2, 3, 4])
 def test_lanes_find_no_mistake_in_a_right_answer(short, number):
@@ -285,6 +297,7 @@ def test_lanes_show_bands_limits_and_credit():
     assert [poll.credit["B"] for poll in of_pass("ex09", 4).lanes.polls[:5]] == [0, 10, 20, 30, 0]
 
 
+@pytest.mark.slow
 def test_a_task_that_is_not_begun_has_nothing_red(tmp_path):
     source = built(find("ex08"), "strict_priority").replace("cycle_from_weights", "not_yet")
     html = html_of(of_file("ex08", source, 2, tmp_path))
@@ -312,12 +325,14 @@ def test_plain_steps_make_a_plain_list():
     assert FAULT not in html_of(figure)
 
 
+@pytest.mark.slow
 def test_a_plain_list_has_the_time_of_each_step():
     figure = of_mistake("ex02", "late_by_one")
     assert_in_order(figure, "0.0 s  A polls | x : | 10.0 s  view J1")
     assert "time passes" not in in_view(figure)
 
 
+@pytest.mark.slow
 def test_an_answer_that_exits_only_after_the_failing_poll_still_gets_its_calls():
     exercise = find("ex08")
     source = built(exercise, "strict_priority")

@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 
     from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 
+pytestmark = pytest.mark.slow
+
 USUAL = form_of_recipe(None)
 EVERYTHING = USUAL | {
     "task1_type": "film",

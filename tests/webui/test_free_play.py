@@ -8,11 +8,11 @@ import pytest
 
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.process import browser_answer, watchdog
+from tests.cases import slow
+from tests.exercises.browser_grading import timer_ticks
 from tests.exercises.own_queue_stages import after_task
-from tests.exercises.test_in_browser import timer_ticks
+from tests.webui.own_queue_tab import EXERCISE, FILE, HAS_HELD, KEYED, Tab, ending_of, frames_of, with_pay
 from tests.webui.pages import words
-from tests.webui.test_pay_once import HAS_HELD, KEYED, frames_of, with_pay
-from tests.webui.test_workbench import EXERCISE, FILE, Tab, ending_of
 from webui.workbench import plays
 from webui.workbench.plays import MOST_PLAYS, Plays
 
@@ -50,6 +50,7 @@ def player():
     player.plays.named("tab").close()
 
 
+@pytest.mark.slow
 def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survived(player):
     player.save(with_pay(KEYED))
     assert player.do(*ZOMBIE).startswith("ok: J1 was sent again, and is paid once. The bank knew the key 'J1'")
@@ -80,23 +81,33 @@ def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survive
 @pytest.mark.parametrize(
     ("source", "moves", "ending"),
     [
-        (
+        slow(
             with_pay(KEYED),
             (),
             ": The minute is over: 0 paid twice, 0 unpaid. No job met any trouble in this run.",
         ),
-        (
+        slow(
             with_pay(KEYED),
             ("bank off",),
             "run: .* 0 paid twice, 33 unpaid. This run met 1 outage. At its end, your view had 33 DEAD.",
         ),
-        (with_pay("bank.pay(lease, key=1)"), (), "dead: The minute is over: 0 paid twice, 32 unpaid."),
+        slow(with_pay("bank.pay(lease, key=1)"), (), "dead: The minute is over: 0 paid twice, 32 unpaid."),
         (with_pay(KEYED), ("tick", "freeze A", 2, "play", "tick", "wake A"), "ok: This run survived 1 zombie."),
-        (with_pay("bank.pay(lease)"), (1, "freeze A"), "run: .* met 1 zombie. A still had a job at the end."),
-        (with_pay("bank.pay(lease)"), (1, "freeze A", 58, "wake A"), "run: .* A still had a job at the end."),
-        (with_pay(KEYED), ("crash A", "crash B", "crash C"), "run: .* unpaid. At its end, your view had"),
-        (after_task(1), (1, "crash A"), "run: .* 1 unpaid. This run met 1 crash. .* your view had 1 RUNNING."),
-        (with_pay(KEYED, after_task(2)), ZOMBIE, "dead: .* 0 paid twice, 0 unpaid. .* accepted 1 late report."),
+        slow(
+            with_pay("bank.pay(lease)"), (1, "freeze A"), "run: .* met 1 zombie. A still had a job at the end."
+        ),
+        slow(
+            with_pay("bank.pay(lease)"), (1, "freeze A", 58, "wake A"), "run: .* A still had a job at the end."
+        ),
+        slow(with_pay(KEYED), ("crash A", "crash B", "crash C"), "run: .* unpaid. At its end, your view had"),
+        slow(
+            after_task(1), (1, "crash A"), "run: .* 1 unpaid. This run met 1 crash. .* your view had 1 RUNNING."
+        ),
+        slow(
+            with_pay(KEYED, after_task(2)),
+            ZOMBIE,
+            "dead: .* 0 paid twice, 0 unpaid. .* accepted 1 late report.",
+        ),
     ],
     ids=[
         "no press",
@@ -118,9 +129,9 @@ def test_only_a_run_that_met_trouble_and_came_through_is_praised(player, source,
 @pytest.mark.parametrize(
     ("source", "moves", "said"),
     [
-        (after_task(0), (), "run: Your submit is still to write."),
-        (after_task(2), ("bank off", 1), "run: Your fail is still to write."),
-        (after_task(4), ("redrive",), "run: Your dead_letters is still to write."),
+        slow(after_task(0), (), "run: Your submit is still to write."),
+        slow(after_task(2), ("bank off", 1), "run: Your fail is still to write."),
+        slow(after_task(4), ("redrive",), "run: Your dead_letters is still to write."),
         (after_task(1), (1, "crash A", 8), "dead: J1 got stuck."),
         (after_task(2), ZOMBIE, "dead: Your queue didn't refuse a zombie."),
         (after_task(3), (1, "crash A", 7), ": Your poll gave J1 to"),
@@ -132,8 +143,8 @@ def test_only_a_run_that_met_trouble_and_came_through_is_praised(player, source,
         (after_task(5), ("redrive",), ": Your dead_letters returned no job."),
         (after_task(5), ("submit broken", 8, "redrive"), ": Your retry_dead accepted J2. Somebody has fixed 1"),
         (with_pay("bank.pay(lease, key=1)"), (4,), "dead: J2 is unpaid. The bank knew the key 1 from J1"),
-        (with_pay("while True: pass"), (3,), "dead: Your pay didn't return."),
-        ("def (", (1,), "dead: Your queue can't start. Python cannot read the file"),
+        slow(with_pay("while True: pass"), (3,), "dead: Your pay didn't return."),
+        slow("def (", (1,), "dead: Your queue can't start. Python cannot read the file"),
     ],
     ids=lambda value: value[:30] if isinstance(value, str) and "\n" not in value else "",
 )
@@ -143,11 +154,13 @@ def test_a_caption_says_what_the_calls_returned(player, source, moves, said):
     assert player.has_read(said)
 
 
+@pytest.mark.slow
 def test_no_job_is_called_stuck_while_nobody_polls(player):
     player.save(after_task(3))
     assert player.do(1, "crash A", "crash B", "crash C", 10).startswith(": You crashed C.")
 
 
+@pytest.mark.slow
 def test_an_invoice_is_lost_only_once_its_zombie_can_no_longer_pay_it(player):
     player.save(with_pay("if lease.attempt == 1:\n    bank.pay(lease)"))
     player.do(1, "freeze A", 12)
@@ -157,6 +170,7 @@ def test_an_invoice_is_lost_only_once_its_zombie_can_no_longer_pay_it(player):
     assert "J1" not in player.state.frame.bank.unpaid
 
 
+@pytest.mark.slow
 def test_lesser_news_leaves_time_to_read_a_result(player):
     player.save(with_pay("bank.pay(lease, key=1)", after_task(3)))  # nearly every invoice is a result
     player.do(1, "crash A", "restart A", "play", *["tick"] * 40)
@@ -164,6 +178,7 @@ def test_lesser_news_leaves_time_to_read_a_result(player):
     assert len([out for out in player.state.frame.hand_outs if out.lease.job_id == "J1"]) == 2
 
 
+@pytest.mark.slow
 def test_a_replay_slows_down_for_a_result(player):
     player.save(with_pay(KEYED))
     player.do(*ZOMBIE, 10, "crash B", "again", "tick")
@@ -174,12 +189,14 @@ def test_a_replay_slows_down_for_a_result(player):
     assert player.state.frame.now == before + 200
 
 
+@pytest.mark.slow
 def test_different_keys_do_not_count_as_a_removed_key(player):
     player.save(with_pay("bank.pay(lease, key=lease.token)"))
     assert player.do(*ZOMBIE).startswith("dead: J1 is paid twice.")
     assert player.plays.goals == {"zombie"}
 
 
+@pytest.mark.slow
 def test_a_crash_happens_inside_the_payment_and_resets_the_workers_variables(player):
     player.save(with_pay(f"print(lease.job_id, len(SEEN))\nSEEN.add(1)\n{KEYED}\nprint('paid')", after_task(3)))
     player.do("freeze B", "freeze C", 1, "crash A", "restart A")
@@ -189,6 +206,7 @@ def test_a_crash_happens_inside_the_payment_and_resets_the_workers_variables(pla
     assert re.fullmatch(r"J1 0\nJ\d 0\npaid\n", player.state.frame.printed)
 
 
+@pytest.mark.slow
 def test_a_press_that_does_not_apply_changes_nothing(player):
     player.save(after_task(3))
     said = player.do(1, "crash A")
@@ -219,6 +237,7 @@ def test_a_redriven_broken_job_is_fixed_and_no_longer_drawn_as_broken(player):
     assert player.state.frame.views[job_id].status == "SUCCEEDED"
 
 
+@pytest.mark.slow
 def test_a_minute_takes_a_limited_number_of_presses(player, monkeypatch):
     monkeypatch.setattr(plays, "MOST_PRESSES", 2)
     player.save(after_task(3))
@@ -226,6 +245,7 @@ def test_a_minute_takes_a_limited_number_of_presses(player, monkeypatch):
     assert list(player.state.frame.views) == ["J1", "J2", "J3"]
 
 
+@pytest.mark.slow
 def test_no_folder_outlives_its_run(player, tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
     player.save(after_task(3))
@@ -240,6 +260,7 @@ def test_no_folder_outlives_its_run(player, tmp_path, monkeypatch):
     assert "Three workers run" in player.do("again")
 
 
+@pytest.mark.slow
 def test_the_page_names_what_a_goal_needs_and_keeps_a_goal_over_a_reload(tmp_path):
     tab = Tab(tmp_path, "/build?task=play")
     tab.save(after_task(3))
@@ -256,6 +277,7 @@ def test_the_page_names_what_a_goal_needs_and_keeps_a_goal_over_a_reload(tmp_pat
     assert "60 s left" in tab.post("reset")
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
 def test_the_last_step_and_free_play_need_no_process(player, monkeypatch):
     monkeypatch.setattr(browser_answer, "IN_BROWSER", True)

@@ -31,6 +31,7 @@ def discover(visitor, trouble):
     assert visitor.caption.startswith(TROUBLES[trouble].title)
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("hesitation", [0, 7, 15, 26, 44, 61, 300])
 def test_somebody_who_only_obeys_cures_all_six_and_sees_each_gain_and_cost(visitor, hesitation):
     results = {}
@@ -105,6 +106,7 @@ def test_a_replay_starts_from_the_visitors_own_queue(visitor, trouble):
     assert visitor.comparison
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("hesitation", [1, 3, 6])
 def test_the_storm_and_its_replay_take_the_same_time_of_at_most_eight_seconds(visitor, hesitation):
     visitor.post("next")
@@ -117,6 +119,7 @@ def test_the_storm_and_its_replay_take_the_same_time_of_at_most_eight_seconds(vi
     assert (visitor.world.clock.now() - began) / 1000 == seconds <= 8
 
 
+@pytest.mark.weekly
 def test_the_breakers_replay_ends_with_the_held_invoices_paid(visitor):
     discover(visitor, "storm")
     visitor.press(visitor.offer, "again")
@@ -127,6 +130,7 @@ def test_the_breakers_replay_ends_with_the_held_invoices_paid(visitor):
     assert f"has paid {len(held)} of {len(held)}" in visitor.caption
 
 
+@pytest.mark.weekly
 def test_fail_fast_loses_a_job_that_a_retry_saved(visitor):
     discover(visitor, "dead")
     first_queue = visitor.world.queue
@@ -137,6 +141,7 @@ def test_fail_fast_loses_a_job_that_a_retry_saved(visitor):
     assert visitor.world.queue.view(lost).status == "DEAD"
 
 
+@pytest.mark.weekly
 def test_after_many_troubles_at_once_only_comparisons_cure_and_the_tour_still_ends(visitor):
     visitor.press("bank off", "rate 5", "crash A")
     visitor.wait(10)
@@ -154,6 +159,7 @@ def test_after_many_troubles_at_once_only_comparisons_cure_and_the_tour_still_en
     assert set(visitor.world.gains) == {"twice", *CAUSES}, visitor.caption
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("trouble", CAUSES)
 @pytest.mark.parametrize(("move", "is_compared"), [("submit fine", False), ("show J1", True), ("play", True)])
 def test_interfering_ends_the_comparison_and_looking_does_not(visitor, trouble, move, is_compared):
@@ -167,6 +173,7 @@ def test_interfering_ends_the_comparison_and_looking_does_not(visitor, trouble, 
     assert "Replay" not in visitor.caption
 
 
+@pytest.mark.weekly
 def test_no_comparison_is_shown_if_the_cures_head_start_changes_the_state(visitor):
     visitor.post("rule lease 10")
     while visitor.world.workers["B"].worked:  # until B has just polled
@@ -203,6 +210,7 @@ def test_a_zombie_is_the_news_again_after_a_hold(visitor):
     assert visitor.caption.startswith("You made a zombie")
 
 
+@pytest.mark.weekly
 def test_later_news_still_says_that_a_worker_is_down(visitor):
     discover(visitor, "crash")
     discover(visitor, "dead")
@@ -217,12 +225,14 @@ def test_a_job_that_overtakes_says_why_after_the_first_move(visitor):
     assert {visitor.world.queue.view(job_id).priority for job_id in tagged} == {1}
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("move", ["bank off", "rate 5"])
 def test_an_ended_jobs_drawer_makes_way_for_the_next_trouble(visitor, move):
     visitor.press("show J1", move)
     assert 'id="drawer"' not in visitor.html
 
 
+@pytest.mark.weekly
 def test_the_options_say_what_heartbeats_do_to_the_lease(visitor):
     visitor.post("show options")
     assert "every lease is" not in visitor.html
@@ -230,6 +240,7 @@ def test_the_options_say_what_heartbeats_do_to_the_lease(visitor):
     assert "every lease is 1.6 s" in visitor.html
 
 
+@pytest.mark.weekly
 def test_the_backlog_links_to_a_run_without_an_outage(visitor):
     discover(visitor, "backlog")
     (address,) = set(re.findall(r'href="(/load\?[^"]+)"', visitor.html))
@@ -298,6 +309,7 @@ def contradictions(visitor):
     return found
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("seed", [*range(2), *(pytest.param(n, marks=pytest.mark.long) for n in range(2, 30))])
 def test_whatever_is_pressed_each_caption_is_true_of_its_picture(visitor, seed, caplog):
     dice = random.Random(seed)  # noqa: S311 - a walk, no secret

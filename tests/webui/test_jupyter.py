@@ -31,6 +31,8 @@ from webui.jupyter.lab_settings import settings
 from webui.jupyter.proxy import LESSONS_VARIABLE, NAME, running_lesson, server
 from webui.jupyter.workspace import write_workspace
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 
 

@@ -12,6 +12,8 @@ from webui import background, create_app
 from webui.load import drawing, runs
 from webui.load.controls import CONTROLS
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def lab():

@@ -8,6 +8,8 @@ from tests.project.readme_blocks import ROOT
 from tests.webui.pages import Parsed, words
 from webui.reading.prose import prose
 
+pytestmark = pytest.mark.slow
+
 
 def test_the_contents_lead_to_every_page(client):
     links = {a.get("href") for a in Parsed(client.get("/manual").text).all("a")}

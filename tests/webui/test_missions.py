@@ -18,13 +18,14 @@ from jobqueue.simulation.missions.mission import codes_of
 from jobqueue.simulation.missions.proofs import proofs
 from jobqueue.simulation.missions.rules import is_about_tokens, rule_of, rules
 from jobqueue.simulation.missions.staged import staged
-from tests.missions.test_playing import moves, play
-from tests.webui.pages import Parsed, words
-from tests.webui.test_pages import check_page
+from tests.missions.playing import moves, play
+from tests.webui.pages import Parsed, check_page, words
 from webui import create_app
 from webui.board.free_form import form_of_recipe
 from webui.missions import hints
 from webui.missions.hints import GAVE_UP, NOT_YET, Hint, Hints
+
+pytestmark = pytest.mark.slow
 
 WON = "a-polls.10-s-pass.a-reports-success"
 

@@ -11,6 +11,8 @@ from tests.webui.pages import Parsed, words
 from webui import create_app
 from webui.reading import pages
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def own(tmp_path):

@@ -14,7 +14,7 @@ from exercises.grader.progress.outlook import after_pass, outlook
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.grown_queue_stages import after_task
 from tests.released.sources import KEPT
-from tests.webui.test_course import FIRST_PATH, build_up_to, continues_with, ending, jobkit, lesson
+from tests.webui.course_steps import FIRST_PATH, build_up_to, continues_with, ending, jobkit, lesson
 from webui import create_app
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks
@@ -53,6 +53,7 @@ def test_a_notebooks_button_opens_part_two_on_the_board(monkeypatch):
     assert 'href="BOARD/build?exercise=ex19&amp;task=1"' in lesson.finish("02b").html
 
 
+@pytest.mark.slow
 def test_in_a_browser_part_two_doesnt_wait_for_task_8(monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("lesson.progress.IN_BROWSER", True)
@@ -124,6 +125,7 @@ def add_teachers_exercise(monkeypatch, name):
     monkeypatch.setenv("JOBKIT_EXERCISES", str(Path("mine").resolve()))
 
 
+@pytest.mark.slow
 def test_with_a_teachers_ex19_part_two_has_only_its_lessons(own, monkeypatch):
     add_teachers_exercise(monkeypatch, "ex19_mine")
     build_up_to(8)
@@ -133,6 +135,7 @@ def test_with_a_teachers_ex19_part_two_has_only_its_lessons(own, monkeypatch):
     assert after_pass(Progress.read(Path()), find("ex19")).exercise.startswith("ex0")  # not ex14, as the kit's
 
 
+@pytest.mark.slow
 def test_practice_doesnt_lead_back_to_a_teachers_ex18(own, monkeypatch):
     build_up_to(1)
     add_teachers_exercise(monkeypatch, "ex18_mine")
@@ -160,6 +163,7 @@ def test_a_first_path_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
     assert "Understand queues. 7 of 19" in jobkit("progress")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", PATHS)
 def test_everything_that_was_finished_with_0_8_0_stays_done(own, path):
     shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
@@ -173,6 +177,7 @@ def test_everything_that_was_finished_with_0_8_0_stays_done(own, path):
     assert "Back to the course" not in own.get("/exercises").text
 
 
+@pytest.mark.slow
 def test_part_twos_time_leaves_out_what_part_one_has_written():
     alone = shutil.copytree(find("ex19").folder, Path("alone").resolve())
     assert exercise_minutes(find("ex19").folder) < exercise_minutes(alone)
@@ -188,6 +193,7 @@ def test_a_work_folder_begins_with_its_contents(tmp_path):
     assert re.search("(?s)06_.*02b_.*task 1 of part two.*ex18_.*ex14_.*Optional practice.*ex01_", text)
 
 
+@pytest.mark.slow
 def test_the_terminal_leads_through_part_two(own):
     finish(own, "02b")
     answer = Path("answers/ex19_your_queue_grows.py")
@@ -199,6 +205,7 @@ def test_the_terminal_leads_through_part_two(own):
     )
 
 
+@pytest.mark.slow
 def test_ex07_says_all_that_a_queue_from_ex18_has_to_change():
     answer = Path("answers/ex07_whole_queue.py")
     source = find("ex18").text("solution.py")

@@ -78,11 +78,13 @@ TROUBLES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", SCENES)
 def test_part_ones_queue_meets_each_trouble(step):
     assert ending(right("ex18"), step).startswith(f"dead: {TROUBLES[step]}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", SCENES)
 def test_each_design_holds_in_both_acts_below_its_own_trouble(step):
     for file in [EXERCISE.folder / "solution.py", *sorted(EXERCISE.folder.glob("alternatives/*.py"))]:
@@ -111,6 +113,7 @@ WRONG_IDEAS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("idea", WRONG_IDEAS)
 def test_a_tempting_wrong_idea_fails_in_the_scene(idea):
     step, mistake = idea.split()
@@ -138,6 +141,7 @@ ODD_ANSWERS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("headline", ODD_ANSWERS)
 def test_an_odd_answer_gets_a_true_caption(headline):
     step, *change = ODD_ANSWERS[headline]
@@ -158,6 +162,7 @@ def test_the_lanes_show_each_call_to_the_bank_a_second_payment_and_a_cut():
     assert [bar.end for bar in bars(frames_of(right("ex18"), "6"), "Now")] == [1600] * 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "wait",
     [
@@ -172,6 +177,7 @@ def test_no_jitter_that_meets_the_text_loses(wait):
     assert ending(drawing(wait), "day").startswith("ok: ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("width", "headline"), [(100, "The waits differ"), (101, "The retries are spread out")]
 )
@@ -180,6 +186,7 @@ def test_waits_within_a_tenth_of_a_second_are_not_called_spread_out(width, headl
     assert ending(source, "4").startswith(f"ok: {headline}")
 
 
+@pytest.mark.slow
 def test_jitter_on_top_that_is_then_capped_spreads_only_the_first_retry():
     source = right("ex19").replace(
         "random.randint(0, wait)", "min(wait + random.randint(0, wait), self.policy.max_backoff_millis)"
@@ -187,11 +194,13 @@ def test_jitter_on_top_that_is_then_capped_spreads_only_the_first_retry():
     assert ending(source, "4").startswith("dead: At the cap, the herd is back. 200 of 200")
 
 
+@pytest.mark.slow
 def test_three_equal_waits_by_chance_do_not_lose_the_day():
     source = drawing("next(first_draws, real.randint(0, backoff))") + "first_draws = iter([500] * 3)"
     assert frames_of(source, "day")[-1].notes.outcomes["A herd"] == ("equal waits, only by chance", True)
 
 
+@pytest.mark.slow
 def test_a_quarter_may_share_one_wait():
     assert Wave("", [0] * 50 + list(range(1, 151))).is_spread
     assert not Wave("", [0] * 51 + list(range(1, 150))).is_spread
@@ -208,11 +217,13 @@ WITHOUT_ONE_CURE = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cure", WITHOUT_ONE_CURE)
 def test_the_finale_names_each_missing_cure_and_no_other(cure):
     assert ending(WITHOUT_ONE_CURE[cure], "day").endswith(f"troubles did harm. Still needed: {cure}.")
 
 
+@pytest.mark.slow
 def test_the_finale_pays_with_the_learners_function():
     assert ending(right("ex19") + STUB, "day").startswith(
         "dead: Your queue held, but the bank has 1 paid twice"
@@ -222,10 +233,12 @@ def test_the_finale_pays_with_the_learners_function():
     assert ending(right("ex19") + KEYED_PAY, "day").startswith("ok: ")
 
 
+@pytest.mark.slow
 def test_the_last_screens_names_are_the_kits():
     assert all(callable(attrgetter(trouble.in_the_kit)(jobqueue)) for trouble in bad_day.TROUBLES)
 
 
+@pytest.mark.slow
 def test_the_exercises_text_offers_no_placeholder_as_a_starter(tmp_path):
     client = Page(tmp_path, "ex19").client
     text = words(client.get("/exercises/ex19").text)
@@ -240,6 +253,7 @@ def play_to_the_end(page):
     return page.result()
 
 
+@pytest.mark.slow
 def test_part_two_waits_for_part_one_and_then_begins_as_its_copy(tmp_path):
     page = Page(tmp_path, "ex19")
     part_one = Page(tmp_path, "ex18")
@@ -265,6 +279,7 @@ def test_part_two_waits_for_part_one_and_then_begins_as_its_copy(tmp_path):
     assert Progress.read(tmp_path).of(part_one.exercise.id) == finished
 
 
+@pytest.mark.slow
 def test_an_early_start_in_a_terminal_leaves_nothing_in_the_way(tmp_path):
     page = Page(tmp_path, "ex19")
     AnswerFile.of(page.exercise, tmp_path).start(page.exercise)
@@ -278,6 +293,7 @@ def test_an_early_start_in_a_terminal_leaves_nothing_in_the_way(tmp_path):
     assert page.edit("open", creates="yes")["text"] == edited
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("task", "verdict", "waits"), [(8, "inconclusive", False), (8, "fail", True), (7, "inconclusive", True)]
 )
@@ -290,6 +306,7 @@ def test_only_an_undecided_race_lets_an_unfinished_queue_through(tmp_path, task,
     assert Page(tmp_path, "ex19").file.exists() is not waits
 
 
+@pytest.mark.slow
 def test_no_scene_ends_green_while_a_check_of_its_task_fails(tmp_path):
     page = Page(tmp_path, "ex19", task=1)
     page.run(overriding("renew", "return dataclasses.replace(inherited(), attempt=0)"))
@@ -301,6 +318,7 @@ def test_no_scene_ends_green_while_a_check_of_its_task_fails(tmp_path):
     assert 'class="caption ok"' in page.html
 
 
+@pytest.mark.slow
 def test_a_passed_tasks_page_gives_no_hint_for_the_next_task(tmp_path):
     page = Page(tmp_path, "ex19", task=1)
     page.run(after_task(1))
@@ -312,6 +330,7 @@ def test_a_passed_tasks_page_gives_no_hint_for_the_next_task(tmp_path):
     assert "Hint for task 2" in page.result()
 
 
+@pytest.mark.slow
 def test_a_pay_that_part_one_got_later_serves_the_finale(tmp_path):
     page = Page(tmp_path, "ex19", task="day")
     page.run(right("ex19") + STUB)

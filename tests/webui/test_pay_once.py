@@ -2,41 +2,37 @@
 
 import json
 import re
-from textwrap import indent
 
 import pytest
 from click.testing import CliRunner
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES
 from exercises.grader.progress import portable
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.own_queue_stages import after_task, with_a_deque
 from tests.patience import until
+from tests.webui.own_queue_tab import (
+    EXERCISE,
+    FILE,
+    FINISHED,
+    HAS_HELD,
+    KEYED,
+    Tab,
+    ending_of,
+    frames_of,
+    with_pay,
+)
 from tests.webui.pages import words
-from tests.webui.test_workbench import EXERCISE, FILE, FINISHED, Tab, ending_of
 from webui import create_app
 from webui.cli import board_link, main
-from webui.workbench.pay_once import STUB, line_of_pay, pay_once
-from webui.workbench.paying import PayingWorld
+from webui.workbench.pay_once import STUB, line_of_pay
 from webui.workbench.picture import picture_of
-from webui.workbench.scenes import PATIENT_POLICY, record_scene
 
-KEYED = "bank.pay(lease, key=lease.job_id)"
 MARK = "mark = Path(lease.job_id)\n"
-HAS_HELD = "ok: 0 paid twice, 0 unpaid. Four invoices took 7 attempts"
 
 
-def with_pay(body, queue=FINISHED):
-    imports = "import datetime, os, time, uuid\nfrom pathlib import Path\nSEEN = set()\n"
-    return f"{queue}\n{imports}def pay(bank, lease):\n{indent(body, '    ')}\n"
-
-
-def frames_of(source):
-    return record_scene(EXERCISE, Answer(source, FILE), pay_once, PayingWorld, PATIENT_POLICY)
-
-
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [
@@ -59,6 +55,7 @@ def test_a_key_for_each_payment_pays_each_invoice_once(body):
     assert ending_of(frames_of(with_pay(body))).startswith(HAS_HELD)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "queue",
     [
@@ -73,6 +70,7 @@ def test_any_queue_that_has_passed_task_3_will_do(queue):
     assert ending_of(frames_of(with_pay(KEYED, queue))).startswith(HAS_HELD)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "said"),
     [
@@ -135,6 +133,7 @@ def test_a_handler_that_only_happens_to_pass_is_not_praised(body, said):
     assert said in ending
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "clock",
     [
@@ -157,6 +156,7 @@ def test_a_key_from_the_clock_never_wins(clock):
     assert ending_of(frames_of(with_pay(f"bank.pay(lease, key=(lease.job_id, {clock}))"))).startswith("dead: ")
 
 
+@pytest.mark.slow
 def test_the_bank_counts_the_calls_of_a_pay_that_is_stopped():
     (frame,) = frames_of(
         with_pay(f"while True:\n    try:\n        return {KEYED}\n    except OSError:\n        pass")
@@ -164,12 +164,14 @@ def test_the_bank_counts_the_calls_of_a_pay_that_is_stopped():
     assert frame.bank.missed_calls == 200
 
 
+@pytest.mark.slow
 def test_the_ledger_never_shows_an_ignored_payment_in_place_of_the_real_one():
     frames = frames_of(with_pay(f"if not bank.has_paid(lease):\n    {KEYED}"))
     ledger = [(paid.lease.job_id, paid.verdict) for paid in picture_of(frames, -1)["ledger"]]
     assert ledger == [("J4", "paid"), ("J3", "paid"), ("J2", "paid"), ("J1", "paid")]
 
 
+@pytest.mark.slow
 def test_a_pay_inside_the_class_is_pointed_out(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay")
     tab.save(after_task(3))
@@ -179,12 +181,14 @@ def test_a_pay_inside_the_class_is_pointed_out(tmp_path):
     tab.wait_for("outside your class")
 
 
+@pytest.mark.slow
 def test_the_lines_after_a_crash_or_an_outage_do_not_run():
     body = f"try:\n    {KEYED}\n    print('paid', lease.job_id)\nfinally:\n    print('left', lease.job_id)"
     printed = frames_of(with_pay(body))[-1].printed.splitlines()
     assert printed[-5:] == ["left J3", "paid J3", "left J3", "paid J4", "left J4"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "headline", "text"),
     [
@@ -208,11 +212,13 @@ def test_an_error_in_pay_is_shown_at_once(body, headline, text):
     assert frame.caption.line or body == "yield"
 
 
+@pytest.mark.slow
 def test_without_backoff_too_the_retry_meets_what_the_failed_attempt_remembered():
     body = f"if lease.job_id not in SEEN:\n    SEEN.add(lease.job_id)\n    {KEYED}"
     assert ending_of(frames_of(with_pay(body, after_task(3)))).startswith("dead: J3 is unpaid.")
 
 
+@pytest.mark.slow
 def test_a_wrong_pay_costs_no_points():
     result = runner.run(EXERCISE, with_pay("SEEN.add(Path('x').read_text())\n1 / 0").encode(), FILE)
     assert (result.points, result.possible) == (81, 81)
@@ -248,6 +254,7 @@ def has_paid_once(work):
     return Progress.read(work).of(EXERCISE.id).has_paid_once
 
 
+@pytest.mark.slow
 def test_a_save_replays_the_presses_and_the_bank_shows_each_call(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay")
     tab.save(after_task(3))
@@ -274,6 +281,7 @@ def test_a_save_replays_the_presses_and_the_bank_shows_each_call(tmp_path):
     assert not has_paid_once(tmp_path)
 
 
+@pytest.mark.slow
 def test_the_step_is_remembered_and_leads_back_to_an_open_task(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay")
     tab.save(with_pay(KEYED, after_task(3)))
@@ -289,6 +297,7 @@ def test_the_step_is_remembered_and_leads_back_to_an_open_task(tmp_path):
     assert has_paid_once(tmp_path)
 
 
+@pytest.mark.slow
 def test_a_queue_that_fails_task_3_does_not_finish_the_step(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay")
     tab.save(with_pay(KEYED, after_task(3).replace('f"T{self.hand_outs}"', "worker_id")))
@@ -298,6 +307,7 @@ def test_a_queue_that_fails_task_3_does_not_finish_the_step(tmp_path):
     assert not has_paid_once(tmp_path)
 
 
+@pytest.mark.slow
 def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     tab = Tab(tmp_path, "/build?task=8")
@@ -322,6 +332,7 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     Tab(tmp_path, "/build?task=play").wait_for("Go on to task 1 of part two")
 
 
+@pytest.mark.slow
 def test_the_terminal_ends_with_the_last_step_alone(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(board_link, "board_with", lambda *_: "http://127.0.0.1:8000")
@@ -332,12 +343,14 @@ def test_the_terminal_ends_with_the_last_step_alone(tmp_path, monkeypatch):
     assert not re.search("jobkit|Task 1:|ex17", said)
 
 
+@pytest.mark.slow
 def test_a_board_that_runs_no_answers_leads_to_lesson_08b():
     client = create_app().test_client()
     assert "Open lesson 08b" in client.get("/build?task=pay").text
     assert re.search(r'href="/lessons/08b\w+">\s*(<.*\s*)*Last step: pay once', client.get("/course").text)
 
 
+@pytest.mark.slow
 def test_the_step_is_an_optional_field_that_moves_with_the_progress(tmp_path):
     progress = Progress.read(tmp_path / "old")
     progress.of(EXERCISE.id).has_paid_once = True
@@ -352,6 +365,7 @@ def test_the_step_is_an_optional_field_that_moves_with_the_progress(tmp_path):
     assert earlier.of(EXERCISE.id).has_paid_once
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("encoding", "newline"), [("utf-8", "\n"), ("utf-8-sig", "\r\n"), ("utf-16", "\r\n")])
 def test_one_press_adds_the_stub_once_and_in_the_files_format(tmp_path, encoding, newline):
     tab = Tab(tmp_path, "/build?task=pay")
@@ -364,6 +378,7 @@ def test_one_press_adds_the_stub_once_and_in_the_files_format(tmp_path, encoding
         assert tab.file.read_bytes() == f"{source}\n\n\n{STUB}".replace("\n", newline).encode(encoding)
 
 
+@pytest.mark.slow
 def test_a_stub_that_cannot_be_added_leaves_the_file_and_says_why(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay")
     source = "#" * LARGEST_ANSWER_BYTES
@@ -373,6 +388,7 @@ def test_a_stub_that_cannot_be_added_leaves_the_file_and_says_why(tmp_path):
     assert tab.file.read_text(encoding="utf-8") == source
 
 
+@pytest.mark.slow
 def test_a_notebooks_page_shows_the_stub_to_copy_into_the_cell(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay&bare=1")
     tab.save(after_task(3))
@@ -380,6 +396,7 @@ def test_a_notebooks_page_shows_the_stub_to_copy_into_the_cell(tmp_path):
     assert "add-pay" not in tab.html
 
 
+@pytest.mark.slow
 def test_the_zombies_caption_links_to_the_step(tmp_path):
     tab = Tab(tmp_path, "/build?task=3")
     tab.save(after_task(3))

@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
     from flask.testing import FlaskClient
 
+pytestmark = pytest.mark.slow
+
 ZOMBIE = f"/b/{encode([Recipe('zombie')])}"
 
 

@@ -25,6 +25,8 @@ from webui.site.bridge import answer
 from webui.site.files import SiteError, Writer
 from webui.site.pages import Site, static_board
 
+pytestmark = pytest.mark.weekly
+
 KIT = Path(__file__).parents[2]
 BASE = "https://example.org/queues/"
 NO_OUTPUTS = {idea.lesson: {} for idea in IDEAS.values()}

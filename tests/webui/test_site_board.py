@@ -15,12 +15,14 @@ from exercises.grader.process import browser_answer, watchdog
 from exercises.grader.process.browser_answer import PAGE, BrowserAnswer
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises import grown_queue_stages
+from tests.exercises.browser_grading import NEEDS_A_TIMER, timer_ticks
 from tests.exercises.own_queue_stages import STARTER, after_task
-from tests.exercises.test_in_browser import pytestmark, timer_ticks  # noqa: F401
 from tests.released.sources import KEPT
 from webui.site import bridge
 from webui.site.own_queue import Board
 from webui.site.pages import Site
+
+pytestmark = NEEDS_A_TIMER
 
 TOP = "http://site.invalid/a/"
 ANSWER = "answers/ex18_your_own_queue.py"
@@ -158,6 +160,7 @@ def test_a_visitor_who_reads_the_lessons_is_led_to_the_next_one(tmp_path):
     assert 'href="/a/lessons/0' in tab.move(1).partition('id="next-step"')[2].partition("Next lesson")[0]
 
 
+@pytest.mark.slow
 def test_the_page_shows_a_pass_and_plays_on_while_later_checks_run(tmp_path):
     tab = Tab(tmp_path, after_task(3), has_jspi=True)
     pauses = iter(range(10**9))
@@ -175,6 +178,7 @@ def test_the_page_shows_a_pass_and_plays_on_while_later_checks_run(tmp_path):
     assert "Task 3 passes" in tab.move(3)
 
 
+@pytest.mark.slow
 def test_without_jspi_task_8_stays_open_and_the_last_screen_says_so(tmp_path):
     tab = Tab(tmp_path, after_task(7) + KEYED_PAY)
     page = tab.settled(8)
@@ -190,6 +194,7 @@ def test_without_jspi_task_8_stays_open_and_the_last_screen_says_so(tmp_path):
     assert "exercises/ex18" not in tab.stored["done"]
 
 
+@pytest.mark.slow
 def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_without_a_tick(tmp_path):
     tab = Tab(tmp_path / "two", exercise="ex19")
     assert "First, part one has to pass" in tab.settled(1)
@@ -257,10 +262,12 @@ def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(t
     assert (states["ex01_who_is_next"]["passed"], states["ex18_your_own_queue"]["open_task"]) == (True, 2)
 
 
+@pytest.mark.slow
 def test_without_jspi_an_earlier_task_that_is_open_is_not_inconclusive(tmp_path):
     assert "task 2</a> has to pass" in Tab(tmp_path, after_task(1)).settled(8)
 
 
+@pytest.mark.slow
 def test_after_a_crash_the_races_wait_for_check_again(tmp_path):
     tab = Tab(tmp_path, after_task(7), has_jspi=True, trouble="crash")
     assert "Python crashed" in tab.settled(8)
@@ -268,6 +275,7 @@ def test_after_a_crash_the_races_wait_for_check_again(tmp_path):
     assert "exactly one gets it" in tab.move(8)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("trouble", "words"), [("hang", "didn&#39;t return"), ("crash without races", "inconclusive")]
 )
@@ -301,6 +309,7 @@ def test_a_file_that_is_no_answer_changes_nothing(tmp_path, content, status):
     assert tab.stored["files"][ANSWER]["content"] == (content if status == 200 else "saved = 1\n")
 
 
+@pytest.mark.slow
 def test_only_the_first_endless_call_of_a_check_gets_a_browsers_longer_limit(tmp_path, monkeypatch):
     limits = []
     limit = watchdog.Watchdog.limit

@@ -10,6 +10,8 @@ from tests.webui.pages import Parsed
 from webui.jupyter.copies import NOTEBOOKS, NOTES, copy_lessons
 from webui.jupyter.terms import with_terms_marked
 
+pytestmark = pytest.mark.slow
+
 
 def marked(*texts, lesson="02", task_at=None):
     cells = [

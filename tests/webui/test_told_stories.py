@@ -10,6 +10,8 @@ from tests.webui.pages import BoardClient, Parsed, words
 from webui.board.drawers import render_drawer
 from webui.board.payload import payload_of
 
+pytestmark = pytest.mark.slow
+
 
 def payload(app, story):
     with app.test_request_context():

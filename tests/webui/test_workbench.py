@@ -1,19 +1,19 @@
 """The page "Build your own queue": its scenes on right and wrong answers, and what a save changes."""
 
 import re
-from pathlib import Path
 from threading import Event
 
 import pytest
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
-from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, How, RaceRow, Result, RowKind, Verdict
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
+from tests.cases import slow
 from tests.exercises.own_queue_stages import after_task, with_a_deque
 from tests.patience import PATIENCE, until
+from tests.webui.own_queue_tab import EXERCISE, FILE, FINISHED, Tab, ending_of
 from tests.webui.pages import words
 from webui import create_app
 from webui.workbench import revisions
@@ -22,18 +22,9 @@ from webui.workbench.race import record_race
 from webui.workbench.scenes import SCENES, record
 from webui.workbench.trials import run_example, run_main
 
-EXERCISE = find("ex18")
-FILE = Path("answers/ex18_your_own_queue.py")
-FINISHED = after_task(8) + "\nMINE = True\n"  # an exact copy of the solution is refused
-
 
 def frames_of(source, task):
     return record(EXERCISE, Answer(source, FILE), task)
-
-
-def ending_of(frames):
-    caption = frames[-1].caption
-    return f"{caption.hue}: {caption.headline} {caption.text}"
 
 
 def changed(task, old, new):
@@ -63,6 +54,7 @@ def test_a_scene_breaks_before_its_task_and_holds_after_it(task, before, after):
     assert ending_of(frames_of(after_task(task), task)).startswith(after)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", EXERCISE.alternatives(), ids=lambda path: path.stem)
 def test_every_scene_holds_on_another_design(path):
     for task in SCENES:
@@ -75,6 +67,7 @@ def test_the_refused_zombie_has_paid_and_shows_the_answers_own_token():
     assert picture["rows"][0].tokens == ["T3", "T1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("stage", "line"), [(5, ["J4", "J5", "J6", "J7"]), (6, ["J7", "J4", "J5", "J6"])])
 def test_the_line_has_the_order_in_which_the_answer_hands_its_jobs_out(stage, line):
     frames = frames_of(after_task(stage), 6)
@@ -83,6 +76,7 @@ def test_the_line_has_the_order_in_which_the_answer_hands_its_jobs_out(stage, li
     assert [chip.job.id for chip in sorted(waiting, key=lambda chip: chip.position)] == line
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("task", "old", "new", "said"),
     [
@@ -106,6 +100,7 @@ def test_a_caption_says_what_a_wrong_answer_returned(task, old, new, said):
     assert ending_of(frames_of(changed(task, old, new), task)).startswith(f"dead: {said}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "said"),
     [
@@ -121,6 +116,7 @@ def test_an_error_or_an_endless_loop_is_shown_with_its_line(line, said):
     assert caption.line.text == line
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "said", "leases", "waits"),
     [
@@ -144,6 +140,7 @@ def with_one_error_in_a_race():
     return source.replace("self.line.remove(job)\n", f"{guard}\n        self.line.remove(job)\n")
 
 
+@pytest.mark.slow
 def test_a_race_that_ends_in_an_error_is_not_called_a_second_hand_out():
     source = with_one_error_in_a_race()
     frames = record_race(EXERCISE, Answer(source, FILE), runner.run(EXERCISE, source.encode(), FILE))
@@ -188,6 +185,7 @@ def test_the_race_scene_shows_only_the_two_lines_before_a_switch():
     assert [shown.row.words for shown in rows if shown.is_after_gap] == ["line 12"]
 
 
+@pytest.mark.slow
 def test_a_worker_can_pay_until_the_learner_stops_the_bank():
     frames = frames_of(after_task(3), 4)
     position = next(index for index, frame in enumerate(frames) if frame.button)
@@ -195,11 +193,13 @@ def test_a_worker_can_pay_until_the_learner_stops_the_bank():
     assert frames[position + 1].workers[0].calls_in_vain
 
 
+@pytest.mark.slow
 def test_a_scene_keeps_what_the_answer_printed():
     frames = frames_of(changed(2, "job.attempts += 1", "job.attempts += 1; print(job.id)"), 2)
     assert frames[-1].printed.split() == ["J1", "J2", "J1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("task", range(1, 9))
 def test_an_example_prints_what_its_comments_say(task):
     comments = re.findall(r"(?m)^(?:print.*  # |(.*)  # raises )(.*)", tasks.example(EXERCISE, task))
@@ -212,12 +212,14 @@ def test_an_example_prints_what_its_comments_say(task):
 @pytest.mark.parametrize(
     ("source", "task", "printed", "problem", "line"),
     [
-        (after_task(0), 1, "", "Still to write: ex18, task 1: submit", "raise NotImplementedError"),
+        slow(after_task(0), 1, "", "Still to write: ex18, task 1: submit", "raise NotImplementedError"),
         (after_task(2), 3, "True\nqueue.complete(job, a) raised nothing\n", "", ""),
-        (changed(1, "= JobStatus.SUCCEEDED", "= done"), 1, "J1 1\n", "NameError: name 'done'", "job.status"),
-        (changed(1, "job.attempts += 1", "while True: print(7)"), 1, "7\n7\n", "Your code ", ""),
-        (after_task(1), 2, "1\n", '`print(queue.poll("B", 5_000).attempt)` raised AttributeError', ""),
-        ("def (", 1, "", "Python cannot read the file", "def ("),
+        slow(
+            changed(1, "= JobStatus.SUCCEEDED", "= done"), 1, "J1 1\n", "NameError: name 'done'", "job.status"
+        ),
+        slow(changed(1, "job.attempts += 1", "while True: print(7)"), 1, "7\n7\n", "Your code ", ""),
+        slow(after_task(1), 2, "1\n", '`print(queue.poll("B", 5_000).attempt)` raised AttributeError', ""),
+        slow("def (", 1, "", "Python cannot read the file", "def ("),
     ],
     ids=["stub", "no refusal", "error", "endless loop", "in the example", "typo"],
 )
@@ -237,30 +239,7 @@ def test_a_main_block_runs_and_its_error_has_the_files_line():
     assert run_main(EXERCISE, Answer('print("on import")', FILE)).printed == ""
 
 
-class Tab:
-    """Posts the page's form as htmx does."""
-
-    def __init__(self, work, address="/build?task=1"):
-        self.client = create_app({"WORK_FOLDER": str(work)}).test_client()
-        self.file = work / FILE
-        self.address = address.replace("?", "/moves?")
-        self.html = self.client.get(address).text
-
-    def save(self, source):
-        self.file.parent.mkdir(exist_ok=True)
-        self.file.write_text(source, encoding="utf-8")
-
-    def post(self, move="tick"):
-        fields = dict(re.findall(r'type="hidden" name="(\w+)" value="(.*?)"', self.html))
-        response = self.client.post(self.address, data={**fields, "move": move})
-        assert response.status_code == 200
-        self.html = response.text
-        return self.html
-
-    def wait_for(self, words):
-        until(lambda: words in self.post())
-
-
+@pytest.mark.slow
 def test_only_the_button_creates_the_file_and_it_never_overwrites_one(tmp_path):
     tab = Tab(tmp_path)
     assert "Create my file" in tab.post()
@@ -273,12 +252,14 @@ def test_only_the_button_creates_the_file_and_it_never_overwrites_one(tmp_path):
     tab.wait_for("Task 1 passes")
 
 
+@pytest.mark.slow
 def test_a_board_that_others_can_reach_runs_no_answer():
     client = create_app().test_client()
     assert "jobkit build" in client.get("/build").text
     assert client.post("/build/moves", data={"move": "start"}).status_code == 404
 
 
+@pytest.mark.slow
 def test_a_pass_is_saved_and_the_page_stays_with_its_task(tmp_path):
     tab = Tab(tmp_path)
     tab.save(after_task(1))
@@ -289,6 +270,7 @@ def test_a_pass_is_saved_and_the_page_stays_with_its_task(tmp_path):
     assert 'hx-post="/build/moves?task=2"' in tab.client.get("/build").text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("finished", "way_on"), [([], "task 2"), (["01"], "lesson 02"), (["01", "02"], "task 2")]
 )
@@ -304,6 +286,7 @@ def test_a_learner_who_follows_the_lessons_goes_on_to_the_next_one(tmp_path, fin
     assert f"Go on to {way_on}" in tab.html
 
 
+@pytest.mark.slow
 def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path, monkeypatch):
     may_save = Event()
     monkeypatch.setattr("exercises.grader.checking.way_on", lambda *_: may_save.wait(PATIENCE) and [])
@@ -318,6 +301,7 @@ def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path
     assert Progress.read(tmp_path).has_built(1)
 
 
+@pytest.mark.slow
 def test_the_front_page_continues_with_the_task_of_a_finished_lesson(tmp_path):
     client = Tab(tmp_path).client
     for lesson in "00", "01":
@@ -326,6 +310,7 @@ def test_the_front_page_continues_with_the_task_of_a_finished_lesson(tmp_path):
     assert 'href="/build?task=1"' in client.get("/").text
 
 
+@pytest.mark.slow
 def test_a_save_takes_the_old_verdict_away_before_the_new_one_is_there(tmp_path, monkeypatch):
     tab = Tab(tmp_path)
     tab.save(after_task(1))
@@ -375,6 +360,7 @@ def test_a_pause_ends_with_the_scenes_button_a_restart_or_play(tmp_path):
         assert 'name="paused"' not in tab.post(move)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("address", "number"), [("/build?task=1", 1), ("/build?task=1&bare=1", 2)])
 def test_an_error_stays_text_and_has_the_line_number_of_the_file_or_the_cell(tmp_path, address, number):
     tab = Tab(tmp_path, address)
@@ -383,6 +369,7 @@ def test_an_error_stays_text_and_has_the_line_number_of_the_file_or_the_cell(tmp
     assert "<blink>" not in tab.html
 
 
+@pytest.mark.slow
 def test_a_file_that_cannot_be_read_is_named_and_the_page_lives_on(tmp_path):
     tab = Tab(tmp_path)
     tab.file.mkdir(parents=True)
@@ -392,6 +379,7 @@ def test_a_file_that_cannot_be_read_is_named_and_the_page_lives_on(tmp_path):
     tab.wait_for("Task 1 passes")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-32"])
 def test_a_notebooks_page_checks_a_file_with_a_byte_order_mark(tmp_path, encoding):
     tab = Tab(tmp_path, "/build?task=1&bare=1")
@@ -401,6 +389,7 @@ def test_a_notebooks_page_checks_a_file_with_a_byte_order_mark(tmp_path, encodin
     assert "Line 97: " in tab.html
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("slip", ["def x(:", "JobQueue.submit = None"])
 def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
     tab = Tab(tmp_path)
@@ -418,6 +407,7 @@ def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
     assert "✓" not in tab.html
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("task", "source", "said"),
     [
@@ -449,6 +439,7 @@ def test_the_page_says_what_is_wrong(tmp_path, task, source, said):
     until(lambda: re.search(said, words(tab.post())))
 
 
+@pytest.mark.slow
 def test_tokens_that_repeat_after_a_redrive_fail_no_check_about_the_order():
     source = changed(5, 'f"T{self.hand_outs}"', 'f"{job.id}-{job.attempts}"')
     assert runner.run(EXERCISE, source.encode(), FILE).named(Verdict.FAIL) == ["redriven"]

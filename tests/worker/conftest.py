@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from jobqueue import JobQueue, Lease, ManualClock, RetryPolicy
+from jobqueue import JobQueue, Lease, ManualClock, RetryPolicy, StoreError
 from jobqueue.worker import Worker
 
 
@@ -49,3 +49,19 @@ def make_worker(clock: ManualClock, queue: JobQueue, reported: Reports):
         return Worker(queue if of is None else of, handlers, **(asked | options))  # type: ignore[arg-type]
 
     return make
+
+
+class Silent:
+    """A queue whose renewals get no answer: each takes `millis`, then fails as a client does."""
+
+    def __init__(self, queue: JobQueue, clock: ManualClock, millis) -> None:
+        self.queue, self.clock, self.millis = queue, clock, millis
+
+    def __getattr__(self, name):
+        return getattr(self.queue, name)
+
+    def renew(self, *_) -> None:
+        self.clock.advance(self.millis)
+        raise StoreError("no answer")
+
+    renew_many = renew

@@ -10,7 +10,7 @@ import pytest
 from jobqueue import StoreError
 from jobqueue.handlers import PermanentError
 from jobqueue.worker.heartbeat import Heartbeat
-from tests.worker.test_working import Silent
+from tests.worker.conftest import Silent
 
 if TYPE_CHECKING:
     from jobqueue import JobQueue, ManualClock

@@ -12,6 +12,7 @@ import pytest
 import jobqueue
 from jobqueue import JobQueue, JobQueueError, ManualClock, StaleTokenError, StoreError
 from jobqueue.worker import Worker
+from tests.worker.conftest import Silent
 
 
 def test_a_job_is_done_and_its_result_kept(queue, make_worker, reported) -> None:
@@ -92,22 +93,6 @@ def test_it_renews_only_what_it_holds_itself(queue: JobQueue, make_worker, clock
         clock.advance(200)
         worker.beat()
     assert (queue.view("J1").status, queue.view("J1").next_run_at) == ("PENDING", 2000)
-
-
-class Silent:
-    """A queue whose renewals get no answer: each takes `millis`, then fails as a client does."""
-
-    def __init__(self, queue: JobQueue, clock: ManualClock, millis) -> None:
-        self.queue, self.clock, self.millis = queue, clock, millis
-
-    def __getattr__(self, name):
-        return getattr(self.queue, name)
-
-    def renew(self, *_) -> None:
-        self.clock.advance(self.millis)
-        raise StoreError("no answer")
-
-    renew_many = renew
 
 
 def test_a_handler_is_told_to_stop_before_its_lease_may_be_over(

@@ -1,0 +1,78 @@
+"""JupyterLab in a browser, with a notebook's board."""
+
+import re
+from collections.abc import Iterator
+
+import nbformat
+import pytest
+from playwright.sync_api import expect
+
+from tests.jupyter_servers import TOKEN, running_jupyter
+from tests.recipes import blocks
+
+
+@pytest.fixture(scope="module")
+def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    """Return the address of a JupyterLab without the kit's extension, whose proxy serves a shared board."""
+    folder = tmp_path_factory.mktemp("jupyter")
+    settings = blocks.printed(blocks.page("docs/install.md"), "jpserver_extensions")
+    (folder / "jupyter_server_config.json").write_text(settings)
+    with running_jupyter(folder) as address:
+        yield address
+
+
+ACCESS = {"Authorization": f"token {TOKEN}"}
+
+
+class Lab:
+    def __init__(self, page, base, name):
+        self.page = page
+        self.base = base
+        self.name = name
+        self.file = f"{base}api/contents/{name}"
+        self.inline = page.frame_locator(".jp-Notebook .jobkit-own[data-state=live] iframe")
+        self.pinned = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
+
+    def write(self, *cells):
+        kernel = {"kernelspec": {"name": "python3", "display_name": "Python 3"}}
+        content = nbformat.v4.new_notebook(cells=list(map(nbformat.v4.new_code_cell, cells)), metadata=kernel)
+        assert self.page.request.put(
+            self.file, headers=ACCESS, data={"type": "notebook", "content": content}
+        ).ok
+        self.open()
+
+    def open(self):
+        self.page.goto(f"{self.base}doc/tree/{self.name}?token={TOKEN}&reset")
+        self.page.get_by_text("(ipykernel) | Idle").wait_for()
+
+    def run(self, number):
+        cell = self.page.locator(f'.jp-Cell[data-windowed-list-index="{number}"]')
+        cell.locator(".cm-content").click()
+        self.page.keyboard.press("Shift+Enter")
+        expect(cell.locator(".jp-InputPrompt")).to_have_text(re.compile(r"\d"))
+        return cell.locator(".jp-OutputArea")
+
+    def end_kernels(self):
+        self.page.goto("about:blank")
+        for session in self.page.request.get(f"{self.base}api/sessions", headers=ACCESS).json():
+            self.page.request.delete(f"{self.base}api/sessions/{session['id']}", headers=ACCESS)
+
+
+@pytest.fixture
+def lab(browser, jupyter, tmp_path):
+    # Not the shared page, which must log no errors: here, frames lose their kernels.
+    with browser.new_page(viewport={"width": 1366, "height": 1100}) as page:
+        page.set_default_timeout(60_000)
+        lab = Lab(page, jupyter, f"{tmp_path.name}.ipynb")
+        yield lab
+        lab.end_kernels()
+
+
+def wake_a_zombie(board):
+    board.get_by_text("Press +1 s or Play.").wait_for()
+    board.get_by_role("button", name="+1 s").click()
+    board.get_by_role("button", name="Freeze").first.click()
+    board.get_by_role("button", name="Play").click()
+    board.get_by_text("Now wake A.").wait_for()
+    board.get_by_role("button", name="Wake").click()
+    board.get_by_text("A is refused").wait_for()

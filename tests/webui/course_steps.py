@@ -1,0 +1,36 @@
+"""A learner's steps through the course."""
+
+import re
+from importlib import import_module
+from pathlib import Path
+
+from click.testing import CliRunner
+
+from exercises.course import IDEAS, OWN_QUEUE, PATHS
+from exercises.grader.judging.catalogue import find
+from exercises.grader.progress.progress_file import Progress
+from webui.cli import main
+
+lesson = import_module("lesson")  # `tests.notebooks.conftest` has put it on the path
+FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
+
+
+def jobkit(*arguments, typed=None):
+    return CliRunner().invoke(main, arguments, input=typed).output
+
+
+def continues_with(client):
+    return re.search(r'class="b primary big"\s+href="([^"]+)"', client.get("/course").text)[1]
+
+
+def build_up_to(task, name=OWN_QUEUE):
+    """Save what a check saves once this task passes. None stands for the last."""
+    progress = Progress.read(Path())
+    state = progress.of(find(name).id)
+    state.has_passed = task in {None, len(find(name).tasks)}
+    state.open_task = 0 if state.has_passed else task + 1
+    progress.write()
+
+
+def ending(client, number):
+    return client.get(f"/lessons/{IDEAS[number].lesson}").text.partition('class="card finish"')[2]

@@ -1,0 +1,60 @@
+"""The page of ex18 and its scenes, used without a browser."""
+
+import re
+from pathlib import Path
+from textwrap import indent
+
+from exercises.grader.judging.answer_session import Answer
+from exercises.grader.judging.catalogue import find
+from tests.exercises.own_queue_stages import after_task
+from tests.patience import until
+from webui import create_app
+from webui.workbench.pay_once import pay_once
+from webui.workbench.paying import PayingWorld
+from webui.workbench.scenes import PATIENT_POLICY, record_scene
+
+EXERCISE = find("ex18")
+FILE = Path("answers/ex18_your_own_queue.py")
+FINISHED = after_task(8) + "\nMINE = True\n"  # an exact copy of the solution is refused
+
+
+def ending_of(frames):
+    caption = frames[-1].caption
+    return f"{caption.hue}: {caption.headline} {caption.text}"
+
+
+class Tab:
+    """Posts the page's form as htmx does."""
+
+    def __init__(self, work, address="/build?task=1"):
+        self.client = create_app({"WORK_FOLDER": str(work)}).test_client()
+        self.file = work / FILE
+        self.address = address.replace("?", "/moves?")
+        self.html = self.client.get(address).text
+
+    def save(self, source):
+        self.file.parent.mkdir(exist_ok=True)
+        self.file.write_text(source, encoding="utf-8")
+
+    def post(self, move="tick"):
+        fields = dict(re.findall(r'type="hidden" name="(\w+)" value="(.*?)"', self.html))
+        response = self.client.post(self.address, data={**fields, "move": move})
+        assert response.status_code == 200
+        self.html = response.text
+        return self.html
+
+    def wait_for(self, words):
+        until(lambda: words in self.post())
+
+
+KEYED = "bank.pay(lease, key=lease.job_id)"
+HAS_HELD = "ok: 0 paid twice, 0 unpaid. Four invoices took 7 attempts"
+
+
+def with_pay(body, queue=FINISHED):
+    imports = "import datetime, os, time, uuid\nfrom pathlib import Path\nSEEN = set()\n"
+    return f"{queue}\n{imports}def pay(bank, lease):\n{indent(body, '    ')}\n"
+
+
+def frames_of(source):
+    return record_scene(EXERCISE, Answer(source, FILE), pay_once, PayingWorld, PATIENT_POLICY)
