@@ -66,8 +66,9 @@ def test_an_early_start_freezes_nothing_and_a_later_one_gives_what_there_is():
     assert "Both import mine.py" in output
     assert COPY.path.read_text().startswith('"""ex19, ')
 
+    assert "copy it again" not in said("start", "ex19")
     ORIGINAL.path.write_text(after_task(0))
-    said("start", "ex19")
+    assert "To copy it again: jobkit reset ex19" in said("start", "ex19")
     assert COPY.path.read_text().endswith("import mine\n")
 
 

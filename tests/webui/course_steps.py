@@ -6,12 +6,13 @@ from pathlib import Path
 
 from click.testing import CliRunner
 
+import tests.notebooks.conftest  # noqa: F401 - it puts `lesson` on the path
 from exercises.course import IDEAS, OWN_QUEUE, PATHS
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.progress_file import Progress
 from webui.cli import main
 
-lesson = import_module("lesson")  # `tests.notebooks.conftest` has put it on the path
+lesson = import_module("lesson")
 FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
 
 

@@ -195,6 +195,11 @@ def test_jitter_on_top_that_is_then_capped_spreads_only_the_first_retry():
 
 
 @pytest.mark.slow
+def test_a_first_wait_is_held_to_its_own_backoff_and_not_to_the_cap():
+    assert ending(drawing("2001"), "4").endswith("Its backoff is 1000 ms, so a wait is from 0 to 2000 ms.")
+
+
+@pytest.mark.slow
 def test_three_equal_waits_by_chance_do_not_lose_the_day():
     source = drawing("next(first_draws, real.randint(0, backoff))") + "first_draws = iter([500] * 3)"
     assert frames_of(source, "day")[-1].notes.outcomes["A herd"] == ("equal waits, only by chance", True)
@@ -277,6 +282,23 @@ def test_part_two_waits_for_part_one_and_then_begins_as_its_copy(tmp_path):
     assert page.edit("go-back", name="starter")["text"] == copy
     assert part_one.file.read_text() == right("ex18")
     assert Progress.read(tmp_path).of(part_one.exercise.id) == finished
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("own_work", ["", "# my note"])
+def test_only_an_untouched_copy_of_half_a_queue_waits_and_is_made_again(tmp_path, own_work):
+    part_one = Page(tmp_path, "ex18")
+    part_one.run("class JobQueue: HALF = True\n")
+    answer = AnswerFile.of(EXERCISE, tmp_path)
+    answer.start(EXERCISE)
+    answer.path.write_text(answer.path.read_text() + own_work)
+    page = Page(tmp_path, "ex19")
+    assert ("First, part one" in page.result()) == (not own_work)
+
+    part_one.run(right("ex18"))
+    assert ("HALF" in page.edit("open", creates="yes")["text"]) == bool(own_work)
+    assert "Copy my queue" not in page.result()
+    assert "Copy my queue" in page.run("")
 
 
 @pytest.mark.slow

@@ -58,26 +58,33 @@ class Workbench:
 
     def is_unbegun(self) -> bool:
         """Return whether there is no answer, and no first pass to go back to."""
-        has_an_answer = os.path.lexists(self.file.path) and not self.file.holds_a_placeholder(self.exercise)
-        return not has_an_answer and not self.file.first_passes()
+        if self.file.first_passes():
+            return False
+        if self.is_part_two and self.file.is_an_untouched_copy(self.exercise):
+            # `jobkit start` copies even half a queue.
+            return self.file.is_an_outdated_copy(self.exercise) or not self._has_part_one_passed()
+        return not os.path.lexists(self.file.path) or self.file.holds_a_placeholder(self.exercise)
 
     def waits_for_part_one(self) -> bool:
         """Return whether part two can't begin yet, because the queue to copy hasn't passed its checks."""
-        if not self.is_part_two or not self.is_unbegun():
-            return False
+        return self.is_part_two and self.is_unbegun() and not self._has_part_one_passed()
+
+    def _has_part_one_passed(self) -> bool:
         part_one = own_queue()
         state = self.progress().of(part_one.id)
         try:
             is_checked = state.answer == mark(AnswerFile.of(part_one, self.folder).read(part_one))
         except ExerciseError:
-            return True
+            return False
         lacks_only_races = (
             state.open_task == part_one.tasks[-1].number and state.verdict == Verdict.INCONCLUSIVE
         )
-        return not (is_checked and (state.passed or lacks_only_races))
+        return is_checked and (state.passed or lacks_only_races)
 
     def create_files(self) -> bool:
         """Write the starter, the text and pytest's set-up, where missing. Return whether the answer is new."""
+        if self.file.is_an_outdated_copy(self.exercise) and self.is_unbegun():
+            self.file.keep()
         is_new = self.file.start(self.exercise)
         write_conftest(self.file.path.parent)
         return is_new

@@ -198,7 +198,7 @@ class Tab:
             "kind": _PAGE_KINDS.get(self.step, "workbench part-two" if bench.is_part_two else "workbench"),
             "is_bare": self.in_cell,
             "file": bench.file,
-            "has_file": bench.file.path.exists(),
+            "has_file": bench.file.path.exists() and not bench.is_unbegun(),
             "most_bytes": LARGEST_ANSWER_BYTES,
             "revision": revision,
             "main_output": revision.main_output() if revision else None,

@@ -30,7 +30,10 @@ AFTER = "after"
 RESTART = "(restart)"  # in place of a method's name: replace the shared object with a new one
 UNFINISHED = {"kind": "unfinished"}  # the run ended before this call returned
 PASSED_OVER = {"kind": "passed over"}  # skipped: an earlier call didn't give its argument
-MADE_CODE = "your code makes code out of a text while it runs, and the checker cannot see inside it"
+MADE_CODE = (
+    "your code imports a module of your own, or makes code out of a text while it runs. "
+    "The checker sees only the code in your answer's file, so put all of it there"
+)
 MOST_EVENTS = 2_000
 FORCED_TIMEOUTS = 3  # for each thread; a thread that retries more often gets the lock
 

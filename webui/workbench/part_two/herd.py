@@ -69,19 +69,20 @@ def run_herd(session: AnswerSession, *, jitter: bool) -> Herd:
     queue = GrownCalls(session, clock, POLICY, ["jitter"] if jitter else [])
     job_ids = [queue.call("submit", "invoice", "", 0, None) for _ in range(JOBS)]
     waves = []
-    for _ in range(FAILURES):
+    for earlier_failures in range(FAILURES):
+        backoff = min(POLICY.base_backoff_millis * 2**earlier_failures, POLICY.max_backoff_millis)
         leases = [queue.call("poll", "A", LEASE_MILLIS) for _ in job_ids]
         for lease in leases:
             job_id = field_of("poll", lease, "job_id", str)
             queue.call("fail", job_id, field_of("poll", lease, "token", str), "the bank is down")
-        waves.append([_wait_of(queue, job_id, clock.now()) for job_id in job_ids])
+        waves.append([_wait_of(queue, job_id, clock.now(), backoff) for job_id in job_ids])
         clock.advance(LONGEST_WAIT)
     return Herd(Wave("first retry", waves[0]), Wave("at the cap", waves[-1]))
 
 
-def _wait_of(queue: GrownCalls, job_id: str, now: int) -> int:
+def _wait_of(queue: GrownCalls, job_id: str, now: int, backoff: int) -> int:
     wait = field_of("view", queue.call("view", job_id), "next_run_at", int) - now
-    if not 0 <= wait <= LONGEST_WAIT:
-        allowed = f"The cap is {POLICY.max_backoff_millis} ms, so a wait is from 0 to {LONGEST_WAIT} ms."
+    if not 0 <= wait <= 2 * backoff:
+        allowed = f"Its backoff is {backoff} ms, so a wait is from 0 to {2 * backoff} ms."
         raise CallError(f"One of {JOBS} failed invoices got a wait of {wait} ms.", allowed)
     return wait
