@@ -261,3 +261,8 @@ def test_a_replayed_queue_draws_the_same_jitter(
 def test_an_invalid_jitter_seed_is_refused(seed, error) -> None:
     with pytest.raises(error, match="seed"):
         Jitter.full(seed)
+
+
+@pytest.mark.parametrize("make", [Jitter.full, Jitter.equal, Jitter.decorrelated])
+def test_the_default_seed_is_zero(make):
+    assert make() == make(seed=0)

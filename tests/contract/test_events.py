@@ -290,3 +290,15 @@ def test_a_log_and_a_subscriber_get_the_same_events(
     queue.fail("J1", polled(queue).token)
     assert len(received) == 4
     assert received == list(log.events)
+
+
+def test_a_refusal_names_the_worker_that_had_the_stale_token(queue, clock, log):
+    queue.submit("mail")
+    tokens = {}
+    for worker in "ABC":
+        tokens[worker] = polled(queue, worker).token
+        clock.advance(10_000)
+    for worker, token in tokens.items():
+        outcome(queue.complete, "J1", token)
+        *_, last = log
+        assert (last.kind, last.worker_id) == ("refused", worker)

@@ -10,12 +10,14 @@ from contextlib import contextmanager
 from functools import partial
 from inspect import getmembers, isfunction
 from itertools import count, pairwise
+from threading import RLock
 from types import SimpleNamespace
 
 import pytest
 
 from jobqueue import Event, JobQueue, Limits, ManualClock, RetryPolicy
 from jobqueue.locks import is_held
+from jobqueue.memory import Delivery
 from tests.cases import one_in
 from tests.contract.observations import everything, outcome
 from tests.contract.together import is_struck, run_together
@@ -255,3 +257,15 @@ def test_a_repaired_queue_behaves_like_an_untouched_twin(options, seed):
         assert seen(queue) == seen(twin)
 
     assert everything(queue, STEPS) == everything(twin, STEPS)
+
+
+@pytest.mark.parametrize(
+    ("error", "is_freed"), [(KeyboardInterrupt(), True), (ValueError(), False), (None, False)]
+)
+def test_only_an_interrupt_frees_a_lock_that_a_call_has_left_behind(error, is_freed):
+    """Python 3.14 can interrupt a call between taking the lock and the block that would release it."""
+    lock = RLock()
+    delivery = Delivery(JobQueue()._dispatcher, lock)
+    lock.acquire()
+    delivery.__exit__(None, error, None)
+    assert is_held(lock) != is_freed

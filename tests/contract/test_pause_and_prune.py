@@ -262,3 +262,16 @@ def test_a_late_sweep_emits_a_dropped_event_in_time_order(
     instants = [event.at for event in log.events]
     assert instants == sorted(instants)
     assert [(event.at, event.job_id) for event in log.events if event.kind == "dropped"] == [(1200, "J1")]
+
+
+def test_prune_keeps_the_jobs_that_died_last_whenever_they_were_submitted(one_try, clock):
+    one_try.submit("mail")
+    one_try.submit("mail")
+    first, second = polled(one_try), polled(one_try)
+    one_try.fail("J2", second.token)
+    clock.advance(1)
+    one_try.fail("J1", first.token)
+
+    assert one_try.prune(keep=2, dead=True) == 0
+    assert one_try.prune(keep=1, dead=True) == 1
+    assert kept_jobs(one_try, submitted=2) == [1]

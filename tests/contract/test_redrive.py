@@ -262,15 +262,13 @@ def test_redrive_many_does_not_loop_on_jobs_that_die_again_at_once(one_try) -> N
 
 
 def test_each_bulk_redrive_gets_its_own_deterministic_batch_number(make_queue, clock) -> None:
-    numbers = []
     for _ in range(2):
         queue = make_queue(clock, RetryPolicy(1, 0, 0))
-        make_dead_letters(queue, 2)
-        queue.redrive_many(["J1"], **AUDIT)
+        make_dead_letters(queue, 3)
+        queue.redrive("J1", **AUDIT)
         queue.redrive_many(["J2"], **AUDIT)
-        numbers.append([queue.redrives(job_id)[0].batch for job_id in ("J1", "J2")])
-    assert numbers[0] == numbers[1]
-    assert numbers[0][0] != numbers[0][1]
+        queue.redrive_many(["J3"], **AUDIT)
+        assert [queue.redrives(job_id)[0].batch for job_id in ("J1", "J2", "J3")] == [None, 1, 2]
 
 
 def test_an_empty_bulk_redrive_does_nothing(one_try) -> None:

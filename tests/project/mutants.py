@@ -19,7 +19,7 @@ CONTRACT = ("tests/contract",)
 OWN_TESTS = {
     "jobqueue/core.py": CONTRACT,
     "jobqueue/lifecycle.py": CONTRACT,
-    "jobqueue/memory.py": CONTRACT,
+    "jobqueue/memory.py": (*CONTRACT, "tests/webui/test_own_board.py"),
     "jobqueue/retry.py": CONTRACT,
 }
 PYTEST_FLAGS = [
