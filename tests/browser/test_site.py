@@ -12,6 +12,7 @@ from exercises.course import IDEAS, PATHS
 from jobqueue.simulation.load import PRESETS
 from tests.browser.built_site import OnlyFiles, finish_lesson
 from tests.browser.conftest import ALL_LOOKS, check_access, visit
+from tests.patience import until
 from tests.released.sources import KEPT
 from webui.site.files import Writer
 from webui.site.pages import Site, static_board
@@ -299,7 +300,36 @@ CHANGE_EX01 = """async () => {
 }"""
 
 
-@pytest.mark.weekly
+SAVE = """async ([exercise, content]) => {
+  const record = await import("/a/b/c/static/js/site/own_files.js");
+  const files = { ...record.read().files, [`answers/${exercise}_a.py`]: { content, seconds: 1 } };
+  record.change(exercise, { files, opened: { version: content } });
+  return localStorage["own queue /a/b/c/"];
+}"""
+HAS_ANSWERS = """async (contents) => {
+  const record = await import("/a/b/c/static/js/site/own_files.js");
+  return Object.values(record.read().files).map((file) => file.content).join() === contents;
+}"""
+
+
+def test_a_save_outlives_the_write_of_a_tab_that_has_not_seen_it_but_not_a_later_save(new_context, lite_top):
+    context = new_context()
+    first, second = context.new_page(), context.new_page()
+    for page in first, second:
+        page.goto(f"{lite_top}/course.html")
+    first.evaluate(SAVE, ["ex18", "old"])
+    until(lambda: second.evaluate(HAS_ANSWERS, "old"))
+    unaware = second.evaluate(SAVE, ["ex08", "draft"]).replace("draft", "eight")
+    first.evaluate(SAVE, ["ex18", "new"])
+    until(lambda: second.evaluate(HAS_ANSWERS, "new,draft"))
+
+    second.evaluate(STORE, ["own queue", unaware])
+    until(lambda: second.evaluate(HAS_ANSWERS, "new,eight"))
+
+    second.evaluate(SAVE, ["ex18", "newer"])
+    until(lambda: first.evaluate(HAS_ANSWERS, "newer,eight"))
+
+
 def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_its_page(new_context, lite_top):
     released = (KEPT / "10c8dc71" / "site_answers.json").read_text(encoding="utf-8")
     page = new_context().new_page()

@@ -2,7 +2,8 @@
 //
 // They are one record, so a change is stored whole or not at all:
 //   files   by name, as site/own_queue.py has them
-//   pages   by exercise, what its page shows before Python has started: the answer as it's `opened`, the `step` and the `ticks`
+//   pages   by exercise, what its page shows before Python has started: the answer as it's `opened`, the `step` and the `ticks`.
+//           `saves` counts the answer's changes
 
 import { TOP } from "./played.js";
 import { parsed, setAside } from "./unreadable.js";
@@ -14,13 +15,23 @@ let record = { version: VERSION, files: {}, pages: {} };
 let seen = null; // what was in the storage when this tab last read or wrote it
 let isUnstored = false;
 let isFromNewerSite = false; // the stored record
+let ownExercise = ""; // once this tab has changed it
 
 const isFile = (file) => typeof file?.content === "string" && !/[\u0100-\uffff]/.test(file.content) && Number.isFinite(file.seconds);
 const isReadable = (stored) => stored?.version === VERSION && stored.files instanceof Object && Object.values(stored.files).every(isFile);
 
 /** Release 0.8.0 had only the page of ex18, and kept its fields beside `files`. */
 function withPages({ opened, step, ticks, pages, ...rest }) {
-  return { ...rest, pages: opened ? { ...pages, ex18: { opened, step, ticks } } : { ...pages } };
+  return { ...rest, pages: opened ? { ...pages, ex18: { ...pages?.ex18, opened, step, ticks } } : { ...pages } };
+}
+
+const savesOf = ({ pages }) => pages[ownExercise]?.saves ?? 0;
+
+/** Return another tab's record, with this tab's answer and that answer's earlier versions. */
+function withOwnAnswer(theirs) {
+  const own = Object.entries(record.files).filter(([name]) => name.includes(`/${ownExercise}_`));
+  const files = { ...theirs.files, ...Object.fromEntries(own) };
+  return { ...theirs, files, pages: { ...theirs.pages, [ownExercise]: record.pages[ownExercise] } };
 }
 
 /** Return whether this tab has changes that the browser hasn't stored. */
@@ -37,14 +48,17 @@ export function read() {
     if (text === seen) return record;
     const stored = parsed(text);
     const isNewer = stored?.version > VERSION;
-    if (isReadable(stored)) record = withPages(stored);
+    const theirs = isReadable(stored) ? withPages(stored) : null;
+    // A tab sees another's write a little late. So if two write at once, the second undoes the first.
+    const hasLostASave = theirs !== null && savesOf(theirs) < savesOf(record);
+    if (theirs) record = hasLostASave ? withOwnAnswer(theirs) : theirs;
     else if (text !== null && !isNewer) {
       setAside(KEY);
       text = null;
     }
     const wasCleared = text === null && seen !== null;
     seen = text;
-    if (wasCleared || isNewer) write(); // this tab has the only copy, or has to warn
+    if (wasCleared || hasLostASave || isNewer) write(); // this tab has the only copy, or has to warn
     if (wasCleared) document.dispatchEvent(new Event("jobkit:cleared"));
   } catch {
     /* storage is forbidden or full, which `write` will find too */
@@ -78,9 +92,14 @@ export function pageOf(exercise) {
 /** Store the files, and an exercise's page. Where they can't be stored, they last as long as this page. */
 export function change(exercise, { files, opened, step, ticks }) {
   const before = read();
-  record = { ...before, files, pages: { ...before.pages, [exercise]: { opened, step, ticks } } };
+  ownExercise = exercise;
+  const isSave = opened?.version !== before.pages[exercise]?.opened?.version;
+  const saves = savesOf(before) + (isSave ? 1 : 0);
+  record = { ...before, files, pages: { ...before.pages, [exercise]: { opened, step, ticks, saves } } };
   write();
 }
+
+addEventListener("storage", ({ key, newValue }) => key === KEY && newValue !== null && read());
 
 let hasAskedToKeep = false;
 
