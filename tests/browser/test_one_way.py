@@ -9,6 +9,7 @@ from exercises.grader.judging.catalogue import find
 from tests.browser.conftest import served
 from tests.exercises import grown_queue_stages, own_queue_stages
 from tests.patience import PATIENCE, until
+from tests.webui.exercise_tab import Page, right
 from tests.webui.own_queue_tab import KEYED, with_pay
 
 pytestmark = pytest.mark.weekly
@@ -78,3 +79,22 @@ def test_the_main_button_leads_to_ex16_and_submit_is_written_once(new_context, t
                     assert KEYED in copy.read_text(encoding="utf-8")
                 paste(page, source)
         page.close()
+
+
+def test_an_open_page_of_part_two_offers_a_new_copy_once_part_one_has_changed(new_context, tmp_path):
+    part_one = Page(tmp_path, "ex18")
+    page = new_context().new_page()
+    page.set_default_timeout(PATIENCE * 1000)
+    with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
+        page.goto(f"{board}/build?exercise=ex19#key=k")
+        page.wait_for_selector("body.editing #part-one-first")
+        for comment in "# finished", "# changed":
+            part_one.run(right("ex18") + comment)
+            page.get_by_role("button", name="Copy my queue").click()
+            until(lambda comment=comment: comment in end_of_the_editor(page))
+        page.close()
+
+
+def end_of_the_editor(page):
+    page.press(".cm-content", "ControlOrMeta+End")
+    return page.inner_text(".cm-content")

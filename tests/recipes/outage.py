@@ -3,8 +3,7 @@
 from tests.recipes.blocks import page, printed
 from tests.systems import need_library
 
-PAGE = page("docs/other-queues.md")
-RECIPE = printed(PAGE, "autoretry_for")
+RECIPE = printed(page("docs/other-queues.md"), "autoretry_for")
 
 
 def during_an_outage(recipe, seconds):

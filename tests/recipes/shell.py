@@ -8,8 +8,6 @@ from tests.patience import PATIENCE
 from tests.recipes.blocks import page, printed
 from tests.recipes.processes import free_ports
 
-RUNNING, TEACHING = page("docs/running.md"), page("docs/for-teachers.md")
-
 
 class Shell:
     """Runs lines in the test's folder. The manual's port 8000 or 8001 is `port` here."""
@@ -43,7 +41,7 @@ class Shell:
 
 def make_tokens(shell):
     """Write tokens.toml. Return the tokens by their roles' initials, and the line that starts the board."""
-    *lines, board = printed(RUNNING, "jobkit token").splitlines()
+    *lines, board = printed(page("docs/running.md"), "jobkit token").splitlines()
     shell.run("\n".join(lines))
     text = (shell.folder / "tokens.toml").read_text()
     roles, secrets = re.findall(r'role = "(\w)', text), re.findall(r"^#.* (\S+)$", text, re.MULTILINE)

@@ -16,8 +16,10 @@ from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NAMES, prose
 from tests.patience import PATIENCE, until
 from tests.recipes.blocks import blocks_in, page, printed
-from tests.recipes.shell import RUNNING, TEACHING, Shell, make_tokens
+from tests.recipes.shell import Shell, make_tokens
 from tests.systems import need_program
+
+RUNNING, TEACHING = page("docs/running.md"), page("docs/for-teachers.md")
 
 pytestmark = pytest.mark.weekly
 

@@ -20,7 +20,7 @@ RUN_BY = {
     "docs/for-teachers.md": dict.fromkeys(["--dry-run", "jobkit new-exercise", "jobkit site"], COMMANDS)
     | {"splits_evenly": "tests/exercises/test_own_exercises.py"},
     "docs/install.md": {
-        "jpserver_extensions": "tests/browser/test_jupyterlab.py",
+        "jpserver_extensions": "tests/browser/lab.py",
         "jupyter lab": "tests/webui/test_below_jupyter.py",
     },
     "docs/learning.md": {"jobkit hint": COMMANDS},

@@ -9,11 +9,13 @@ from unittest.mock import Mock
 import pytest
 
 from tests.patience import PATIENCE, until
-from tests.recipes.blocks import printed
-from tests.recipes.outage import PAGE, RECIPE, during_an_outage
+from tests.recipes.blocks import page, printed
+from tests.recipes.outage import RECIPE, during_an_outage
 from tests.recipes.processes import free_ports
 from tests.systems import need_library, need_program
 from webui.compare.systems import STORIES, SYSTEMS
+
+PAGE = page("docs/other-queues.md")
 
 
 def test_each_fact_that_is_marked_as_run_names_a_story_or_a_test():
