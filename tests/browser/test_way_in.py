@@ -72,6 +72,9 @@ def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
             page.on("request", lambda request, asked=asked: asked.append((request.url, request.headers)))
             page.goto(link, wait_until="commit")
             page.wait_for_url(f"{board}?world=*")
+            # Read these here: a lesson's page reloads itself until its cells have run.
+            key = page.evaluate("localStorage.getItem('editor key')")
+            front_page = page.content()
             page.get_by_role("link", name="Start the course").click()
             address = page.get_by_role("link", name="Run this in Jupyter").get_attribute("href")
             assert (
@@ -80,10 +83,9 @@ def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
                 + page.request.get(page.url).text()
             )
             assert page.request.get(address, max_redirects=0).status == 200
-            key = page.evaluate("localStorage.getItem('editor key')")
             processes = subprocess.check_output(["ps", "axeww"], text=True, errors="replace")
             assert len(key) == 43
-            assert key not in str(asked) + page.url + page.content() + processes
+            assert key not in str(asked) + page.url + front_page + page.request.get(page.url).text() + processes
             page.close()
         stranger = new_context().new_page()
         stranger.goto(first.partition("?")[0])
