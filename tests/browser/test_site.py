@@ -293,6 +293,18 @@ def test_a_lesson_opens_beside_the_page_and_its_end_returns_there(new_context, l
     assert "lessons/0" in page.evaluate("localStorage['progress /a/b/c/']")
 
 
+def test_a_download_that_is_pressed_before_the_editor_has_loaded_waits_for_it(new_context, lite_top):
+    page = new_context().new_page()
+    held = []
+    page.route("**/code_view.js", lambda route: held.append(route))  # noqa: PLW0108 - Playwright needs a function
+    page.goto(f"{lite_top}/build.html", wait_until="commit")
+    until(lambda: page.is_visible("#download") and held)
+    with page.expect_download() as download:
+        page.click("#download")
+        held.pop().continue_()
+    assert "class JobQueue" in download.value.path().read_text(encoding="utf-8")
+
+
 STORE = "([key, text]) => localStorage.setItem(`${key} /a/b/c/`, text)"
 CHANGE_EX01 = """async () => {
   const record = await import("/a/b/c/static/js/site/own_files.js");

@@ -140,7 +140,9 @@ function load(chosen) {
   });
 }
 
-function download() {
+async function download() {
+  if (!view) await steps; // the buttons show before the editor has loaded
+  if (!view) return;
   const href = URL.createObjectURL(new Blob([view.text], { type: "text/x-python" }));
   Object.assign(document.createElement("a"), { href, download: pane.dataset.path }).click();
 }
