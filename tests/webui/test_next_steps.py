@@ -59,14 +59,20 @@ def test_a_list_has_one_button_which_follows_the_progress(own, tmp_path):
     assert buttons(own, "/lessons") == ["/course"]
 
 
-def test_each_exercise_shows_its_starter_and_offers_it_as_a_file():
+def test_each_exercise_shows_its_starter_and_offers_it_as_a_file_unless_it_begins_as_a_copy():
     shared = create_app().test_client()
+    without_a_starter = []
     for folder in folders():
         page = Parsed(shared.get(f"/exercises/{folder.name[:4]}").text)
         starter = (folder / "starter.py").read_text(encoding="utf-8")
-        (link,) = [link for link in page.all("a") if "download" in link]
+        downloads = [link for link in page.all("a") if "download" in link]
+        if not downloads:
+            without_a_starter.append(folder.name)
+            continue
+        (link,) = downloads
         assert starter.strip() in page.text
         assert (link["download"], shared.get(link["href"]).text) == (f"{folder.name}.py", starter)
+    assert without_a_starter == ["ex19_your_queue_grows"]
 
 
 def test_an_exercise_shows_the_score_and_leads_on_after_a_pass(own, tmp_path):
