@@ -1,7 +1,7 @@
 """Simulates a process restart for an answer: new string hashes, emptied globals. Runs in its process.
 
 Python hashes strings differently in each process. An answer that stores `hash(key)`, or keeps its state in a
-global, works until it's restarted. queues/shop.py creates a `Restart` to show that.
+global, works until it's restarted. The checks of ex12 and ex19 create a `Restart` to show that.
 """
 
 import sys
@@ -9,6 +9,7 @@ from collections.abc import Callable
 from itertools import count
 from typing import Any
 
+NEW_PROCESS = "exercises.harness.new_process.Restart"  # for `Case.make`
 _PROCESSES = count(1)
 
 

@@ -94,6 +94,7 @@ READ = "self.jobs[job_id] = self.store[job_id]"
 STORE = "        self.store = {} if store is None else store\n"
 RENEWAL = 'it."""\n        with self.lock:\n            now = self._expire_due()'
 EXPIRY = '"lease expired")\n'
+VIEW = "return JobView(job.id,"
 SNAPSHOTS = STORE + '        self.jobs = self.store.get("all", {})\n'
 
 RIGHT = {
@@ -141,12 +142,39 @@ WRONG = {
     ),
     "three waits": ("spread", {DRAW: "random.choice([0, wait // 2, wait])"}),
     "an empty range": ("waits_in_range", {DRAW: "random.randrange(wait)"}),
+    "a float overflows": ("waits_in_range", {DRAW: f"min(int(backoff * 0.5), {DRAW})"}),
+    "a generator for each tenant": (
+        "spread_after_expiry",
+        {
+            DRAW: "self.draws.setdefault(job.tenant, random.Random(42)).randint(0, wait)",
+            "self.cycle = cycle": "self.cycle = cycle; self.draws = {}",
+        },
+    ),
     "jitter from now": ("spread_after_expiry", {DRAW: f"{DRAW} + self.time.now() - at"}),
     "a repeat sets the priority": (
         "same_request",
         {"return first.id": "first.priority = priority; return first.id"},
     ),
     "keys last a day": ("late_repeat", {"== request_key:": "== request_key and self.time.now() < 86_400_000:"}),
+    "an empty tenant is the default": (
+        "any_text_is_a_key",
+        {"if first := self._requested(tenant,": "if first := self._requested(tenant or 'default',"},
+    ),
+    "only a poll writes an expiry": (
+        "drawn_wait_survives",
+        {f"{EXPIRY}    {SAVED}": EXPIRY, "if not ready:": "if self.store.update(self.jobs) or not ready:"},
+    ),
+    "a view draws a wait, and doesn't write it": (
+        "drawn_wait_survives",
+        {VIEW: f"store, self.store = self.store, {{}}; self._expire_due(); self.store = store; {VIEW}"},
+    ),
+    "a restart forgets a tenant of dead jobs": (
+        "tenants_survive",
+        {
+            LOAD: LOAD + "        self.gone = {j.tenant for j in self.jobs.values() if j.status == 'DEAD'}\n",
+            LAST_TURN: f"(name in self.gone, {LAST_TURN})",
+        },
+    ),
     "tokens count the attempts": (
         "tokens_stay_new",
         {
@@ -181,6 +209,29 @@ def test_a_wrong_idea_fails_with_a_trace(idea):
     assert check.expected
     assert check.trace
     assert not check.hidden or len(check.trace) < 20
+
+
+@pytest.mark.parametrize("method", ["poll", "renew", "fail", "retry_dead"])
+def test_each_method_that_writes_its_job_after_the_lock_fails(method):
+    late_writer = f"""
+class JobQueue(JobQueue):
+    def {method}(self, *args):
+        with self.lock:
+            store, self.store = self.store, {{}}
+            try:
+                result = super().{method}(*args)
+            finally:
+                unwritten, self.store = self.store, store
+            changed = {{job.id: Job(**vars(job)) for job in unwritten.values()}}
+        self.store.update(changed)
+        return result
+"""
+    check = only("write_is_part_of_the_step")
+    (late,) = grade(after_task(6) + late_writer, check).checks
+    assert late.expected == "the same views after the power cut"
+
+    in_time = late_writer.replace("        self.store.update", "            self.store.update")
+    assert grade(after_task(6) + in_time, check).passed
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")

@@ -23,6 +23,7 @@ from typing import Any
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import PAID_TWICE, How
 from exercises.harness.driver import AnswerClass, Driver, Method, as_fault
+from exercises.harness.new_process import NEW_PROCESS
 from exercises.harness.queues.queue_words import several
 
 CONFLICT = "RequestKeyConflictError"
@@ -31,7 +32,6 @@ DELIVERY = "{job} is delivered, token {token}: {account} {amount:+}"
 HANDLE = Method("handle(job, token, account, amount)", words=DELIVERY, returns="answer")
 BALANCE = Method("balance(account)", words="what is in {account}'s account?", returns="balance")
 # Creating one of these in the answer's process simulates a restart: new string hashes, and emptied globals.
-_RESTART = "exercises.harness.new_process.Restart"
 RECEIVER = AnswerClass("Receiver", (HANDLE, BALANCE))
 
 
@@ -47,7 +47,7 @@ class Shop:
 
     @cached_property
     def _store(self) -> Driver:
-        self.case.make(_RESTART, library=True)  # the first `Restart` notes which globals are empty
+        self.case.make(NEW_PROCESS, library=True)  # the first `Restart` notes which globals are empty
         return Driver(AnswerClass("Store"), self.case)
 
     @cached_property
@@ -129,7 +129,7 @@ class Shop:
         """Simulate a process restart: create a new receiver on the same store."""
         # This read changes nothing. It only puts the restart into the trace.
         self._store.call(as_fault("the receiver is restarted"), "get", "anything", tell=lambda _: "it is back")
-        self.case.make(_RESTART, library=True)
+        self.case.make(NEW_PROCESS, library=True)
         self._receiver = Driver(RECEIVER, self.case, self._store.object)
 
     def cut_power(self, when: str) -> None:

@@ -101,8 +101,8 @@ class ManyLeases(LongRun):
 class ManyFailures(LongRun):
     """Runs `Workload.failures`."""
 
-    def __init__(self, workload: "Workload", attempts: int, base: int, cap: int) -> None:
-        super().__init__(workload.failures(attempts, base, cap))
+    def __init__(self, workload: "Workload", attempts: int, base: int, cap: int, **options: bool) -> None:
+        super().__init__(workload.failures(attempts, base, cap, **options))
 
 
 class _Number(int):
@@ -134,12 +134,14 @@ class Workload:
         """Return the time. The workload is the queue's clock."""
         return self._number(self._instant)
 
-    def failures(self, attempts: int, base: int, cap: int) -> Calls:
+    def failures(self, attempts: int, base: int, cap: int, **options: bool) -> Calls:
         """Fail one job `attempts` times, and return its last backoff in ms; None if a poll finds nothing."""
-        queue = self._create(2 * attempts, base, cap)  # a limit that is off by one is another check's business
+        # A limit that is off by one is another check's business.
+        queue = self._create(2 * attempts, base, cap, **options)
+        longest_wait = 2 * cap if options.get("jitter") else cap
         job_id = queue.submit("mail", "", 0, None)
         for _ in range(attempts):
-            self._instant += cap
+            self._instant += longest_wait
             lease = queue.poll("A", LEASE_MILLIS)
             if lease is None:
                 return None
@@ -178,9 +180,9 @@ class Workload:
         """Return whether a poll has called SQLite, whose work has no steps that could be counted."""
         return self._calls_sqlite
 
-    def _create(self, *policy: int) -> Any:
+    def _create(self, *policy: int, **options: bool) -> Any:
         names = vars(sys.modules["answer"])
-        return names["JobQueue"](self, names.get("RetryPolicy", RetryPolicy)(*policy))
+        return names["JobQueue"](self, names.get("RetryPolicy", RetryPolicy)(*policy), **options)
 
     def _submit(self, number: int, *, later: bool) -> None:
         self._instant += 1
