@@ -55,6 +55,14 @@ def test_a_finished_queue_is_copied_and_keeps_its_points():
     assert "doesn't pass ex18 yet" in said("reset", "ex19")
 
 
+@pytest.mark.parametrize("has_begun", [False, True])
+def test_a_wrong_idea_is_named_even_if_it_comes_with_the_task_before(has_begun):
+    wrong = PART_TWO.mistake("one_step_when_borrowing").applied_to(after_task(2))
+    COPY.path.write_text(wrong if has_begun else after_task(1))
+    assert ("moves on by only one letter" in said("check", "ex19")) == has_begun
+    assert Progress.read(Path()).of(PART_TWO.id).verdict == ("fail" if has_begun else "not attempted")
+
+
 def test_an_early_start_freezes_nothing_and_a_later_one_gives_what_there_is():
     assert "no work of yours" in said("start", "ex19")
     assert COPY.path.read_text() == PART_TWO.text("starter.py")
