@@ -46,6 +46,23 @@ def test_a_lesson_opens_the_first_open_task_of_either_part(own):
     assert finish(own, "08b") == "/build?exercise=ex14"
 
 
+def test_a_task_opens_a_lesson_where_the_learner_finished_the_last_one(own, tmp_path, monkeypatch):
+    monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")
+
+    def link():
+        return re.search(r'href="([^"]*01_life_of_a_job[^"]*)"', own.get("/build?task=1").text)[1]
+
+    build_up_to(1)
+    assert link() == "/lab/tree/01_life_of_a_job.ipynb"
+    finish(own, "00")
+    assert link() == "/lessons/01_life_of_a_job"
+
+    progress = Progress.read(tmp_path)
+    progress.course.note_finished("01")  # as a notebook's last cell does
+    progress.write()
+    assert link() == "/lab/tree/01_life_of_a_job.ipynb"
+
+
 def test_a_notebooks_button_opens_part_two_on_the_board(monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")

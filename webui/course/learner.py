@@ -32,6 +32,8 @@ WINS_COOKIE = "won"
 COURSE_COOKIE = "course"
 CHOICE_COOKIE = "chose_path"
 """Set once a path is chosen. Progress starts on the first path, so it can't tell that choice from none."""
+READ_COOKIE = "read_here"
+"""The last lesson that was finished on its page. The progress doesn't say where a lesson was read."""
 _A_YEAR = 365 * 86_400
 _MOVE_COUNT = re.compile(r"[1-9][0-9]{0,2}")
 _MOST_BYTES = 20_000
@@ -95,6 +97,19 @@ def choose_path(name: str) -> None:
     with changing("Your path") as current:
         current.course.path = name
     _set_cookie(CHOICE_COOKIE, "yes")
+
+
+def finish_lesson(idea: Idea) -> None:
+    """Save that the current learner has finished a lesson on its page."""
+    with changing(f"Lesson {idea.number}") as current:
+        current.course.note_finished(idea.number)
+    if not is_shared():
+        _set_cookie(READ_COOKIE, idea.number)
+
+
+def reads_on_the_board() -> bool:
+    """Return whether the current learner finished their latest lesson on its page, and not in its notebook."""
+    return progress().course.finished[-1:] == [request.cookies.get(READ_COOKIE)]
 
 
 @contextmanager

@@ -58,6 +58,7 @@ course.add_app_template_global(has_page)
 course.add_app_template_global(own_queue_address)
 course.add_app_template_global(exercise_address)
 course.add_app_template_global(where_to_build)
+course.add_app_template_global(learner.reads_on_the_board)
 
 
 @course.app_template_global()
@@ -230,8 +231,7 @@ def finished() -> BaseResponse:
     idea = IDEAS.get(request.form.get("lesson", ""))
     if idea is None:
         abort(422, "There is no such lesson.")
-    with learner.changing(f"Lesson {idea.number}") as progress:
-        progress.course.note_finished(idea.number)
+    learner.finish_lesson(idea)
     task = request.form.get("task", type=int)
     name = request.form.get("exercise", OWN_QUEUE if task else "")
     if name in exercises():
