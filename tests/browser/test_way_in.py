@@ -85,6 +85,7 @@ def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
             assert page.request.get(address, max_redirects=0).status == 200
             processes = subprocess.check_output(["ps", "axeww"], text=True, errors="replace")
             assert len(key) == 43
+            assert f"127.0.0.1:PORT/build#key={key}" in " ".join(lines).split()
             assert key not in str(asked) + page.url + front_page + page.request.get(page.url).text() + processes
             page.close()
         stranger = new_context().new_page()

@@ -95,7 +95,8 @@ def _say_how_to_forward(board_url: str, links: Links) -> None:
     forwards = " ".join(f"-L {port}:127.0.0.1:{port}" for port in ports)
     say(f"From another computer, first run there: ssh -N {forwards} USER@HOST")
     editor = own_link(f"{board_url}build").removeprefix(board_url)
-    say(f"If your forward changes the board's port, add this to the board's address: {editor}")
+    # Without a scheme, a terminal doesn't offer this as a link, which it isn't yet.
+    say(f"If your forward gives the board another PORT, the editor is at 127.0.0.1:PORT/{editor}")
 
 
 @contextmanager

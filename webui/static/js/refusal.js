@@ -1,7 +1,7 @@
 // Says why a request was refused: by the board, or by Jupyter or another server in front of it.
 
 const SIGN_IN = "Reload the page, and sign in if you're asked to.";
-const NO_SESSION = `Your server has stopped, or you're signed out. ${SIGN_IN}`;
+const NO_SESSION = `Your server has stopped, or you aren't signed in as its owner. ${SIGN_IN}`;
 
 /** Return whether a hub has answered in the board's place, as after a sign-out, or once it has stopped the server. */
 export const isFromAHub = (response) => response.redirected && new URL(response.url).pathname.includes("/hub/");
