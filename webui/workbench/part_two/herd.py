@@ -13,7 +13,7 @@ JOBS = 200
 MOST_ALIKE = JOBS // 4  # as the task says
 POLICY = RetryPolicy(max_attempts=20, base_backoff_millis=1000, max_backoff_millis=2000)
 """No permitted wait exceeds the cap after the first failure. From the second on, the backoff is at the cap."""
-FAILURES = 4
+FAILURES = 4  # enough that a draw from the uncapped backoff can exceed each permitted wait
 LONGEST_WAIT = 2 * POLICY.max_backoff_millis
 COLUMN_MILLIS = 100
 
@@ -75,7 +75,8 @@ def run_herd(session: AnswerSession, *, jitter: bool) -> Herd:
         for lease in leases:
             job_id = field_of("poll", lease, "job_id", str)
             queue.call("fail", job_id, field_of("poll", lease, "token", str), "the bank is down")
-        waves.append([_wait_of(queue, job_id, clock.now(), backoff) for job_id in job_ids])
+        if earlier_failures in {0, FAILURES - 1}:  # the page waits for each call, and draws only these
+            waves.append([_wait_of(queue, job_id, clock.now(), backoff) for job_id in job_ids])
         clock.advance(LONGEST_WAIT)
     return Herd(Wave("first retry", waves[0]), Wave("at the cap", waves[-1]))
 
