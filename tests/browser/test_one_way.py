@@ -60,7 +60,8 @@ def press_on(page):
         page.locator(MAIN_BUTTON).first.click()
 
 
-def test_the_main_button_leads_to_ex16_and_submit_is_written_once(new_context, tmp_path):
+def test_the_main_button_leads_to_ex16_and_submit_is_written_once(new_context, tmp_path, monkeypatch):
+    monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")  # as under `make lab`
     page = new_context(viewport={"width": 1366, "height": 768}).new_page()
     page.set_default_timeout(PATIENCE * 1000)
     with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
@@ -79,6 +80,24 @@ def test_the_main_button_leads_to_ex16_and_submit_is_written_once(new_context, t
                     assert KEYED in copy.read_text(encoding="utf-8")
                 paste(page, source)
         page.close()
+
+
+def test_run_is_the_filled_button_until_there_is_a_way_on(new_context, tmp_path):
+    page = new_context(color_scheme="light").new_page()
+    page.set_default_timeout(PATIENCE * 1000)
+
+    def filled():
+        is_dark = "button => parseInt(getComputedStyle(button).backgroundColor.slice(4)) < 100"
+        buttons = page.locator(":is(#run, #buttons .action):visible").all()
+        return [button.get_attribute("id") for button in buttons if button.evaluate(is_dark)]
+
+    with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
+        page.goto(f"{board}/build?exercise=ex01#key=k")
+        page.wait_for_selector("#headline")
+        assert filled() == ["run"]
+        paste(page, answer_for("ex01", "1"))
+        page.wait_for_selector("#next-step")
+        until(lambda: filled() == ["next-step"])
 
 
 def test_an_open_page_of_part_two_offers_a_new_copy_once_part_one_has_changed(new_context, tmp_path):

@@ -333,6 +333,16 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+def test_a_learner_who_has_read_no_lesson_is_not_sent_to_jupyter(tmp_path, monkeypatch):
+    monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")
+    tab = Tab(tmp_path, "/build?task=pay")
+    tab.save(with_pay(KEYED))
+    play_to_the_end(tab)
+    tab.wait_for("Go on to part two")
+    assert 'href="/lessons/02b_heartbeats"' in tab.html
+
+
+@pytest.mark.slow
 def test_the_terminal_ends_with_the_last_step_alone(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(board_link, "board_with", lambda *_: "http://127.0.0.1:8000")

@@ -16,6 +16,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
 from threading import Lock
+from typing import Literal
 
 from flask import Response, abort, after_this_request, current_app, g, request
 
@@ -107,9 +108,12 @@ def finish_lesson(idea: Idea) -> None:
         _set_cookie(READ_COOKIE, idea.number)
 
 
-def reads_on_the_board() -> bool:
-    """Return whether the current learner finished their latest lesson on its page, and not in its notebook."""
-    return progress().course.finished[-1:] == [request.cookies.get(READ_COOKIE)]
+def reads_in() -> Literal["page", "notebook"] | None:
+    """Return where the current learner finished their latest lesson; None before the first."""
+    finished = progress().course.finished
+    if not finished:
+        return None
+    return "page" if finished[-1] == request.cookies.get(READ_COOKIE) else "notebook"
 
 
 @contextmanager

@@ -58,7 +58,7 @@ course.add_app_template_global(has_page)
 course.add_app_template_global(own_queue_address)
 course.add_app_template_global(exercise_address)
 course.add_app_template_global(where_to_build)
-course.add_app_template_global(learner.reads_on_the_board)
+course.add_app_template_global(learner.reads_in)
 
 
 @course.app_template_global()
