@@ -6,7 +6,9 @@ global, works until it's restarted. The checks of ex12 and ex19 create a `Restar
 
 import sys
 from collections.abc import Callable
+from inspect import currentframe
 from itertools import count
+from traceback import walk_stack
 from typing import Any
 
 NEW_PROCESS = "exercises.harness.new_process.Restart"  # for `Case.make`
@@ -21,7 +23,12 @@ def hash_of_process(number: int) -> Callable[[object], int]:
             return all(map(is_numeric, value))
         return isinstance(value, int | float)
 
-    return lambda value: hash(value) if is_numeric(value) else hash((number, value))
+    def other_hash(value: object) -> int:
+        # Dicts and sets that the answer has filled before the restart must still find their keys.
+        serves_a_dict = any(frame.f_code.co_name == "__hash__" for frame, _line in walk_stack(currentframe()))
+        return hash(value) if serves_a_dict or is_numeric(value) else hash((number, value))
+
+    return other_hash
 
 
 class Restart:

@@ -95,6 +95,12 @@ STORE = "        self.store = {} if store is None else store\n"
 RENEWAL = 'it."""\n        with self.lock:\n            now = self._expire_due()'
 EXPIRY = '"lease expired")\n'
 VIEW = "return JobView(job.id,"
+FROZEN_KEYS = """
+@dataclass(frozen=True)
+class Band:
+    name: str
+LETTERS = {Band("high"): "H", Band("normal"): "N"}
+"""
 SNAPSHOTS = STORE + '        self.jobs = self.store.get("all", {})\n'
 
 RIGHT = {
@@ -112,6 +118,14 @@ RIGHT = {
             DRAW: "random.Random(job.id).randint(0, wait)",  # a new queue draws the same
         },
     ),
+    "a constant dict of frozen keys": (
+        6,
+        {
+            "def band_of(": FROZEN_KEYS + "def band_of(",
+            'return "H"': 'return LETTERS[Band("high")]',
+            'return "N" if': 'return LETTERS[Band("normal")] if',
+        },
+    ),
     "eager expiry": (6, {LOAD: LOAD + "        self._expire_due()\n"}),
 }
 WRONG = {
@@ -122,6 +136,15 @@ WRONG = {
     "renew changes the token": ("renewed", {"Lease(job.id, token,": 'Lease(job.id, token + "+",'}),
     "the cap is lost": ("part_one_holds", {"min(backoff, self.policy.max_backoff_millis)": "backoff"}),
     "a fixed cycle": ("any_cycle", {"self.cycle = cycle": 'self.cycle = cycle and "HHHNNL"'}),
+    "a skip goes to the first such letter": (
+        "borrowing",
+        {
+            "                return band\n": "                return band\n"
+            "            if (band := self.cycle[self.slot % len(self.cycle)]) in waiting:\n"
+            "                self.slot = self.cycle.index(band) + 1\n"
+            "                return band\n"
+        },
+    ),
     "idling resets the cycle": (
         "idle_polls",
         {"if not ready:": "if not ready:\n                self.slot = 0"},
@@ -183,6 +206,14 @@ WRONG = {
         },
     ),
     "queues share a default store": ("ids_stay_new", {"Job] | None = None": "Job] | None = {}"}),
+    "a frozen record's hash is stored": (
+        "keys_survive",
+        {
+            "def band_of(": FROZEN_KEYS + "def band_of(",
+            "(first.type, first.payload) != (type, payload)": "first.content != hash(Band(payload))",
+            "self.jobs[job.id] = job": "self.jobs[job.id] = job; job.content = hash(Band(payload))",
+        },
+    ),
     "a restart extends leases": ("any_power_cuts", {READ: f"{READ}; self.jobs[job_id].lease_until += 1_000"}),
     "the snapshot is written unlocked": (
         "write_is_part_of_the_step",
@@ -211,7 +242,7 @@ def test_a_wrong_idea_fails_with_a_trace(idea):
     assert not check.hidden or len(check.trace) < 20
 
 
-@pytest.mark.parametrize("method", ["poll", "renew", "fail", "retry_dead"])
+@pytest.mark.parametrize("method", ["submit", "poll", "renew", "fail", "retry_dead"])
 def test_each_method_that_writes_its_job_after_the_lock_fails(method):
     late_writer = f"""
 class JobQueue(JobQueue):
@@ -222,13 +253,12 @@ class JobQueue(JobQueue):
                 result = super().{method}(*args)
             finally:
                 unwritten, self.store = self.store, store
-            changed = {{job.id: Job(**vars(job)) for job in unwritten.values()}}
-        self.store.update(changed)
+        self.store.update(unwritten)
         return result
 """
     check = only("write_is_part_of_the_step")
     (late,) = grade(after_task(6) + late_writer, check).checks
-    assert late.expected == "the same views after the power cut"
+    assert "as before the power cut" in late.expected
 
     in_time = late_writer.replace("        self.store.update", "            self.store.update")
     assert grade(after_task(6) + in_time, check).passed
