@@ -18,6 +18,12 @@ if TYPE_CHECKING:
     from flask.testing import FlaskClient
 
 
+@pytest.fixture(autouse=True)
+def patient_reports(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A report waits only a second for a running board, whose first page takes longer on a busy machine."""
+    monkeypatch.setattr("webui.cli.board_link._PATIENCE_SECONDS", 60)
+
+
 @pytest.fixture(scope="session")
 def shared_app() -> Flask:
     """Return one application for all tests: compiling its routes and templates takes longer than a test."""

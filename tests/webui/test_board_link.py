@@ -29,7 +29,6 @@ def own_home(tmp_path, monkeypatch):
     for name, value in own_data(tmp_path / "home").items():
         monkeypatch.setenv(name, value)
     monkeypatch.delenv("JOBKIT_BOARD", raising=False)
-    monkeypatch.setattr(board_link, "_PATIENCE_SECONDS", 60)
 
 
 @contextmanager
