@@ -65,7 +65,6 @@ def _redo_in_store(event: Event, job: Job | None, store: Store, counts: Counter[
         case EventKind.SUBMITTED:
             request = JobRequest(**detail)
             store.add(request.job(job_number(str(event.job_id)), event.at), event.at)
-            counts[event.kind] += 1
         case EventKind.LEASED:
             # The event names the job. Pick anyway, so that the scheduler's turns and credits move as they did.
             types = detail.get("types")

@@ -12,6 +12,7 @@ from inspect import getmembers, isfunction
 from itertools import count, pairwise
 from threading import RLock
 from types import SimpleNamespace
+from unittest.mock import patch
 
 import pytest
 
@@ -257,6 +258,26 @@ def test_a_repaired_queue_behaves_like_an_untouched_twin(options, seed):
         assert seen(queue) == seen(twin)
 
     assert everything(queue, STEPS) == everything(twin, STEPS)
+
+
+@pytest.mark.parametrize("report", ["complete", "fail"])
+def test_a_second_ctrl_c_during_the_repair_keeps_the_order_in_which_jobs_ended(report):
+    clock = InterruptingClock()
+    queue = JobQueue(clock, RetryPolicy(max_attempts=1))
+    queue.submit_many(["mail"] * 3)
+    queue.poll_many("A", 1000, 3)
+    for job_id in "J3", "J1", "J2":
+        getattr(queue, report)(job_id, f"{job_id}:1")
+        clock.advance(1)
+
+    clock.is_pressed = True
+    with pytest.raises(KeyboardInterrupt):
+        queue.sweep()
+    with patch.object(queue._store, "_index", side_effect=KeyboardInterrupt), pytest.raises(KeyboardInterrupt):
+        queue.sweep()
+
+    queue.sweep()
+    assert [job.id for job in queue._store.sample(3, also=())] == ["J2", "J1", "J3"]
 
 
 @pytest.mark.parametrize(

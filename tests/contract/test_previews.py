@@ -296,3 +296,11 @@ def test_waiting_until_lists_the_future_run_at_times_earliest_first(busy: JobQue
     assert now + 777 in expected
     assert busy.waiting_until(1000) == expected
     assert busy.waiting_until(1) == expected[:1]
+
+
+def test_waiting_until_leaves_out_a_job_that_is_ready_at_this_instant(queue, clock):
+    queue.submit("mail", run_at_millis=100, deadline_millis=500)
+    clock.advance_to(99)
+    assert queue.waiting_until(5) == [100]
+    clock.advance_to(100)
+    assert queue.waiting_until(5) == []
