@@ -16,14 +16,28 @@ from tests.systems import need_library, need_program
 from webui.compare.systems import STORIES, SYSTEMS
 
 PAGE = page("docs/other-queues.md")
+SHOWN_BY = {
+    "together outlast `visibility_timeout`": ["reserved_task", "burst"],
+    "longer than `consumer_timeout`": ["consumer_timeout"],
+    "acknowledged before it runs": ["late_acks_alone"],
+    "only the child process died": ["late_acks_alone"],
+    "had no retry left": ["outage"],
+    "a deployment killed it": ["stop"],
+    "the broker refused the submit": ["confirmed_submit"],
+    "count the starts in your own database": ["whole_worker"],
+}
+"""For each row that says "a test", in order: words from the row, and parts of the names of its tests."""
 
 
 def test_each_fact_that_is_marked_as_run_names_a_story_or_a_test():
     sources = "".join(path.read_text(encoding="utf-8") for path in Path(__file__).parent.glob("test_*.py"))
     tests = " ".join(re.findall(r"^def (test_\w+)", sources, re.MULTILINE))
     marks = [one.strip() for mark in re.findall(r"\brun: ([^|)]+)", PAGE) for one in mark.split(",")]
-    assert {one for one in marks if not one.startswith("`")} == {*STORIES, "lesson 08c", "lesson 12"}
-    assert [one for one in marks if one.startswith("`") and one.strip("`") not in tests] == []
+    assert set(marks) == {*STORIES, "lesson 08c", "lesson 12", "a test"}
+    rows = re.findall(r"^\|.* a test \|$", PAGE, re.MULTILINE)
+    assert len(rows) == marks.count("a test")
+    assert [words for words, row in zip(SHOWN_BY, rows, strict=True) if words not in row] == []
+    assert [name for names in SHOWN_BY.values() for name in names if name not in tests] == []
 
 
 def test_each_symptom_says_how_it_is_known():
