@@ -14,7 +14,11 @@ FIELD = {
     "acknowledge": Term('To report that a job is done; "ack" for short. jobkit calls it `complete`.', "01"),
     "admission control": Term("The queue refuses new jobs while too many are waiting.", "10"),
     "aging": Term("A job moves up a band the longer it has been ready, so it can't wait forever.", "07"),
-    "at least once": Term("A job is handed out until it succeeds or dies, so it can run more than once.", "03"),
+    "at least once": Term(
+        "A job is handed out until it succeeds or dies, so it can run more than once. "
+        "If no hand-out reaches a worker, it dies without running.",
+        "03",
+    ),
     "attempt": Term(
         "One try at a job, from its hand-out to its end. The retry policy limits their number.", "01"
     ),
@@ -95,10 +99,11 @@ KIT = {
     "known mistake": Term("A wrong idea that an exercise recognises by the checks that fail. It has hints."),
     "manual clock": Term("A clock that moves only when your code advances it, so nothing has to wait.", "01"),
     "mission": Term("A puzzle on the board: make a flawed queue break a guarantee in a few moves.", "02b"),
+    "needs a look": Term("In grading, a case that jobkit leaves for the teacher to decide."),
     "path": Term("A choice of lessons and exercises, in the order in which to take them."),
     "pay once": Term("The last step of part one: you write a payment that is safe to run twice."),
-    "run": Term("In the crash test, one play of your job with one choice of faults. Its reports say `story`."),
-    "story": Term("A scenario on the board, with a question, captions and an answer."),
+    "run": Term("One try of your job in the crash test, with one choice of faults. Reports say `story`."),
+    "story": Term("An animation of one failure, with a question, captions and an answer."),
     "task": Term("One step of an exercise, with its own checks. In Celery, a task is a handler or a job."),
 }
 """The kit's own terms."""
