@@ -101,7 +101,7 @@ verify: $(READY) ## prove that each exercise tells right answers from wrong ones
 docs: $(READY) ## write the generated parts of the manual
 	@$(BIN)/python -m tests.project.readme_blocks
 
-picture: $(READY) ## record the front page for the README; needs Chromium
+picture: $(READY) ## record the manual's pictures; needs Chromium
 	@$(BIN)/python -m tests.project.film
 
 bench: $(READY) ## measure what is promised about cost, as ratios

@@ -1,5 +1,6 @@
-"""Records the README's pictures in Chromium: the front page, a notebook, ex18. `make picture` runs this."""
+"""Records the manual's pictures in Chromium: the front page, two notebooks, ex18. `make picture` runs this."""
 
+from contextlib import contextmanager
 from io import BytesIO
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -117,30 +118,51 @@ def save_gif(frames, file):
     first.save(file, save_all=True, append_images=rest, duration=[FRAME_MILLIS] * len(rest) + [5000], loop=0)
 
 
-def photograph_notebook(page, file):
-    """Open the playground as `jobkit lab` does, make a zombie on the pinned board, and save the screen."""
+@contextmanager
+def in_jupyter(page, notebook):
+    """Open a notebook as `jobkit lab` does, and run its first cell of code."""
     with TemporaryDirectory() as name, listen("127.0.0.1", 0) as sock, serving(create_app(), sock):
         folder = Path(name)
         lessons = folder / "answers" / "lessons"
         copy_lessons(lessons)
         with lab.jupyter(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, folder, folder) as links:
             page.set_default_timeout(120_000)
-            page.goto(links.lessons.replace("/lab?", "/doc/tree/lessons/playground.ipynb?"))
+            page.goto(links.lessons.replace("/lab?", f"/doc/tree/lessons/{notebook}?"))
             page.get_by_text("(ipykernel) | Idle").wait_for()
             if page.locator("#filebrowser").is_visible():
                 page.keyboard.press("Control+b")
             page.locator(".jp-CodeCell .cm-content").first.click()
             page.keyboard.press("Shift+Enter")
-            page.get_by_role("button", name="Pin beside the cells").click()
-            page.get_by_role("heading", name="Move the picture").click()
-            for _ in range(7):  # through the cell with the workers
-                page.keyboard.press("Shift+Enter")
-            board = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
-            wake_a_zombie(board)
-            heading = page.locator(".jp-Cell", has_text="Charge a customer twice")
-            heading.evaluate("cell => cell.scrollIntoView()")
-            board.locator("body").evaluate(SETTLE)
-            Image.open(BytesIO(page.locator(".jp-NotebookPanel").screenshot())).save(file, quality=90)
+            yield
+
+
+def photograph_notebook(page, file):
+    """Make a zombie on the playground's pinned board, and save the screen."""
+    with in_jupyter(page, "playground.ipynb"):
+        page.get_by_role("button", name="Pin beside the cells").click()
+        page.get_by_role("heading", name="Move the picture").click()
+        for _ in range(7):  # through the cell with the workers
+            page.keyboard.press("Shift+Enter")
+        board = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
+        wake_a_zombie(board)
+        heading = page.locator(".jp-Cell", has_text="Charge a customer twice")
+        heading.evaluate("cell => cell.scrollIntoView()")
+        board.locator("body").evaluate(SETTLE)
+        Image.open(BytesIO(page.locator(".jp-NotebookPanel").screenshot())).save(file, quality=90)
+
+
+def photograph_puzzle(page, file):
+    """Run the starter of lesson 03's puzzle, and save its goal, its code and its verdict."""
+    with in_jupyter(page, "03_zombies_and_fencing.ipynb"):
+        goal = page.locator(".jp-Cell", has_text="Puzzle: keep the zombie out")
+        code = page.locator(".jp-CodeCell", has_text="lesson.puzzle")
+        code.locator(".cm-content").click()
+        page.keyboard.press("Shift+Enter")
+        code.locator(".jp-OutputArea svg").first.wait_for()
+        top = goal.bounding_box()
+        bottom = code.locator(".jp-OutputArea").bounding_box()
+        both = top | {"height": bottom["y"] + bottom["height"] - top["y"]}
+        Image.open(BytesIO(page.screenshot(clip=both))).save(file, quality=90)
 
 
 def photograph_build(page, file):
@@ -163,4 +185,6 @@ if __name__ == "__main__":
         browser = playwright.chromium.launch(executable_path=CHROMIUM)
         record(browser.new_page(), DOCS)
         photograph_notebook(browser.new_page(viewport={"width": 1200, "height": 870}), DOCS / "notebook.webp")
+        # So tall that Jupyter, which draws only the visible cells, draws the whole lesson.
+        photograph_puzzle(browser.new_page(viewport={"width": 1000, "height": 6000}), DOCS / "puzzle.webp")
         photograph_build(browser.new_page(viewport={"width": 1366, "height": 768}), DOCS / "build.webp")
