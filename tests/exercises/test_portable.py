@@ -1,14 +1,15 @@
 """Progress that travels: the best of both, all or nothing."""
 
 import json
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.grader.progress.exercise_progress import ExerciseProgress
+from exercises.grader.progress.exercise_progress import MOST_HINT_COUNTS, ExerciseProgress
+from exercises.grader.progress.portable import MOST_EXERCISES, Merged, take_in
 from exercises.grader.progress.progress_file import VERSION, Progress
 from webui.cli import main
 
@@ -75,6 +76,47 @@ def test_of_two_results_the_better_counts_and_nothing_is_lost() -> None:
     assert third == THEIRS
 
 
+def test_each_exercise_mission_and_lesson_is_called_new_better_or_the_same():
+    progress = Progress.read(Path())
+    progress.exercises = {"ex03_tokens": replace(THEIRS)}
+    progress.missions = {"shorter": 5, "equal": 5}
+    progress.course.finished = ["00"]
+    missions = {"shorter": 4, "equal": 5, "unwon": 9}
+    course = {"finished": ["00", "01"]}
+    elsewhere(saved(ex01_other=MINE, ex03_tokens=THEIRS) | {"missions": missions, "course": course})
+
+    assert take_in(progress, FILE) == Merged(
+        new=("ex01_other", "unwon", "lesson 01"), better=("shorter",), same=("ex03_tokens", "equal")
+    )
+    assert (progress.missions, progress.course.finished) == (missions, ["00", "01"])
+
+
+@pytest.mark.parametrize("is_done_here", [True, False])
+def test_a_pass_and_paying_once_count_on_whichever_machine_they_happened(is_done_here):
+    done = ExerciseProgress(best=30, possible=39, has_passed=True, has_paid_once=True)
+    here, there = (done, ExerciseProgress()) if is_done_here else (ExerciseProgress(), done)
+    elsewhere(saved(ex18_your_own_queue=there))
+    progress = Progress.read(Path())
+    progress.exercises["ex18_your_own_queue"] = replace(here)
+    take_in(progress, FILE)
+    assert progress.of("ex18_your_own_queue") == done
+
+
+def test_an_import_adds_no_more_hints_than_the_file_can_hold():
+    """With one more, the next read would ignore them all."""
+    hints = {f"mistake {number}": 2 for number in range(MOST_HINT_COUNTS)}
+    reached(ex03_tokens=ExerciseProgress(hints=hints))
+    elsewhere(saved(ex03_tokens=ExerciseProgress(hints={"another": 2, "mistake 0": 3})))
+    jobkit("progress", "--import", str(FILE))
+    assert Progress.read(Path()).of("ex03_tokens").hints == hints | {"mistake 0": 3}
+
+
+@pytest.mark.parametrize(("count", "exit_code"), [(MOST_EXERCISES, 0), (MOST_EXERCISES + 1, 2)])
+def test_a_file_can_have_a_thousand_exercises(count, exit_code):
+    elsewhere(saved(**{f"ex51_own_{number}": THEIRS for number in range(count)}))
+    assert jobkit("progress", "--import", str(FILE)).exit_code == exit_code
+
+
 def test_taking_in_twice_changes_nothing_more() -> None:
     """The best of both is the same whichever way it is asked."""
     reached(ex03_tokens=THEIRS)
@@ -98,6 +140,7 @@ def test_taking_in_twice_changes_nothing_more() -> None:
         (saved(ex03_tokens={**asdict(THEIRS), "points": -1}), "Problem: points of ex03_tokens."),
         (saved(ex03_tokens={**asdict(THEIRS), "hints": {"a": "b"}}), "Problem: hints of ex03_tokens."),
         (saved(ex03_tokens={**asdict(THEIRS), "best": 40}), "Problem: 40 of 39 points of ex03_tokens."),
+        (saved(ex03_tokens=ExerciseProgress(best=1)), "Problem: 1 of 0 points of ex03_tokens."),
         (saved(ex03_tokens={**asdict(THEIRS), "points": 21}), "the best result of ex03_tokens is not the best"),
         (saved(**{"../../etc/passwd": THEIRS}), "Problem: the name '../../etc/passwd'."),
         (saved(**{"ex03\x1b[2J": THEIRS}), r"Problem: the name 'ex03\x1b[2J'."),

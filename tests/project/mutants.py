@@ -16,11 +16,25 @@ from tempfile import TemporaryDirectory
 ROOT = Path(__file__).parents[2]
 PACKAGES = ("jobqueue", "exercises", "webui", "notebooks")
 CONTRACT = ("tests/contract",)
+COMMANDS = "tests/exercises/test_commands.py"
+EDITOR = "tests/webui/test_editor.py"
+ANSWERS = ("tests/exercises/test_answer_files.py", "tests/exercises/test_grown_copy.py", COMMANDS, EDITOR)
+PROGRESS = (
+    "tests/exercises/test_progress_file.py",
+    "tests/exercises/test_portable.py",
+    "tests/webui/test_one_way.py",
+    COMMANDS,
+)
 OWN_TESTS = {
     "jobqueue/core.py": CONTRACT,
     "jobqueue/lifecycle.py": CONTRACT,
     "jobqueue/memory.py": (*CONTRACT, "tests/webui/test_own_board.py"),
     "jobqueue/retry.py": CONTRACT,
+    "exercises/files.py": ANSWERS,
+    "exercises/grader/judging/answers.py": ANSWERS,
+    "webui/workbench/editing.py": (EDITOR, "tests/webui/test_site_board.py"),
+    "exercises/grader/progress/portable.py": PROGRESS,
+    "exercises/grader/progress/progress_file.py": PROGRESS,
 }
 PYTEST_FLAGS = [
     "--disable-plugin-autoload",
@@ -30,6 +44,8 @@ PYTEST_FLAGS = [
     "-pno:cacheprovider",
     "--assert=plain",
     "--tb=line",
+    # Else a second run in one process escapes a backslash in a test's id twice, and can't find the test.
+    "-odisable_test_id_escaping_and_forfeit_all_rights_to_community_support=true",
 ]
 
 

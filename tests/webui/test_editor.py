@@ -175,6 +175,7 @@ def test_an_unchanged_text_leaves_mixed_line_endings_alone(editor):
     [
         (b"# Zo\xeb\n", "# Zoë\n# →\n", "Line 2 has '→', which the file's encoding, cp1252, lacks."),
         (b"x = 1\n", "x = '\ud83d'\n", "Line 1 has '\\ud83d'"),
+        (b"# Zo\xeb\n", "\n# →\n", "Line 2 has '→'"),
     ],
 )
 def test_a_character_that_the_encoding_lacks_is_named(editor, content, text, said):
@@ -318,6 +319,28 @@ def test_going_back_keeps_the_file_and_the_draft_each_once(editor):
     assert editor.file.read_bytes() == b"saved\r\n"
     assert editor.backups == [b"typed\r\n", b"saved\r\n", b"passed\r\n"]
     assert editor.ask("go-back", name="../progress").status_code == 422
+
+
+def test_going_back_to_the_saved_text_keeps_the_draft_and_leaves_the_file(editor):
+    editor.open(b"saved\n")
+    assert editor.ask("go-back", name="saved", draft="typed\n").json["text"] == "saved\n"
+    assert (editor.file.read_bytes(), editor.backups) == (b"saved\n", [b"typed\n"])
+
+
+def test_each_earlier_text_has_a_title(editor):
+    editor.open(b"saved\n")
+    editor.answer.keep_first_pass(2, b"passed\n")
+    editor.answer.back_up(b"typed\n")
+    assert [earlier["title"] for earlier in editor.open()["earlier"]] == [
+        "As it first passed task 2",
+        "Backup 1",
+    ]
+
+
+def test_the_reply_to_a_save_has_the_version_for_the_next_one(editor):
+    editor.open(b"first\n")
+    version = editor.save("second\n").json["version"]
+    assert editor.ask("save", text="third\n", base=version).status_code == 200
 
 
 def test_a_save_without_a_text_leaves_the_file(editor):

@@ -1,0 +1,155 @@
+"""An answer's file, its backups and its earlier versions: where they are, and that no work is lost."""
+
+import codecs
+import errno
+import os
+from pathlib import Path
+
+import pytest
+
+from exercises.files import mode_of, write_new, write_whole
+from exercises.grader import ExerciseError
+from exercises.grader.judging.answers import (
+    COPIED,
+    LARGEST_ANSWER_BYTES,
+    AnswerFile,
+    imported_modules,
+    read_regular,
+    source_of,
+    work_folder,
+)
+from exercises.grader.judging.catalogue import find
+
+EXERCISE = find("ex18")
+has_modes = pytest.mark.skipif(os.name == "nt", reason="Windows has no such permissions")
+
+
+@pytest.fixture
+def answer(tmp_path):
+    return AnswerFile.of(EXERCISE, tmp_path / "new" / "work")
+
+
+@pytest.mark.parametrize(("more", "is_work"), [(0, True), (1, False)])
+def test_an_answer_is_copied_whole_or_not_at_all(answer, more, is_work):
+    text = "#" * (LARGEST_ANSWER_BYTES + more)
+    write_whole(answer.path, text)
+    assert answer.work(EXERCISE) == (text if is_work else "")
+
+
+def test_a_draft_is_backed_up_even_if_its_work_folder_is_gone(answer):
+    assert answer.back_up(b"draft").read_bytes() == b"draft"
+
+
+def test_each_reset_backs_up_under_the_next_number(answer):
+    for text in "abc":
+        write_whole(answer.path, text)
+        answer.reset(EXERCISE)
+    assert {number: path.read_text() for number, path in answer.backups().items()} == {1: "a", 2: "b", 3: "c"}
+
+
+@has_modes
+def test_a_reset_without_an_answer_makes_a_file_like_any_other(answer):
+    assert answer.reset(EXERCISE) is None
+    assert mode_of(answer.path) == mode_of(answer.task)
+
+
+def test_the_previous_task_is_the_furthest_unless_the_learner_has_gone_back(answer):
+    assert answer.previous_task() == 0
+    answer.go_on_from(0)
+    for task in 1, 2:
+        answer.keep_first_pass(task, b"text")
+    assert answer.previous_task() == 2
+    answer.go_on_from(1)
+    assert answer.previous_task() == 1
+    answer.go_on_from(2)
+    answer.keep_first_pass(3, b"text")
+    assert answer.previous_task() == 3
+
+
+@pytest.mark.parametrize(
+    ("files", "here", "found"),
+    [
+        ([], "a/b", "a/b"),
+        ([], "a/answers/b", "a"),
+        (["a/answers/progress.json"], "a/b/c", "a"),
+        (["a/answers/ex03_tokens.py"], "a/b", "a"),
+        (["a/answers/survey.csv"], "a/b", "a/b"),
+        (["a/answers/progress.json", "a/b/answers/survey.csv"], "a/b", "a/b"),
+        (["a/answers/progress.json", "a/b/answers/survey.csv"], "a/b/c", "a"),
+        (["a/answers/progress.json", f"a/b/{COPIED}"], "a/b/c", "a/b"),
+        ([f"a/answers/lessons/{COPIED}"], "a/answers/lessons", "a"),
+    ],
+)
+def test_the_work_folder_is_the_nearest_with_a_learners_answers(tmp_path, files, here, found):
+    for file in files:
+        write_whole(tmp_path / file, "")
+    assert work_folder(tmp_path / here) == tmp_path / found
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"])
+@pytest.mark.parametrize("mark", ["", codecs.BOM_UTF8.decode()], ids=["plain", "marked"])
+def test_an_answer_reads_alike_in_each_encoding(encoding, mark):
+    assert source_of(f"{mark}# Zoë\r\n".encode(encoding)) == "# Zoë\n"
+
+
+def test_an_answers_own_modules_come_with_it(answer):
+    texts = {"a.py": "from b.c import d", "b/c.py": "import a", "unused.py": ""}
+    for name, text in texts.items():
+        write_whole(answer.path.parent / name, text)
+    imported = {"a.py": "from b.c import d", "b/c.py": "import a"}
+    assert answer.helpers("import os, a") == imported
+    assert answer.helpers("import a".encode("utf-16")) == imported
+    assert imported_modules("import os", texts, texts.__getitem__) == {}
+
+
+def test_reading_stops_one_byte_after_the_limit(tmp_path):
+    write_whole(tmp_path / "file", "abcdef")
+    assert read_regular(tmp_path / "file", 3) == b"abcd"
+
+
+@pytest.mark.skipif(not hasattr(os, "mkfifo"), reason="Windows has no such pipes")
+def test_a_pipe_in_place_of_the_answer_is_refused_without_waiting(answer):
+    answer.path.parent.mkdir(parents=True)
+    os.mkfifo(answer.path)
+    with pytest.raises(ExerciseError, match="it is no regular file"):
+        answer.read(EXERCISE)
+
+
+@has_modes
+def test_a_new_file_has_the_usual_permissions_and_a_replaced_one_keeps_its_own(tmp_path):
+    usual, written = tmp_path / "usual", tmp_path / "written"
+    usual.touch()
+    write_whole(written, "first")
+    assert mode_of(written) == mode_of(usual)
+    written.chmod(0o640)
+    write_whole(written, "second")
+    assert (mode_of(written), written.read_text()) == (0o640, "second")
+
+
+@has_modes
+def test_nobody_else_can_read_a_private_file_while_it_is_replaced(tmp_path, monkeypatch):
+    private = tmp_path / "private"
+    private.touch(0o600)
+    modes = []
+    monkeypatch.setattr(Path, "write_bytes", lambda path, _content: modes.append(mode_of(path)))
+    write_whole(private, "secret")
+    assert modes == [0o600]
+
+
+@pytest.mark.parametrize("write", [write_whole, write_new])
+def test_on_a_full_disk_the_error_names_the_file_and_nothing_is_left(tmp_path, monkeypatch, write):
+    real_open = Path.open
+
+    def open_on_a_full_disk(path, *arguments, **options):
+        def refuse(_content):
+            raise OSError(errno.ENOSPC, "No space left on device")
+
+        file = real_open(path, *arguments, **options)
+        file.write = refuse
+        return file
+
+    monkeypatch.setattr(Path, "open", open_on_a_full_disk)
+    with pytest.raises(OSError, match="No space") as raised:
+        write(tmp_path / "file", "text")
+    assert raised.value.filename == str(tmp_path / "file")
+    assert list(tmp_path.iterdir()) == []
