@@ -53,6 +53,36 @@ def test_a_reset_without_an_answer_makes_a_file_like_any_other(answer):
     assert mode_of(answer.path) == mode_of(answer.task)
 
 
+@has_modes
+def test_a_private_part_two_stays_private_after_a_reset_from_a_public_part_one(answer):
+    part_two = find("ex19")
+    copy = answer.beside(part_two)
+    for file, mode in (answer, 0o644), (copy, 0o600):
+        write_whole(file.path, "text")
+        file.path.chmod(mode)
+    copy.reset(part_two)
+    assert mode_of(copy.path) == 0o600
+
+
+@has_modes
+def test_making_the_copies_private_leaves_a_linked_file_alone(answer, tmp_path):
+    elsewhere = tmp_path / "elsewhere.py"
+    for path, mode in (answer.path, 0o600), (elsewhere, 0o644):
+        write_whole(path, "text")
+        path.chmod(mode)
+    answer.path.with_suffix(".backup-1.py").symlink_to(elsewhere)
+    answer.restrict_copies()
+    assert mode_of(elsewhere) == 0o644
+
+
+@pytest.mark.skipif(os.name == "nt", reason="a link needs special rights on Windows")
+def test_a_link_that_leads_nowhere_is_named_with_what_to_do(answer):
+    answer.path.parent.mkdir(parents=True)
+    answer.path.symlink_to("gone.py")
+    with pytest.raises(ExerciseError, match=r"leads nowhere\. Remove it, then: jobkit start ex18$"):
+        answer.read(EXERCISE)
+
+
 def test_the_previous_task_is_the_furthest_unless_the_learner_has_gone_back(answer):
     assert answer.previous_task() == 0
     answer.go_on_from(0)

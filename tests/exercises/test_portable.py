@@ -1,6 +1,7 @@
 """Progress that travels: the best of both, all or nothing."""
 
 import json
+import re
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
@@ -146,7 +147,7 @@ def test_taking_in_twice_changes_nothing_more() -> None:
         (saved(**{"ex03\x1b[2J": THEIRS}), r"Problem: the name 'ex03\x1b[2J'."),
         ({**saved(ex03_tokens=MINE), "last": "x\n"}, r"Problem: the name 'x\n'."),
     ],
-    ids=lambda one: str(one)[:40],
+    ids=lambda one: re.sub(r"\W+", " ", str(one))[:40],  # mutmut can't select an id with a backslash
 )
 def test_a_broken_or_made_up_file_is_refused_whole(content, says: str) -> None:
     """One line, code 2, and what is here stays byte for byte."""

@@ -49,6 +49,12 @@ def test_a_pass_and_the_best_score_outlast_a_worse_answer(progress):
     assert progress.has_passed(TOKENS.id)
 
 
+def test_an_answers_mark_is_the_one_that_earlier_releases_stored(progress):
+    """With another, an upgrade would make each answer count as changed, and start its hints again."""
+    progress.note_result(result_of(PASS), b"abc")
+    assert progress.of(TOKENS.id).answer == "ba7816bf8f01"
+
+
 def test_a_pass_leaves_no_check_to_explain(progress):
     progress.note_result(result_of(PASS, FAIL), b"first")
     progress.note_result(result_of(PASS, PASS), b"second")

@@ -44,8 +44,6 @@ PYTEST_FLAGS = [
     "-pno:cacheprovider",
     "--assert=plain",
     "--tb=line",
-    # Else a second run in one process escapes a backslash in a test's id twice, and can't find the test.
-    "-odisable_test_id_escaping_and_forfeit_all_rights_to_community_support=true",
 ]
 
 
