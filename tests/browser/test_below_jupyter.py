@@ -38,7 +38,8 @@ def test_the_tile_opens_a_tab_whose_editor_stores_no_key(tab, tmp_path):
         assert "# typed" in (tmp_path / "lessons" / "answers" / "ex18_your_own_queue.py").read_text()
         stored = f"{tab.context.storage_state()} {board.evaluate('JSON.stringify(sessionStorage)')}"
         assert given.value.json()["key"] not in stored
-        assert board.wait_for_event("request").headers["hx-source"] in {"i#ticker", "i#watcher"}
+        poll = board.wait_for_event("request", lambda request: "hx-source" in request.headers)
+        assert poll.headers["hx-source"] in {"i#ticker", "i#watcher"}
 
         tab.evaluate("window.isNotReloaded = true")
         board.get_by_role("link", name="Lesson 01").click()

@@ -513,7 +513,9 @@ def test_the_list_opens_an_exercise_and_run_shows_the_fault_and_the_damage(tab, 
 
 
 @pytest.mark.weekly
-def test_the_rules_of_each_task_fit_a_laptops_screen(tab, board):
+def test_the_rules_of_each_task_fit_a_laptops_screen(tab, board, answer):
+    # Until it's begun, part two shows no editor.
+    answer.with_name("ex19_your_queue_grows.py").write_text(after_task(8), encoding="utf-8")
     tab.route("**/build/moves*", lambda route: route.fulfill(status=204))  # the rules need no check
     for exercise in catalogue():
         for task in exercise.tasks if exercise.task_by_task else ():

@@ -75,6 +75,7 @@ def drawn(page: Page):
 def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
     """From the map to the refusal of the zombie, by buttons that say what they do."""
     page.goto(f"{site}/course")
+    page.locator("summary", has_text="More on Zombies").click()
     page.get_by_role("link", name="The zombie").first.click()
     page.wait_for_selector("#stage.set [data-worker]")
     sentence = page.locator("#narrator .sentence")
