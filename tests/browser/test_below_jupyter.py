@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 
 from tests.browser.conftest import served
 from tests.jupyter_servers import TOKEN, running_jupyter
-from tests.patience import PATIENCE
+from tests.patience import PATIENCE, until
 from webui.jupyter.copies import copy_lessons
 
 pytestmark = pytest.mark.weekly
@@ -19,6 +19,12 @@ def tab(browser):
     with browser.new_context() as context:
         context.set_default_timeout(PATIENCE * 1000)
         yield context.new_page()
+
+
+def sends_only_polls(page):
+    """Return whether the page's next five requests are all of the kind that Jupyter doesn't count as activity."""
+    sources = {page.wait_for_event("request").headers.get("hx-source") for _ in range(5)}
+    return sources <= {"i#ticker", "i#watcher"}
 
 
 @pytest.mark.skipif(os.name != "posix", reason="needs Unix sockets")
@@ -38,8 +44,7 @@ def test_the_tile_opens_a_tab_whose_editor_stores_no_key(tab, tmp_path):
         assert "# typed" in (tmp_path / "lessons" / "answers" / "ex18_your_own_queue.py").read_text()
         stored = f"{tab.context.storage_state()} {board.evaluate('JSON.stringify(sessionStorage)')}"
         assert given.value.json()["key"] not in stored
-        poll = board.wait_for_event("request", lambda request: "hx-source" in request.headers)
-        assert poll.headers["hx-source"] in {"i#ticker", "i#watcher"}
+        until(lambda: sends_only_polls(board))  # after a save, the editor first reads the file again
 
         tab.evaluate("window.isNotReloaded = true")
         board.get_by_role("link", name="Lesson 01").click()
