@@ -16,11 +16,15 @@ Don't use it to show that something happens before a timeout of the kit, such as
 
 
 def until(condition, seconds=PATIENCE):
-    """Wait until `condition()` is true, and return its value."""
-    deadline = time.monotonic() + seconds
+    """Wait until `condition()` is true, and return its value.
+
+    A long wait asks less often: a condition that renders a page takes the processor from the work that it waits for.
+    """
+    start = time.monotonic()
     while not (found := condition()):
-        assert time.monotonic() < deadline, f"the condition is still false after {seconds} s"
-        time.sleep(0.02)
+        waited = time.monotonic() - start
+        assert waited < seconds, f"the condition is still false after {seconds} s"
+        time.sleep(0.02 if waited < 2 else 0.2)
     return found
 
 
