@@ -22,9 +22,12 @@ def tab(browser):
 
 
 def sends_only_polls(page):
-    """Return whether the page's next five requests are all of the kind that Jupyter doesn't count as activity."""
-    sources = {page.wait_for_event("request").headers.get("hx-source") for _ in range(5)}
-    return sources <= {"i#ticker", "i#watcher"}
+    """Watch a still page for five polls, a second apart. Return whether it sent no other request."""
+    sources = []
+    page.on("request", lambda request: sources.append(request.headers.get("hx-source")))
+    while sources.count("i#watcher") < 5:
+        page.wait_for_event("request")
+    return set(sources) <= {"i#ticker", "i#watcher"}
 
 
 @pytest.mark.skipif(os.name != "posix", reason="needs Unix sockets")
