@@ -18,7 +18,7 @@ Don't use it to show that something happens before a timeout of the kit, such as
 def until(condition, seconds=PATIENCE):
     """Wait until `condition()` is true, and return its value.
 
-    A long wait asks less often: a condition that renders a page takes the processor from the work that it waits for.
+    A long wait asks less often: rendering a page takes the processor from the work that the test waits for.
     """
     start = time.monotonic()
     while not (found := condition()):
