@@ -92,26 +92,37 @@ def report(copy):
         print(f"{module}: {count} {status}")
 
 
-def main():
+def files_and_tests(arguments):
+    """Return the files to mutate and their tests. A slip ends here, as mutmut would name it late or never."""
     parser = argparse.ArgumentParser(usage='make mutants FILES="jobqueue/retry.py ..." [TESTS="tests/..."]')
     parser.add_argument("files", nargs="+", metavar="FILES", type=os.path.relpath)
-    parser.add_argument("--tests", nargs="*")
-    given = parser.parse_args()
+    parser.add_argument("--tests", nargs="*", default=[], type=os.path.relpath)
+    given = parser.parse_args(arguments)
+    for path in given.files + given.tests:
+        if not (ROOT / path.partition("::")[0]).exists():
+            parser.error(f"There is no {path}.")
     for file in given.files:
-        if not (ROOT / file).is_file():
-            parser.error(f"There is no file {file}.")
+        if not file.endswith(".py") or Path(file).parts[0] not in PACKAGES:
+            parser.error(f"{file} isn't a Python file in one of {', '.join(PACKAGES)}.")
         if not given.tests and file not in OWN_TESTS:
             parser.error(f"Name the tests of {file} in TESTS.")
     tests = given.tests or sorted({test for file in given.files for test in OWN_TESTS[file]})
+    return given.files, tests
 
+
+def main():
+    files, tests = files_and_tests(sys.argv[1:])
     with TemporaryDirectory(prefix="jobkit-mutants-") as folder:
         copy = Path(folder)
         copy_checkout(copy)
         with (copy / "pyproject.toml").open("a", encoding="utf-8") as project:
-            project.write(settings(given.files, tests))
+            project.write(settings(files, tests))
         mutmut(copy, "run", "--max-children=1", output=None)
         report(copy)
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except KeyboardInterrupt:
+        sys.exit("\nStopped. Your files are unchanged.")
