@@ -102,6 +102,8 @@ def files_and_tests(arguments):
         if not (ROOT / path.partition("::")[0]).exists():
             parser.error(f"There is no {path}.")
     for file in given.files:
+        if (ROOT / file).is_dir():
+            parser.error(f"{file} is a folder. Name its files.")
         if not file.endswith(".py") or Path(file).parts[0] not in PACKAGES:
             parser.error(f"{file} isn't a Python file in one of {', '.join(PACKAGES)}.")
         if not given.tests and file not in OWN_TESTS:

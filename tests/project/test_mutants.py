@@ -26,7 +26,8 @@ def test_one_test_of_a_file_can_be_named():
     [
         ("jobqueue/retrys.py", "There is no jobqueue/retrys.py."),
         ("jobqueue/retry.py --tests tests/contracts", "There is no tests/contracts."),
-        ("jobqueue --tests tests/contract", "jobqueue isn't a Python file in one of"),
+        ("jobqueue --tests tests/contract", "jobqueue is a folder."),
+        ("webui/templates/base.html --tests tests/webui", "base.html isn't a Python file in one of"),
         ("hatch_build.py --tests tests/contract", "hatch_build.py isn't a Python file in one of"),
         ("jobqueue/clock.py --tests", "Name the tests of jobqueue/clock.py in TESTS."),
     ],
