@@ -1,4 +1,7 @@
-"""The exercises and the lessons' questions of each release since teachers can have exercises of their own."""
+"""The exercises and the lessons' questions of each release since teachers can have exercises of their own.
+
+From 0.8.0 on, a release has its whole folder `notebooks`.
+"""
 
 import tarfile
 from functools import cache

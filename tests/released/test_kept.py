@@ -63,6 +63,7 @@ WITH_A_WORKER = {
     ("5924fe5d", "00_start_here"): "Ready: report-J1.txt",
     ("3a5244e2", "00_start_here"): "Ready: report-J1.txt",
     ("10c8dc71", "00_start_here"): "Ready: report-J1.txt",
+    ("b2507f08", "00_start_here"): "Report for Ada",
 }
 
 
@@ -70,7 +71,8 @@ WITH_A_WORKER = {
 def test_a_copy_of_the_lesson_with_a_real_worker_runs_in_a_kernel(kernel, release, name):  # noqa: F811 - the fixture
     said = "\n".join(kernel.run(cell) for cell in lessons(release)[name])
     assert WITH_A_WORKER[release, name] in said
-    assert "The answer is “1 report, 2 emails”" in said
+    if release != "b2507f08":  # whose lesson has a puzzle instead of this question
+        assert "The answer is “1 report, 2 emails”" in said
 
 
 @pytest.mark.parametrize(("release", "name"), [copy for copy in COPIES if copy not in WITH_A_WORKER])

@@ -138,7 +138,8 @@ def test_a_record_that_a_release_stored_in_the_browser_opens_whole(tmp_path, kep
     tab.stored = dict(record)
 
     _, file = tab.edit("open")
-    assert file["text"] == record["opened"]["text"]
+    page = record["pages"]["ex18"] if "pages" in record else record
+    assert file["text"] == page["opened"]["text"]
     assert [earlier["name"] for earlier in file["earlier"]] == ["task-2", "task-1", "backup-1"]
     assert "Task 2 passes" in tab.settled(2)
     assert set(tab.stored["files"]) >= set(record["files"])
