@@ -2,11 +2,9 @@
 
 from pathlib import Path
 
-from exercises.grader.judging.answers import work_folder
+from exercises.grader.judging.answers import work_folder_of_lessons
 
 
 def folder() -> Path:
     """Return the folder that contains the learner's `answers/`, judging by the notebook's current folder."""
-    here = Path.cwd()
-    is_in_the_kit = here == Path(__file__).parents[1]  # the kit's own notebooks/, with answers/ beside it
-    return here.parent if is_in_the_kit else work_folder(here)
+    return work_folder_of_lessons(Path.cwd())

@@ -108,6 +108,12 @@ def test_the_previous_task_is_the_furthest_unless_the_learner_has_gone_back(answ
         (["a/answers/progress.json", "a/b/answers/survey.csv"], "a/b/c", "a"),
         (["a/answers/progress.json", f"a/b/{COPIED}"], "a/b/c", "a/b"),
         ([f"a/answers/lessons/{COPIED}"], "a/answers/lessons", "a"),
+        (["a/notebooks/lesson/workplace.py"], "a/notebooks", "a"),
+        (
+            ["a/notebooks/lesson/workplace.py", "a/notebooks/answers/progress.json"],
+            "a/notebooks",
+            "a/notebooks",
+        ),
     ],
 )
 def test_the_work_folder_is_the_nearest_with_a_learners_answers(tmp_path, files, here, found):

@@ -35,7 +35,7 @@ class Learner:
         for source in sources:
             outputs = self.outputs(source)
             assert [one for one in outputs if one.output_type == "error"] == []
-        return "\n".join(one.get("text") or one.data["text/plain"] for one in outputs)
+        return "\n".join(one.get("text") or one.data.get("text/plain", "") for one in outputs)
 
 
 @pytest.fixture

@@ -21,10 +21,10 @@ from lesson.display import Shown, card, rich
 from lesson.kernel import widgets_work
 from lesson.props.l13_architecture import architecture
 from lesson.props.l13_stages import Estimate, StageText
-from lesson.questions import FEEDBACK
+from lesson.questions import feedback_files
 from lesson.widgets import show_widget
 
-WORKED = FEEDBACK / "worked" / "13_the_design_round.toml"
+WORKED = feedback_files("worked/13_the_design_round.toml")[0]
 DEPTHS = ("foundation", "senior", "staff")
 
 _LISTING = (

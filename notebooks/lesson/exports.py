@@ -1,0 +1,143 @@
+"""The names that `import lesson` offers. Importing this also sets up the kernel's magics and error messages."""
+
+from lesson import imports  # noqa: F401 - first: it keeps a learner's files from replacing the kit's packages
+
+# isort: split
+from inspect import isfunction
+
+from jobqueue.simulation.units import seconds
+from lesson.arguments import with_explanation
+from lesson.cell_errors import explain_errors
+from lesson.charts import bars, tiles
+from lesson.display import Shown
+from lesson.drawings import crashes, parts, rounds
+from lesson.embedding import board, build, load_lab, mission
+from lesson.endings import explain
+from lesson.exercise_report import exercise_link
+from lesson.kernel import shell, status_line
+from lesson.keyed_questions import compare
+from lesson.magic import register
+from lesson.own_function import own
+from lesson.progress import course, finish
+from lesson.props.l00_follow import follow
+from lesson.props.l00_pictures import slow_report, three_programs, two_requests
+from lesson.props.l00_recording import replay
+from lesson.props.l00_setup import installed, problems
+from lesson.props.l00_worker import fresh_folder, start
+from lesson.props.l01b_shop import DjangoShop
+from lesson.props.l06_threads import meeting, race, two_threads
+from lesson.props.l08_processes import PostOffice
+from lesson.props.l08b_shop import Bank, Cache, shop_database, verdict, without_advice
+from lesson.props.l08c_submitting import Shop, judge_producer
+from lesson.props.l09_recording import recorded_claims
+from lesson.props.l09_sessions import Sessions, five_jobs
+from lesson.props.l10_load import backlog_chart, load, load_chart
+from lesson.props.l11_night import night
+from lesson.props.l12_other_queues import all_real_runs, real_run, real_runs, real_task
+from lesson.props.l13_design import DesignRound
+from lesson.props.l13_growth import design
+from lesson.props.l13_partitions import Partitions
+from lesson.puzzles.judging import puzzle
+from lesson.puzzles.l05_photos import ServiceError
+from lesson.questions import Box, Quiz, Reveal, predict, quiz, reveal
+from lesson.references import code, read_more, story_link
+from lesson.released import add_old_names
+from lesson.scene_parts import setup
+from lesson.scenes import scene
+from lesson.slider import Drag, drag
+from lesson.tiny_play import play
+from lesson.tiny_queue import TinyQueue
+from lesson.views import attempt, done_by, facts, got, life, same, scenario, story, timeline
+
+__all__ = [
+    "Bank",
+    "Box",
+    "Cache",
+    "DesignRound",
+    "DjangoShop",
+    "Drag",
+    "Partitions",
+    "PostOffice",
+    "Quiz",
+    "Reveal",
+    "ServiceError",
+    "Sessions",
+    "Shop",
+    "Shown",
+    "TinyQueue",
+    "all_real_runs",
+    "attempt",
+    "backlog_chart",
+    "bars",
+    "board",
+    "build",
+    "code",
+    "compare",
+    "course",
+    "crashes",
+    "design",
+    "done_by",
+    "drag",
+    "exercise_link",
+    "facts",
+    "finish",
+    "five_jobs",
+    "follow",
+    "fresh_folder",
+    "got",
+    "installed",
+    "judge_producer",
+    "life",
+    "load",
+    "load_chart",
+    "load_lab",
+    "meeting",
+    "mission",
+    "night",
+    "own",
+    "parts",
+    "play",
+    "predict",
+    "problems",
+    "puzzle",
+    "quiz",
+    "race",
+    "read_more",
+    "real_run",
+    "real_runs",
+    "real_task",
+    "recorded_claims",
+    "replay",
+    "reveal",
+    "rounds",
+    "same",
+    "scenario",
+    "scene",
+    "seconds",
+    "setup",
+    "shop_database",
+    "slow_report",
+    "start",
+    "status_line",
+    "story",
+    "story_link",
+    "three_programs",
+    "tiles",
+    "timeline",
+    "two_requests",
+    "two_threads",
+    "verdict",
+    "without_advice",
+]
+
+for _name in __all__:
+    if isfunction(globals()[_name]) and _name != "board":  # which has sentences of its own
+        globals()[_name] = with_explanation(globals()[_name])
+
+add_old_names()
+
+_SHELL = shell()
+register(_SHELL)
+if _SHELL is not None:
+    _SHELL.register_magic_function(DjangoShop.write, "cell", "shop")
+explain_errors(_SHELL, explain)
