@@ -36,7 +36,7 @@ def ask(url: str, data: bytes | None = None) -> tuple[int, str, str]:
 
 
 @contextmanager
-def running_jupyter(folder, *flags, base_url="/user/ada/"):
+def running_jupyter(folder, *flags, base_url="/user/ada/", python_path=()):
     """Yield the address of a JupyterLab that has this folder as its root, and for its settings."""
     pytest.importorskip("jupyter_server_proxy")
     # As `jobkit lab` does: Jupyter's question about its news covers the board's buttons.
@@ -52,7 +52,10 @@ def running_jupyter(folder, *flags, base_url="/user/ada/"):
     command += ["--ServerApp.open_browser=False", *flags]
     places = ("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR")
     environment = os.environ | dict.fromkeys(places, str(folder))
-    environment |= {"JUPYTER_TOKEN": TOKEN, "PYTHONPATH": os.pathsep.join(map(str, [ROOT, ROOT / "notebooks"]))}
+    environment |= {
+        "JUPYTER_TOKEN": TOKEN,
+        "PYTHONPATH": os.pathsep.join(map(str, [*python_path, ROOT, ROOT / "notebooks"])),
+    }
     with (folder / "log").open("wb") as log:
         process = Child(command, cwd=folder, env=environment, stdout=log, stderr=log)
         try:

@@ -59,6 +59,32 @@ def test_the_tile_opens_a_tab_whose_editor_stores_no_key(tab, tmp_path):
         expect(board.locator("#code-problem")).to_contain_text("sign in")
 
 
+WOULD_POLL = """document.querySelector("#ticker, #watcher").dispatchEvent(
+  new CustomEvent("htmx:config:request", {bubbles: true, cancelable: true, detail: {ctx: {request: {}}}}))"""
+
+
+def test_refused_polls_slow_down_to_one_a_minute_until_one_is_accepted(tab):
+    with served({}) as address:
+        now = 0
+        tab.clock.set_fixed_time(now)
+        tab.route(
+            "**/*moves*", lambda route: route.fulfill(status=403, content_type="text/plain", body=f"at {now}")
+        )
+        tab.goto(address)
+        for delay in 2, 4, 8, 16, 32, 60, 60:
+            expect(tab.locator("#lost")).to_have_text(f"at {now}")
+            now += delay
+            tab.clock.set_fixed_time(now - 0.1)
+            assert not tab.evaluate(WOULD_POLL)
+            tab.clock.set_fixed_time(now)
+
+        expect(tab.locator("#lost")).to_have_text(f"at {now}")
+        tab.unroute_all(behavior="ignoreErrors")
+        tab.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+        for _ in range(3):
+            assert tab.wait_for_event("response").ok
+
+
 def test_a_page_names_a_proxy_that_changes_the_host(tab, tmp_path):
     with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "key"}) as address:
 

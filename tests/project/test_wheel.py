@@ -40,9 +40,9 @@ def test_the_wheel_holds_what_runs_and_nothing_else(wheel) -> None:
     (setting,) = (name for name in names if ".data/" in name)
     assert setting.endswith(".data/data/etc/jupyter/jupyter_server_config.d/jobkit.json")
     tops = {name.split("/")[0] for name in names if ".dist-info" not in name and name != setting}
-    assert tops == {"jobqueue", "webui", "exercises", "notebooks"}
+    assert tops == {"jobqueue", "webui", "exercises", "notebooks", "webui_jobkit.py"}
     packages = {top for top in tops if f"{top}/__init__.py" in names}  # notebooks/ is copied, not imported
-    assert {top for top in tops if f"{top}/py.typed" in names} == packages == tops - {"notebooks"}
+    assert {top for top in tops if f"{top}/py.typed" in names} == packages == {"jobqueue", "webui", "exercises"}
     assert "webui/static/vendor/VERSIONS.txt" in names
     assert any(name.endswith("licenses/LICENSE") for name in names)
     assert not [name for name in names if name.endswith((".png", ".pyc"))]

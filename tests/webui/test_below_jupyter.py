@@ -7,10 +7,12 @@ import sys
 from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
+from unittest.mock import MagicMock, patch
 
 import psutil
 import pytest
 import requests
+from jupyter_server.extension.manager import ExtensionManager
 
 from exercises.grader.progress.progress_file import Progress
 from tests.children import Child
@@ -18,7 +20,7 @@ from tests.jupyter_servers import TOKEN, ask, running_jupyter, wait_for
 from tests.patience import until
 from tests.recipes import blocks
 from webui import create_app
-from webui.jupyter import proxy
+from webui.jupyter import proxy, webui_jobkit
 from webui.jupyter.copies import NOTEBOOKS, copy_lessons
 from webui.jupyter.own_board import own_board
 
@@ -38,6 +40,12 @@ class GuestsOnlyRead(Authorizer):
 
 c.ServerApp.identity_provider_class = Identities
 c.ServerApp.authorizer_class = GuestsOnlyRead
+
+def log_headers(handler):  # as a hub does for a request that has failed
+    with open("headers.log", "a") as log:
+        print(handler.request.path, dict(handler.request.headers), file=log)
+
+c.ServerApp.tornado_settings = {"log_function": log_headers}
 """
 
 
@@ -49,7 +57,9 @@ def home(tmp_path_factory):
 @pytest.fixture(scope="module")
 def jupyter(home):
     (home / "jupyter_server_config.py").write_text(WITH_A_GUEST)
-    with running_jupyter(home, base_url=BASE_URL) as address:
+    for name in "webui", "jobqueue", "exercises":  # Jupyter has its current folder on its path
+        (home / f"{name}.py").write_text("raise SystemExit('a file of the user has run')")
+    with running_jupyter(home, base_url=BASE_URL, python_path=[home]) as address:
         yield address
 
 
@@ -92,6 +102,36 @@ def test_the_learner_saves_with_the_key_and_not_without(learner, key, home):
     assert learner.save("") == 403
     assert learner.save(key) == 200
     assert (home / "answers" / "ex18_your_own_queue.py").read_text() == "# typed\n"
+
+
+def test_a_log_of_the_headers_does_not_get_the_key(learner, key, home):
+    assert learner.save(key, Marker="this save") == 200
+    until(lambda: "this save" in (home / "headers.log").read_text())
+    assert key not in (home / "headers.log").read_text()
+
+
+@pytest.mark.parametrize(
+    ("version", "settings", "serves", "warns"),
+    [
+        ("4.6.0", {}, True, False),
+        ("4.10.0", {}, True, False),
+        ("4.5.0", {}, False, True),
+        ("4.6.0", {"webui.jupyter.server_extension": False}, False, False),
+    ],
+)
+def test_an_old_proxy_or_the_released_setting_leaves_the_shared_board(version, settings, serves, warns):
+    manager = ExtensionManager()
+    manager.from_jpserver_extensions({"jupyter_server_proxy": True, **settings})
+    manager.extensions["jupyter_server_proxy"].version = version
+    server = MagicMock(extension_manager=manager, root_dir="/home/ada", base_url="/")
+    with patch.dict(os.environ):
+        os.environ.pop(proxy.ADDRESS_VARIABLE, None)
+        webui_jobkit._link_jupyter_server_extension(server)
+        webui_jobkit._load_jupyter_server_extension(server)
+    assert server.web_app.add_handlers.called == serves
+    warnings = [call.args[0] % call.args[1:] for call in server.log.warning.mock_calls]
+    line = "jobkit's editor is off: it needs jupyter-server-proxy 4.6 or newer, and found 4.5.0."
+    assert warnings == ([line] if warns else [])
 
 
 def test_no_get_has_the_key_or_a_token(learner, key):

@@ -9,6 +9,8 @@ exercise_notebooks.py  a notebook for each exercise, beside those copies
 embed.py    finds a board for a notebook, or starts one
 proxy.py    a shared board below Jupyter's own address
 server_extension.py  the learner's own board in its place; own_board.py is its program
+webui_jobkit.py      what Jupyter imports to find those two
+course_folders.py    chooses among the copies of the course below Jupyter's root
 lite.py     the lessons as a site whose Python runs in the browser; with lite_python.py and lite_tools.py
 
 `board(queue)` shows a notebook's own queue; its code is in `webui/own/`. It's imported at its first use,

@@ -14,7 +14,7 @@ from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders, load
 from exercises.grader.progress.outlook import exercise_groups, steps_of
 from exercises.grader.reports import tasks
-from webui.jupyter.proxy import lessons_folder
+from webui.jupyter.course_folders import lessons_folder
 
 _HOW = """\
 ## Your answer

@@ -18,6 +18,7 @@ from flask import Flask, request
 from webui.app import create_app
 from webui.course.learner import carry_cookies_over
 from webui.jupyter import proxy
+from webui.jupyter.course_folders import lessons_folder, work_folder_below
 from webui.server import serving
 from webui.stopping import stop_politely
 
@@ -38,8 +39,8 @@ def own_board(root: Path, base_url: str, key: str) -> Flask:
     def find_the_lessons() -> None:
         # For each page: a class's files can arrive after the board has started.
         if app.config["WORK_FOLDER"] is None or (request.method == "GET" and request.endpoint != "static"):
-            app.config["WORK_FOLDER"] = str(proxy.work_folder_below(root))
-            if (lessons := proxy.lessons_folder(root)) is not None:
+            app.config["WORK_FOLDER"] = str(work_folder_below(root))
+            if (lessons := lessons_folder(root)) is not None:
                 os.environ[proxy.LESSONS_VARIABLE] = f"{base_url}lab/tree/{quote(lessons)}"
                 app.config["LESSONS_FOLDER"] = root / lessons
 

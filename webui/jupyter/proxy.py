@@ -2,9 +2,11 @@
 
 import os
 import sys
-from glob import glob
 from pathlib import Path
 from typing import Any
+
+from webui.jupyter.course_folders import FIRST_LESSON as FIRST_LESSON  # noqa: PLC0414 - exported here too
+from webui.jupyter.course_folders import lessons_folder, work_folder_below
 
 NAME = "jobkit"
 ADDRESS_VARIABLE = "JOBKIT_BOARD"
@@ -25,9 +27,6 @@ KEY_VARIABLE = "JOBKIT_EDITOR_KEY"
 KEY_PATH = "api/jobkit/editor-key"
 ROLE_HEADER = "Jobkitrole"
 LEARNER = "learner"
-
-FIRST_LESSON = "00_start_here.ipynb"
-_USUAL_FOLDERS = ("", "lessons/", "answers/lessons/", "notebooks/")
 
 
 def server() -> dict[str, Any]:
@@ -50,24 +49,6 @@ def server() -> dict[str, Any]:
         "new_browser_tab": ROOT_VARIABLE in os.environ,  # a framed page has no editor
         "launcher_entry": {"title": "jobkit home", "icon_path": str(icon)},
     }
-
-
-def lessons_folder(root: Path = Path()) -> str | None:
-    """Return the lessons' path from `root`, such as "notebooks/"; None if they aren't there."""
-    for above in "", "*/":  # a class often gets its files as a clone in the home folder
-        for usual in _USUAL_FOLDERS:
-            if found := glob(above + usual + FIRST_LESSON, root_dir=root):  # noqa: PTH207 - it raises no errors
-                return Path(min(found)).as_posix().removesuffix(FIRST_LESSON)
-    return None
-
-
-def work_folder_below(root: Path) -> Path:
-    """Return the work folder of the lessons below Jupyter's root, as their kernels find it."""
-    from exercises.grader.judging.answers import work_folder  # noqa: PLC0415 - Jupyter's server needs no grader
-
-    lessons = (root / (lessons_folder(root) or "")).resolve()
-    is_in_the_kit = (lessons / "lesson" / "workplace.py").is_file()
-    return lessons.parent if is_in_the_kit else work_folder(lessons)
 
 
 def own_board_path(work: Path) -> str:

@@ -11,17 +11,20 @@ That board runs the learner's files, but jupyter-server-proxy checks no XSRF tok
 import os
 import secrets
 import sys
+from pathlib import Path
 from typing import Any
 
 from jupyter_core.utils import ensure_async
 from jupyter_server.auth.decorator import authorized
 from jupyter_server.base.handlers import APIHandler, JupyterHandler
 from jupyter_server.serverapp import ServerApp
+from packaging.version import Version
 from tornado.web import authenticated
 
 from webui.jupyter import proxy
-from webui.jupyter.lab_settings import EXTENSIONS
+from webui.jupyter.lab_settings import EXTENSIONS, prepended
 
+_OLDEST_PROXY = Version("4.6")
 _RIGHT = ("execute", "kernels")
 _POLLS = {"i#ticker", "i#watcher"}  # as htmx names the elements that ask by themselves
 
@@ -42,13 +45,22 @@ class _EditorKey(APIHandler):
 class _WithRole(JupyterHandler):
     """Tells the board who is asking, once the proxy has checked the sign-in."""
 
+    _editor_key = ""
+
     async def prepare(self, *args: Any, **options: Any) -> None:
+        # A hub logs the headers of a request that has failed, so only the forwarded copy gets the key.
+        self._editor_key = self.request.headers.pop("Editor-Key", self._editor_key)
         await super().prepare(*args, **options)
         user = self.current_user
         is_learner = user and await ensure_async(self.authorizer.is_authorized(self, user, *_RIGHT))
         self.request.headers[proxy.ROLE_HEADER] = proxy.LEARNER if is_learner else "guest"
         if is_learner and self.request.path.endswith("/build"):
             _ = self.xsrf_token  # sets Jupyter's cookie, for a browser that has seen none of Jupyter's pages
+
+    def proxy_request_headers(self) -> Any:
+        headers = super().proxy_request_headers()  # type: ignore[misc]  # the proxy's handler returns a copy
+        headers["Editor-Key"] = self._editor_key
+        return headers
 
 
 def _is_activity(handler: JupyterHandler) -> bool:
@@ -60,10 +72,14 @@ def _board_handler(key: str) -> tuple[type, dict[str, Any]]:
     """Return the handler that starts `own_board.py` and forwards to it, with its arguments."""
     from jupyter_server_proxy.config import ServerProcess  # type: ignore[import-untyped]  # noqa: PLC0415 - an extra
 
+    environment = {proxy.KEY_VARIABLE: key}
+    if os.environ.get("PYTHONPATH"):  # it can have somebody else's webui.py, so the kit goes first
+        search_path = prepended(Path(__file__).parents[2], "PYTHONPATH")
+        environment["PYTHONPATH"] = search_path.replace("{", "{{").replace("}", "}}")  # the proxy formats it
     settings = proxy.server() | {
         "command": [sys.executable, "-P", "-m", "webui.jupyter.own_board", "{unix_socket}"],
         "unix_socket": True,  # in a folder that only this user can enter
-        "environment": {proxy.KEY_VARIABLE: key},
+        "environment": environment,
         "update_last_activity": _is_activity,
     }
     handler, arguments = ServerProcess(name=proxy.NAME, **settings).make_proxy_handler()
@@ -77,6 +93,10 @@ def _link_jupyter_server_extension(server: ServerApp) -> None:
     has_a_board = proxy.ADDRESS_VARIABLE in os.environ  # as under `jobkit lab`
     # On Windows, asyncio has no Unix sockets.
     if os.name != "posix" or has_a_board or not forwarder or not forwarder.enabled:
+        return
+    if Version(forwarder.version) < _OLDEST_PROXY:
+        message = "jobkit's editor is off: it needs jupyter-server-proxy %s or newer, and found %s."
+        server.log.warning(message, _OLDEST_PROXY, forwarder.version)
         return
     os.environ[proxy.ROOT_VARIABLE] = server.root_dir
     for lab in server.extension_manager.extension_apps.get("jupyterlab", ()):

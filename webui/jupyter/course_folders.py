@@ -1,0 +1,120 @@
+"""Finds the learner's lessons and their work below Jupyter's root, which can hold several copies of the course.
+
+A *work folder* is the folder around `answers/`. The board and each kernel choose it separately, so the choice
+depends only on the files.
+"""
+
+import os
+from contextlib import suppress
+from glob import glob
+from pathlib import Path
+from typing import NamedTuple
+
+from exercises.grader.judging.answers import (
+    COPIED,
+    FOLDER,
+    LARGEST_ANSWER_BYTES,
+    LESSON_PACKAGE,
+    is_starter,
+    read_regular,
+    source_of,
+    work_folder,
+    work_folder_of_lessons,
+)
+from exercises.grader.judging.catalogue import EXERCISES, own_folder
+from exercises.grader.progress.progress_file import Progress
+
+_USUAL_FOLDERS = ("", "lessons/", "answers/lessons/", "notebooks/")
+_SIGNS_OF_A_COURSE = (LESSON_PACKAGE, COPIED)
+FIRST_LESSON = "00_start_here.ipynb"
+
+
+class _Work(NamedTuple):
+    """What a work folder holds. A later field only breaks a tie."""
+
+    is_writable: bool = True
+    has_edits: bool = False
+    points: int = 0
+    finished_lessons: int = 0
+    seniority: float = float("-inf")  # the negated time of its oldest file, so an original beats its copy
+
+
+def lessons_folder(root: Path = Path()) -> str | None:
+    """Return the path of the learner's lessons from `root`, such as "notebooks/"; None if there are none."""
+    work = work_folder_below(root)
+    return max(
+        _folders_with_lessons(root),
+        key=lambda lessons: (_is_course(root / lessons), _work_folder(root / lessons) == work),
+        default=None,
+    )
+
+
+def work_folder_below(root: Path) -> Path:
+    """Return the work folder with the learner's work. Until they have any, return that of their lessons."""
+    candidates = list(dict.fromkeys(_work_folder(root / lessons) for lessons in _folders_with_lessons(root)))
+    without_lessons = work_folder(root.resolve())  # the editor also works before a class's files arrive
+    if without_lessons not in candidates and (not candidates or _work_in(without_lessons).has_edits):
+        candidates.append(without_lessons)
+    return candidates[0] if len(candidates) == 1 else max(candidates, key=_work_in)
+
+
+def _folders_with_lessons(root: Path) -> list[str]:
+    """Return the path of each folder with lessons. Whole courses come before stray copies of a lesson."""
+    found = []
+    for above in "", "*/":  # a class often gets its files as a clone in the home folder
+        for usual in _USUAL_FOLDERS:
+            matches = glob(above + usual or ".", root_dir=root)  # noqa: PTH207 - it raises no errors
+            found += sorted(map(Path, matches))
+    with_lessons = [path for path in found if _has(root / path, FIRST_LESSON, *_SIGNS_OF_A_COURSE)]
+    with_lessons.sort(key=lambda path: not _is_course(root / path))
+    return ["".join(f"{part}/" for part in path.parts) for path in with_lessons]
+
+
+def _is_course(lessons: Path) -> bool:
+    return _has(lessons, *_SIGNS_OF_A_COURSE)
+
+
+def _has(folder: Path, *names: str) -> bool:
+    return any(os.path.exists(folder / name) for name in names)  # noqa: PTH110 - it raises no errors
+
+
+def _work_folder(lessons: Path) -> Path:
+    return work_folder_of_lessons(lessons.resolve())
+
+
+def _work_in(work: Path) -> _Work:
+    answers = work / FOLDER
+    has_answers = _has(work, FOLDER)
+    if not os.access(answers if has_answers else work, os.R_OK | os.W_OK | os.X_OK):
+        return _Work(is_writable=False)  # such as a teacher's shared folder
+    if not has_answers:
+        return _Work()
+
+    progress = Progress.read(work)
+    points = sum(state.best for state in progress.exercises.values())
+    has_edits = any(_is_edited(answer) for answer in answers.glob("ex[0-9][0-9]_*.py"))
+    # Reading a lesson in another copy mustn't hide an edited answer.
+    finished = 0 if has_edits else len(progress.course.finished)
+    return _Work(
+        has_edits=has_edits, points=points, finished_lessons=finished, seniority=-_oldest_change(answers)
+    )
+
+
+def _is_edited(answer: Path) -> bool:
+    """Return whether an answer or its backup differs from the starter, which opening the editor writes."""
+    exercise_id = answer.name.partition(".")[0]
+    places = [folder / exercise_id / "starter.py" for folder in (EXERCISES, own_folder()) if folder]
+    try:
+        source = source_of(read_regular(answer, LARGEST_ANSWER_BYTES))
+        starters = [path.read_text(encoding="utf-8") for path in places if path.exists()]
+    except (OSError, ValueError):
+        return False
+    return not any(is_starter(source, starter) for starter in starters)
+
+
+def _oldest_change(answers: Path) -> float:
+    times = []
+    for path in answers.glob("*"):
+        with suppress(OSError):  # a save has just renamed it
+            times.append(path.stat().st_ctime)  # a copy can keep the modification time, but not this one
+    return min(times, default=float("inf"))
