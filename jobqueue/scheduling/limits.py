@@ -5,8 +5,7 @@ state, which is in `active_limits.py`.
 """
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, fields
-from itertools import zip_longest
+from dataclasses import dataclass, field, fields
 from types import MappingProxyType
 
 from jobqueue.arguments import check_instance, check_integer
@@ -32,11 +31,6 @@ class Limits:
     max_running_per_tenant: int | None = None
     max_running_per_band: Mapping[str, int] | None = None
     max_queued_per_band: Mapping[str, int] | None = None
-
-    def __setstate__(self, values: list[object]) -> None:
-        """Unpickle it. A pickle of release 0.4.0 lacks the last field."""
-        for field, value in zip_longest(fields(self), values):
-            object.__setattr__(self, field.name, value)
 
     def __post_init__(self) -> None:
         """Refuse limits that aren't numbers, and unknown bands."""
@@ -107,7 +101,8 @@ class DispatchLimit:
     of successes.
 
     Each queue object has its own limit, and counts the running jobs of all processes against it. Other
-    processes' jobs can move it too: see "The dispatch limit" in docs/rules.md.
+    processes' jobs can move it too, but their rare failures are tolerated, and don't halve it. See
+    "The dispatch limit" in docs/rules.md.
 
     Source: D. Chiu and R. Jain, "Analysis of the Increase and Decrease Algorithms for Congestion Avoidance in
     Computer Networks", 1989, for additive increase and multiplicative decrease.
@@ -115,14 +110,30 @@ class DispatchLimit:
     Args:
         ceiling: the initial and highest limit.
         floor: the lowest limit; at least 1.
+        tolerant: whether to tolerate rare failures of this queue object's own jobs too. Use it for a real
+            service, where some calls fail at any load.
     """
 
     ceiling: int
     floor: int = 1
+    tolerant: bool = field(default=False, kw_only=True)
 
     def __post_init__(self) -> None:
         """Refuse a floor above the ceiling, or one at which nothing would run."""
         check_integer("floor", self.floor, low=1)
         check_integer("ceiling", self.ceiling, low=1)
+        check_instance("tolerant", self.tolerant, bool)
         if self.ceiling < self.floor:
             raise ValueError(f"ceiling: {self.ceiling} is less than the floor, {self.floor}")
+
+
+def _unpickle(limit: Limits | DispatchLimit, values: list[object]) -> None:
+    """Set the fields from a pickle. An older pickle lacks the last ones, which get their defaults."""
+    for index, setting in enumerate(fields(limit)):
+        value = values[index] if index < len(values) else setting.default
+        object.__setattr__(limit, setting.name, value)
+
+
+# Not in the class bodies, where the `dataclass` of Python 3.11.2 would replace the method with its own.
+Limits.__setstate__ = _unpickle  # type: ignore[attr-defined]
+DispatchLimit.__setstate__ = _unpickle  # type: ignore[attr-defined]

@@ -6,7 +6,9 @@ A `RetryBudget` caps the running retries, in proportion to the running first att
 
 from __future__ import annotations
 
+import pickle
 from typing import TYPE_CHECKING
+from unittest import mock
 
 import pytest
 
@@ -21,8 +23,8 @@ if TYPE_CHECKING:
 def make_limited(make_queue: Callable[..., JobQueue], clock: ManualClock):
     """Return the constructor of a queue with a dispatch limit and 40 jobs of one type ready."""
 
-    def make(ceiling=8, floor=1):
-        limit = DispatchLimit(ceiling, floor)
+    def make(ceiling=8, floor=1, **options):
+        limit = DispatchLimit(ceiling, floor, **options)
         queue = make_queue(clock, RetryPolicy(50, 0, 0), dispatch_limit=limit)
         for _ in range(40):
             queue.submit("mail")
@@ -167,6 +169,53 @@ def test_a_job_over_the_dispatch_limit_waits_until_a_running_job_ends(make_limit
 def test_an_invalid_dispatch_limit_is_refused(arguments, error) -> None:
     with pytest.raises(error):
         DispatchLimit(*arguments)
+
+
+def test_tolerant_must_be_a_boolean_and_a_keyword() -> None:
+    with pytest.raises(TypeError, match="tolerant"):
+        DispatchLimit(8, tolerant="no")
+    with pytest.raises(TypeError, match="positional"):
+        DispatchLimit(8, 1, True)
+
+
+def test_a_pickled_dispatch_limit_loads_with_or_without_tolerant() -> None:
+    tolerant = DispatchLimit(8, 2, tolerant=True)
+    with mock.patch.object(DispatchLimit, "__getstate__", return_value=[8, 2]):
+        old = pickle.dumps(tolerant)
+    assert pickle.loads(old) == DispatchLimit(8, 2) != tolerant
+    assert pickle.loads(pickle.dumps(tolerant)) == tolerant
+
+
+# The attempts run one by one: "F" fails, "E" expires, "P" fails permanently, and "s" succeeds.
+TOLERANT_LIMITS = {
+    "three failures": ("FFF", 8),
+    "four failures": ("FFFF", 4),
+    "an outage": ("FFFFFF", 1),
+    "three expiries": ("EEE", 8),
+    "four expiries": ("EEEE", 4),
+    "permanent failures add no debt": ("PFFF", 8),
+    "ten successes pay for a failure": ("FFF" + "s" * 10 + "F", 8),
+    "nine successes don't": ("FFF" + "s" * 9 + "F", 4),
+    "successes aren't saved up": ("s" * 10 + "FFFF", 4),
+    "40 successes after an outage": ("F" * 8 + "s" * 40 + "F", 8),
+    "39 successes after an outage": ("F" * 8 + "s" * 39 + "F", 4),
+    "a rare failure breaks no streak": ("FFFF" + "s" * 21 + "Fs", 8),
+}
+
+
+@pytest.mark.parametrize(("attempts", "limit"), TOLERANT_LIMITS.values(), ids=TOLERANT_LIMITS)
+def test_only_frequent_failures_halve_a_tolerant_limit(make_limited, clock, attempts, limit) -> None:
+    queue = make_limited(ceiling=8, tolerant=True)
+    queue.submit_many(["mail"] * 10)
+    for letter in attempts:
+        lease = polled(queue, lease_millis=1000)
+        if letter == "s":
+            queue.complete(lease.job_id, lease.token)
+        elif letter == "E":
+            clock.advance(1000)
+        else:
+            queue.fail(lease.job_id, lease.token, permanent=letter == "P")
+    assert len(poll_all(queue)) == limit
 
 
 @pytest.fixture

@@ -16,8 +16,8 @@ BACKING_OFF = RetryPolicy(99, 1000, 60_000)
 
 @pytest.fixture
 def fleet(place, clock):
-    def open_fleet(size, ceiling=8, floor=1, policy=POLICY, **options):
-        limit = DispatchLimit(ceiling, floor)
+    def open_fleet(size, ceiling=8, floor=1, policy=POLICY, *, tolerant=False, **options):
+        limit = DispatchLimit(ceiling, floor, tolerant=tolerant)
         queues = [place.open(clock, policy, dispatch_limit=limit, **options) for _ in range(size)]
         queues[0].submit_many(["mail"] * 150)
         return queues
@@ -25,8 +25,19 @@ def fleet(place, clock):
     return open_fleet
 
 
+@pytest.fixture
+def no_tolerance(monkeypatch):
+    """Treat no failure as rare, to test another rule by itself."""
+    monkeypatch.setattr("jobqueue.scheduling.active_limits.TOLERATED_DEBT", 0)
+
+
 def take(queue, most=99):
     return [(lease.job_id, lease.token) for lease in queue.poll_many("w", 1000, most)]
+
+
+def fail_often(queue):
+    """Halve a queue's limit once, with so many failures that the next ones aren't rare."""
+    queue.fail_many(take(queue, 6))
 
 
 @pytest.mark.parametrize("keep_finished", [None, 0])
@@ -118,7 +129,7 @@ def limit_of(queue):
 @pytest.mark.parametrize("policy", [POLICY, BACKING_OFF])
 def test_jobs_of_others_that_fail_together_halve_a_limit_once(fleet, policy):
     queue, other = fleet(2, ceiling=16, policy=policy)
-    queue.fail_many(take(queue, 1))
+    fail_often(queue)
     assert limit_of(queue) == 8
     running = take(other, 3)
     assert limit_of(queue) == 8
@@ -129,7 +140,7 @@ def test_jobs_of_others_that_fail_together_halve_a_limit_once(fleet, policy):
 
 def test_a_job_of_another_that_can_have_started_before_a_halving_does_not_halve_again(fleet):
     queue, other = fleet(2)
-    own, others = take(queue, 1), take(other, 1)
+    own, others = take(queue, 4), take(other, 1)
     queue.fail_many(own)
     assert limit_of(queue) == 4
     other.fail_many(others)
@@ -142,7 +153,7 @@ def test_a_job_of_another_that_can_have_started_before_a_halving_does_not_halve_
 )
 def test_a_failure_between_two_polls_counts_once(fleet, clock, millis, failure, limit):
     queue, other = fleet(2, ceiling=16, policy=BACKING_OFF)
-    queue.fail_many(take(queue, 1))
+    fail_often(queue)
     assert limit_of(queue) == 8
     clock.advance(millis)
     if failure == "other type":
@@ -166,7 +177,7 @@ def test_a_limit_that_cannot_move_looks_for_no_failures(fleet, floor, looks):
 
 def test_a_rollback_loses_no_failure_between_two_polls(fleet, clock):
     queue, other = fleet(2, policy=BACKING_OFF)
-    queue.fail_many(take(queue, 1))
+    fail_often(queue)
     limit_of(queue)
     other.fail_many(take(other, 2)[1:])
     clock.advance(1)
@@ -178,6 +189,7 @@ def test_a_rollback_loses_no_failure_between_two_polls(fleet, clock):
 
 
 @pytest.mark.parametrize(("successes", "limit"), [(15, 2), (30, 4)])
+@pytest.mark.usefixtures("no_tolerance")
 def test_a_limit_follows_others_for_some_rounds_after_it_has_recovered(fleet, successes, limit):
     queue, other = fleet(2, ceiling=4)
     take(other, 1)  # a type of which nothing runs is forgotten at the ceiling
@@ -206,7 +218,8 @@ def troubled(fleet):
     (queue,) = fleet(1, ceiling=32, policy=BACKING_OFF)
     (other,) = fleet(1, ceiling=32, floor=32, policy=BACKING_OFF)
     take(other, 1)  # a failure between two polls counts only beside a running job
-    assert attempt(queue, queue, "own") == 16
+    fail_often(queue)
+    assert limit_of(queue) == 16
     return queue, other
 
 
@@ -250,6 +263,7 @@ def test_a_queues_own_worker_halves_its_limit_every_time(troubled):
     assert [attempt(queue, queue, "own") for _ in range(3)] == [8, 4, 2]
 
 
+@pytest.mark.usefixtures("no_tolerance")
 def test_a_broken_worker_is_forgotten_once_the_trouble_is_over(fleet):
     (queue,) = fleet(1, ceiling=4, policy=BACKING_OFF)
     (other,) = fleet(1, ceiling=4, floor=4, policy=BACKING_OFF)
@@ -316,6 +330,7 @@ HISTORIES = {
 
 @pytest.mark.parametrize("source", ["worker", "tenant"])
 @pytest.mark.parametrize(("outcomes", "counts"), HISTORIES.values(), ids=HISTORIES)
+@pytest.mark.usefixtures("no_tolerance")
 def test_a_failure_counts_unless_its_source_fails_far_more_often_than_the_rest(source, outcomes, counts):
     assert last_failure_counts(outcomes, {source: "x"}) == counts
 
@@ -324,10 +339,12 @@ def test_a_bad_tenants_failure_counts_for_the_queue_that_leased_the_job():
     assert last_failure_counts("X" + "o" * 50 + "X", {"tenant": "x", "worker": None})
 
 
+@pytest.mark.usefixtures("no_tolerance")
 def test_a_bad_tenant_is_forgotten_once_the_trouble_is_over():
     assert last_failure_counts("X" + "o" * 50 + "OX", {"tenant": "x"}, ceiling=4)
 
 
+@pytest.mark.usefixtures("no_tolerance")
 def test_successes_beside_a_bad_tenant_show_how_many_jobs_can_run():
     active = ActiveLimits(Limits(), dispatch=DispatchLimit(64))
     success = Running(MAIL, "good", 1, "a"), Outcome.SUCCEEDED
@@ -335,3 +352,41 @@ def test_successes_beside_a_bad_tenant_show_how_many_jobs_can_run():
     active.learn([success] * 12)
     active.learn([success] * 50 + [(Running(MAIL, "bad", 1, "c"), Outcome.FAILED)])
     assert active.dispatch_limit("mail") == 51
+
+
+# -- rare failures ---------------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("is_seen", [True, False])
+def test_failures_of_others_halve_a_limit_only_once_they_are_frequent(fleet, is_seen):
+    (queue,) = fleet(1, ceiling=32, policy=BACKING_OFF)
+    (other,) = fleet(1, ceiling=32, floor=32, policy=BACKING_OFF)
+    take(other, 1)  # a failure between two polls counts only beside a running job
+    assert attempt(queue, queue, "own") == 16
+    assert [attempt(queue, other, worker, is_seen=is_seen) for worker in "aaabcd"] == [16, 16, 16, 16, 8, 4]
+
+
+def test_after_a_tolerated_failure_a_limit_follows_others(fleet):
+    queue, other = fleet(2, tolerant=True)
+    assert attempt(queue, queue, "own") == 8
+    assert [attempt(queue, other, worker) for worker in "abc"] == [8, 8, 4]
+
+
+def test_a_rollback_adds_no_debt(fleet):
+    leasing, reporting = fleet(2, tolerant=True)
+    leasing.fail_many(take(leasing, 1))
+    reporting.fail_many(take(leasing, 2))
+    leasing._database.commit = lambda: 1 / 0
+    with pytest.raises(ZeroDivisionError):
+        take(leasing)
+    del leasing._database.commit
+    assert limit_of(leasing) == 8
+
+
+@pytest.mark.parametrize(("floor", "successes", "is_kept"), [(1, 9, True), (1, 10, False), (8, 0, False)])
+def test_an_idle_type_is_remembered_only_while_it_has_debt(floor, successes, is_kept):
+    active = ActiveLimits(Limits(), dispatch=DispatchLimit(8, floor, tolerant=True))
+    for outcome in [Outcome.FAILED] + [Outcome.SUCCEEDED] * successes:
+        active.start(1, MAIL, "t")
+        active.end(1, outcome)
+    assert ("mail" in active.save().by_type) == is_kept

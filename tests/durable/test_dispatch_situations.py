@@ -26,6 +26,7 @@ class Situation:
     workers: int = 4
     threads: int = 4
     ceiling: int = 16
+    tolerant: bool = False
     tenants: int = 4
     batch: int = 1  # how many jobs each tenant submits in a row
     is_fair: bool = True
@@ -70,7 +71,7 @@ def play(place, situation, seed):
     clock = ManualClock()
     options = {
         "scheduler": WeightedBands() if situation.is_fair else StrictPriority(),
-        "dispatch_limit": DispatchLimit(situation.ceiling),
+        "dispatch_limit": DispatchLimit(situation.ceiling, tolerant=situation.tolerant),
     }
     queues = [place.open(clock, RetryPolicy(5, 1000, 60_000), **options) for _ in range(situation.workers)]
     backlog = range(situation.ticks * situation.ceiling // 4)
@@ -108,6 +109,8 @@ OVERLOAD = Situation(workers=8, threads=8, ceiling=8, tenants=1, room=3)
 OUTAGE = Situation(workers=8, outage=range(60, 160), ticks=160)
 ONE_TENANTS_BATCH = Situation(workers=8, batch=200, is_fair=False, room=3, overload_from=80, noise=0.02)
 FLAKY = Situation(failure_rates=(0.5,), noise=0.01)
+RARE_FAILURES = Situation(threads=12, ceiling=32, noise=0.02, ticks=160)  # about 640 jobs could finish
+HIGH_CEILING = Situation(threads=32, ceiling=100, room=100, noise=0.02, ticks=100)  # about 800 could
 
 # Each row has the fewest jobs that must finish, and the most calls that the service may have to refuse.
 # Without failures, about 765 jobs finish. A service with room for 3 can serve about 144.
@@ -118,7 +121,7 @@ TABLE = {
     "overload, 8 workers": (OVERLOAD, 125, 30),
     "overload, 8 workers, 50 tenants": (replace(OVERLOAD, tenants=50), 125, 30),
     "overload, slow refusals": (replace(OVERLOAD, failure_ticks=5), 125, 26),
-    "overload during one tenant's batch": (ONE_TENANTS_BATCH, 150, 45),
+    "overload during one tenant's batch": (ONE_TENANTS_BATCH, 150, 80),
     "outage": (OUTAGE, 0, 145),
     "end of an outage": (replace(OUTAGE, outage=range(20, 60), ticks=200), 300, 1),
     "single failure": (Situation(failing_job="J200"), 740, 0),
@@ -132,6 +135,12 @@ TABLE = {
     "bad tenant, expiring leases": (Situation(bad_tenants=1, failure_ticks=LEASE_TICKS), 255, 0),
     "bad tenant with good payloads too": (Situation(bad_tenants=1, good_payloads=4), 310, 0),
     "bad tenant, permanent failures": (Situation(bad_tenants=1, permanent=True), 740, 0),
+    "rare failures": (RARE_FAILURES, 380, 0),
+    "rare failures, tolerant": (replace(RARE_FAILURES, tolerant=True), 600, 0),
+    "rare failures, ceiling of 100": (HIGH_CEILING, 130, 0),
+    "rare failures, ceiling of 100, tolerant": (replace(HIGH_CEILING, tolerant=True), 720, 0),
+    "overload, ceiling of 100, tolerant": (replace(HIGH_CEILING, room=30, tolerant=True), 160, 15),
+    "outage, tolerant": (replace(OUTAGE, tolerant=True), 0, 145),
 }
 SAMPLES = ("overload, 8 workers, 50 tenants", "flaky worker", "two bad tenants")
 """The rows that run in `make test`, and also on PostgreSQL."""

@@ -32,6 +32,7 @@ class ModelOptions:
     jitter: Any = None
     budget: tuple[int, int] | None = None
     dispatch: tuple[int, int] | None = None
+    tolerant: bool = False
     max_run: int | None = None
     keep_finished: int | None = None
     key_life: int = 86_400_000
@@ -59,7 +60,7 @@ class ModelOptions:
             ),
             "jitter": self.jitter and Jitter(self.jitter),
             "retry_budget": self.budget and RetryBudget(*self.budget),
-            "dispatch_limit": self.dispatch and DispatchLimit(*self.dispatch),
+            "dispatch_limit": self.dispatch and DispatchLimit(*self.dispatch, tolerant=self.tolerant),
             "max_run_millis": self.max_run,
             "keep_finished": self.keep_finished,
             "key_life_millis": self.key_life,
@@ -109,6 +110,7 @@ class NaiveTurns:
         self.shares = dict.fromkeys(BANDS, 0)
         self.limit: dict[str, int] = {}
         self.successes: dict[str, int] = {}
+        self.debt: dict[str, int] = {}
         self.halved_at: dict[str, int] = {}
 
     # -- who may ------------------------------------------------------------------------------------------
@@ -204,10 +206,15 @@ class NaiveTurns:
             return
         ceiling, floor = self.rules.dispatch
         limit = self.limit.get(job.type, ceiling)
+        debt = self.debt.get(job.type, 0)
         if outcome == "succeeded":
+            self.debt[job.type] = max(0, debt - 1)
             self.successes[job.type] = self.successes.get(job.type, 0) + 1
             if self.successes[job.type] == limit:
                 self.limit[job.type], self.successes[job.type] = min(ceiling, limit + 1), 0
+            return
+        self.debt[job.type] = min(60, debt + 10)
+        if self.rules.tolerant and self.debt[job.type] <= 30:
             return
         self.successes[job.type] = 0
         if job.handed_out_as > self.halved_at.get(job.type, 0):

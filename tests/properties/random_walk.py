@@ -41,6 +41,7 @@ MODEL_OPTIONS = st.builds(
     jitter=st.sampled_from([None, None, "full", "equal", "decorrelated"]),
     budget=st.sampled_from([None, None, (20, 1), (50, 1), (0, 2)]),
     dispatch=st.sampled_from([None, None, (4, 1), (2, 1), (8, 3)]),
+    tolerant=st.booleans(),
     max_run=st.sampled_from([None, None, 1000, 2000]),
     keep_finished=st.sampled_from([None, None, 0, 2]),
     key_life=st.sampled_from([86_400_000, 0, 1000]),

@@ -98,6 +98,7 @@ def test_a_batch_is_so_many_calls_at_one_instant(store: str) -> None:
                     make = place.open  # type: ignore[assignment]
                 queue = make(clock, RetryPolicy(rules.max_attempts, *backoff), log=log, **rules.options())
                 answers = live(queue, clock, call, steps)
+                queue.sweep()  # a batch of invalid jobs notices expired leases, but an invalid submit doesn't
                 lives.append((answers, log.events, everything(queue, 20)))
                 if place is not None:
                     place.close()
