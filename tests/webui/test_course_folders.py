@@ -85,6 +85,8 @@ def test_an_answer_from_before_the_lessons_arrived_stays_in_the_editor(tmp_path,
     assert chosen(tmp_path) == (".", None)
     clone(tmp_path / "kit")
     assert chosen(tmp_path) == (work, "kit/notebooks/")
+    write_whole(tmp_path / FIRST_LESSON, "{}")
+    assert chosen(tmp_path) == (work, "kit/notebooks/")
 
 
 def test_a_teachers_read_only_clone_is_passed_over(tmp_path, monkeypatch):

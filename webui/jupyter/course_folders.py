@@ -18,7 +18,6 @@ from exercises.grader.judging.answers import (
     is_starter,
     read_regular,
     source_of,
-    work_folder,
     work_folder_of_lessons,
 )
 from exercises.grader.judging.catalogue import EXERCISES, own_folder
@@ -51,22 +50,24 @@ def lessons_folder(root: Path = Path()) -> str | None:
 
 def work_folder_below(root: Path) -> Path:
     """Return the work folder with the learner's work. Until they have any, return that of their lessons."""
-    candidates = list(dict.fromkeys(_work_folder(root / lessons) for lessons in _folders_with_lessons(root)))
-    without_lessons = work_folder(root.resolve())  # the editor also works before a class's files arrive
-    if without_lessons not in candidates and (not candidates or _work_in(without_lessons).has_edits):
-        candidates.append(without_lessons)
+    found = [root / lessons for lessons in _folders_with_lessons(root)]
+    courses = [lessons for lessons in found if _is_course(lessons)] or found or [root]
+    candidates = list(dict.fromkeys(map(_work_folder, courses)))
+    # The editor also works before a class's files arrive, and beside a stray lesson.
+    for work in map(_work_folder, [*found, root]):
+        if work not in candidates and _work_in(work).has_edits:
+            candidates.append(work)
     return candidates[0] if len(candidates) == 1 else max(candidates, key=_work_in)
 
 
 def _folders_with_lessons(root: Path) -> list[str]:
-    """Return the path of each folder with lessons. Whole courses come before stray copies of a lesson."""
+    """Return the path of each folder with lessons: a whole course, or a stray copy of its first lesson."""
     found = []
     for above in "", "*/":  # a class often gets its files as a clone in the home folder
         for usual in _USUAL_FOLDERS:
             matches = glob(above + usual or ".", root_dir=root)  # noqa: PTH207 - it raises no errors
             found += sorted(map(Path, matches))
     with_lessons = [path for path in found if _has(root / path, FIRST_LESSON, *_SIGNS_OF_A_COURSE)]
-    with_lessons.sort(key=lambda path: not _is_course(root / path))
     return ["".join(f"{part}/" for part in path.parts) for path in with_lessons]
 
 
