@@ -14,6 +14,7 @@ import pytest
 from exercises.grader.races.patched_locks import LOCKS
 from exercises.grader.races.patched_primitives import patched
 from exercises.grader.races.planner import Planner
+from exercises.grader.races.play import RaceRunner
 from exercises.grader.races.points import Points
 from exercises.grader.races.schedule_ids import find_schedule, id_of, read_id
 from exercises.grader.races.scheduled_run import ScheduledRun
@@ -125,6 +126,65 @@ def test_leaving_out_what_is_alike_loses_no_outcome() -> None:
             for step in range(1, len(base.step_lines["A"]) + 1):
                 one = play.run(Schedule("AB", (Step("A", step),)))
                 assert repr((one.calls, one.end)) in found
+
+
+COPYING = """
+import contextlib, copy, threading, time
+
+class Queue:
+    def __init__(self):
+        self.lock = {lock}()
+        self.jobs = list(range({jobs}))
+        self.saved = []
+
+    def save(self):
+        with self.lock:
+            self.saved = None
+            self.saved = copy.deepcopy(self.jobs); self.saved.clear()
+
+    def look(self):
+        return repr(self.saved)
+
+    def sleep(self):
+        time.sleep(1)
+
+    def look_then_lock(self):
+        seen = self.look()
+        with self.lock:
+            return seen
+"""
+
+
+def searched_while_saving(
+    method: str, jobs: int, lock: str = "threading.Lock"
+) -> tuple[set[str], dict[str, int]]:
+    """Return what a method can see while another thread copies jobs under the lock, and what was tried."""
+    code = compile(COPYING.format(jobs=jobs, lock=lock), "copying.py", "exec")
+    names = {}
+    exec(code, names)  # noqa: S102
+    calls = {"A": [{"method": "save", "args": []}], "B": [{"method": method, "args": []}]}
+    with patched():
+        play = RaceRunner(names["Queue"], calls, Points([code]), str, lambda _: False, repr)
+        outcomes, tried = searched(play, Bounds(two=0, drawn=0))
+    return {outcome.calls["B"][0] for outcome in outcomes}, tried
+
+
+def test_a_costlier_line_under_a_lock_needs_no_more_runs() -> None:
+    _, cheap = searched_while_saving("look_then_lock", jobs=2)
+    _, costly = searched_while_saving("look_then_lock", jobs=50)  # long enough to be preempted
+    assert costly["one"] <= cheap["one"]
+    assert costly["left"] > cheap["left"] > 0
+
+
+def test_a_read_before_the_lock_still_meets_the_start_and_the_end_of_a_costly_line() -> None:
+    seen, _ = searched_while_saving("look_then_lock", jobs=3)
+    assert seen == {"[]", "None", "[0, 1, 2]"}
+
+
+@pytest.mark.parametrize(("method", "lock"), [("look", "threading.Lock"), ("sleep", "contextlib.nullcontext")])
+def test_every_step_is_tried_unless_a_lock_keeps_the_other_thread_out(method: str, lock: str) -> None:
+    _, tried = searched_while_saving(method, jobs=3, lock=lock)
+    assert tried["left"] == 0
 
 
 @pytest.mark.parametrize("bounds", [Bounds(drawn=0), Bounds(one=0, two=0)], ids=["two switches", "random ones"])

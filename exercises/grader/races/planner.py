@@ -7,10 +7,16 @@ interrupted.
 Most of the work is saved by one observation. Suppose a thread is interrupted while it holds a lock, and all
 other threads block straight away. That switch was *futile*, and so is any other in the same critical section.
 
+The other threads often take a few steps before they block, for example to check an argument. Those steps might
+touch shared data, so each line of that critical section is still tried. But one line can have hundreds of
+steps, as with `asdict(job)`, and each run repeats them all. To try every step would square the line's cost, so
+a long line gets only a sample, until some switch in its section lets another thread get through.
+
 `search.py` iterates over `Planner.outcomes`.
 """
 
 import random
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple, TypeVar
@@ -19,6 +25,7 @@ from exercises.grader.races.play import Outcome
 from exercises.grader.races.schedules import NO_SECTION, Bounds, Schedule, Step, Tried
 
 MOST_RANDOM_SWITCHES = 4
+SAMPLE_OF_A_LINE = 6  # switches, besides the line's last
 Item = TypeVar("Item")
 
 
@@ -46,6 +53,7 @@ class Planner:
         self.tried = Tried()
         self._earlier_runs: dict[Schedule, Outcome] = {}  # those with at most one switch
         self._futile_sections: set[Section] = set()
+        self._open_sections: set[Section] = set()  # those that don't keep the other threads out
         # Each thread starts once: "ABC", "BCA", "CAB". Only random schedules have other orders.
         self._serial_schedules = [Schedule(threads[first:] + threads[:first]) for first in range(len(threads))]
 
@@ -68,18 +76,38 @@ class Planner:
             candidates = self._single_switches(serial, within_line=within_line)
             chosen = _evenly_spaced(candidates, self._bounds.one)
             self.tried.left += len(candidates) - len(chosen)
+            sample = self._sample_of_each_line(serial, chosen)
 
             for switch in chosen:
                 section = self._section_of(serial, switch)
                 if section in self._futile_sections:
                     self.tried.alike += 1
                     continue
+                keeps_others_out = section.number != NO_SECTION and section not in self._open_sections
+                if keeps_others_out and switch not in sample:
+                    self.tried.left += 1
+                    continue
                 schedule = Schedule(serial.order, (switch,))
                 outcome = self._run(schedule)
                 self._earlier_runs[schedule] = outcome
                 self._remember_if_futile(section, outcome)
+                if outcome.others_got_through:
+                    self._open_sections.add(section)
                 yield outcome
                 self.tried.one += 1
+
+    def _sample_of_each_line(self, serial: Schedule, switches: list[Step]) -> set[Step]:
+        """Return a few of the switches in each line of each critical section, with its first and its last."""
+        step_lines = self._earlier_runs[serial].step_lines
+        by_line = defaultdict(list)
+        for switch in switches:
+            line = step_lines[switch.thread][switch.number - 1]
+            by_line[self._section_of(serial, switch), line].append(switch)
+
+        sample: set[Step] = set()
+        for *earlier, last in by_line.values():
+            sample.update(_evenly_spaced(earlier, SAMPLE_OF_A_LINE), [last])
+        return sample
 
     def _single_switches(self, serial: Schedule, *, within_line: bool) -> list[Step]:
         """Return the steps of a run without switches at which a switch is worth trying."""

@@ -57,6 +57,7 @@ class Outcome:
         impatient: Whether each thread's first waits with a timeout were made to time out.
         events: What happened, line by line, if that was recorded.
         number: The schedule's position in the search, from 1.
+        others_got_through: Whether another thread ran at the last switch and didn't end up blocked.
     """
 
     schedule: Schedule
@@ -70,6 +71,7 @@ class Outcome:
     impatient: bool = False
     events: list[Event] = field(default_factory=list)
     number: int = 0
+    others_got_through: bool = False
 
 
 @dataclass(slots=True)
@@ -136,6 +138,7 @@ class RaceRunner:
             sections=concurrent.sections,
             end=end,
             last_switch_was_futile=concurrent.last_switch_was_futile,
+            others_got_through=concurrent.others_got_through,
             any_has_waited=concurrent.scheduler.any_has_waited,
             has_timed_wait=has_timed_wait,
             impatient=impatient,

@@ -86,6 +86,7 @@ class ScheduledRun:
 
         self.switches_made: list[Step] = []  # the planned switches that really happened
         self.last_switch_was_futile = False  # whether all other threads blocked straight away
+        self.others_got_through = False  # whether another thread ran and didn't end up blocked
 
     @property
     def step_lines(self) -> dict[str, list[int]]:
@@ -183,7 +184,7 @@ class ScheduledRun:
         tracking.is_traced = self._records_all_steps or number < tracking.last_traced_step
 
     def _switch(self, thread: Thread) -> None:
-        """Make a planned thread switch, and record whether the other threads all blocked straight away."""
+        """Make a planned thread switch, and record how far the other threads got."""
         if self.scheduler.next_runnable(thread) is thread:  # no other thread can run
             return
         self.switches_made.append(Step(thread.name, len(thread.step_lines)))
@@ -191,6 +192,7 @@ class ScheduledRun:
         # At least 1: a thread that hasn't started yet takes a first step before it can block.
         steps_before = {other: max(1, len(other.step_lines)) for other in others}
         self.scheduler.interrupt(thread)  # returns when this thread has the turn again
+        self.others_got_through = not all(other.is_blocked for other in others)
         self.last_switch_was_futile = all(
             other.is_blocked and len(other.step_lines) <= steps_before[other] for other in others
         )

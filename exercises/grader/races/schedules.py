@@ -66,7 +66,8 @@ class Tried:
         drawn: Schedules with random switches.
         alike: One-switch schedules that were skipped, because another switch in the same critical section
             showed that all other threads block there.
-        left: One-switch schedules that were skipped because of the limit in `Bounds`.
+        left: One-switch schedules that were skipped because of the limit in `Bounds`, or the planner's limit
+            for one line.
         two_in_all: How many two-switch schedules exist, less those whose second switch is known to have no
             effect.
     """
