@@ -141,6 +141,69 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
     assert "exercises/harness/queues/whole_queue_races.py" not in files
 
 
+@pytest.mark.parametrize(
+    ("name", "file", "counts"),
+    [
+        ("ex10", "exercises/harness/databases/failing_statement.py", True),
+        ("ex13", "exercises/ex13_*/flaws.toml", True),
+        ("ex13", "exercises/grader/verify/verify_flaws.py", True),
+        ("ex14", "jobqueue/testing/outside/file_writes.py", True),
+        ("ex17", "exercises/ex07_*/checks.py", True),
+        ("ex19", "exercises/harness/disk.py", True),
+        ("ex19", "exercises/grader/wire.py", True),
+        ("ex19", "exercises/ex18_*/checks.py", True),
+        ("ex19", "exercises/ex17_*/starter.py", True),
+        ("ex19", "exercises/ex18_*/task.md", False),
+        ("ex18", "exercises/ex19_*/checks.py", False),
+        ("ex19", "exercises/grader/classroom/autograder.py", False),
+    ],
+)
+def test_a_file_of_the_kit_changes_the_version_if_it_can_decide_a_grade(name, file, counts, monkeypatch):
+    exercise = find(name)
+    before = version(exercise)
+    (edited,) = cache.KIT.glob(file)
+    read_bytes = Path.read_bytes
+    monkeypatch.setattr(Path, "read_bytes", lambda path: b"" if path == edited else read_bytes(path))
+    assert (version(exercise) != before) == counts
+
+
+@pytest.mark.parametrize(
+    ("file", "use", "counts"),
+    [
+        ("data/cases.bin", "pass", True),
+        ("helper.py", "pass", True),
+        ("solution.py", "open(HERE / 'solution.py')", True),
+        ("../shared.py", "import shared", True),
+        ("../tables/cases.csv", "open(HERE / '../tables/cases.csv')", True),
+        ("../ex51_base/cases.csv", "find('ex51')", True),
+        ("../ex51_base/cases.csv", "pass", False),
+        ("../grades.csv", "pass", False),
+        ("__pycache__/helper.pyc", "pass", False),
+        (".git/index", "pass", False),
+    ],
+)
+def test_a_teachers_file_changes_the_version_if_the_checks_can_use_it(copy, file, use, counts):
+    with (copy / "checks.py").open("a", encoding="utf-8") as checks:
+        checks.write(f"def use():\n    {use}\n")
+    (copy / file).parent.mkdir(exist_ok=True)
+    (copy / file).write_bytes(b"")
+    before = version(load(copy))
+    (copy / file).write_bytes(b"\xff is neither text nor Python")
+    assert (version(load(copy)) != before) == counts
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "counts"),
+    [
+        ("independent = [", f'independent = ["{EX01.happy_path}", ', True),
+        ('title = "', 'title = "New: ', False),
+    ],
+)
+def test_a_setting_changes_the_version_unless_it_is_only_shown(copy, old, new, counts):
+    (copy / "exercise.toml").write_text(EX01.text("exercise.toml").replace(old, new), encoding="utf-8")
+    assert (version(load(copy)) != version(EX01)) == counts
+
+
 def test_an_installed_kit_keeps_nothing_on_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     """But in memory, as long as the process runs."""
     monkeypatch.setattr(cache, "cache_folder", lambda: None)
