@@ -16,6 +16,7 @@ from tests.exercises.browser_grading import graded_in_browser
 from tests.exercises.graded_answers import SEED, patient, report_text
 from tests.exercises.grown_queue_stages import LOAD, SAVED, after_task
 from tests.exercises.own_queue_stages import with_a_deque
+from webui.workbench.part_two.herd import Wave
 
 pytestmark = pytest.mark.slow
 
@@ -107,6 +108,7 @@ RIGHT = {
     "newcomers in random order": (3, {LAST_TURN: f"({LAST_TURN}, random.random())"}),
     "newcomers go last": (3, {LAST_TURN: "self.last_turn.setdefault((band, name), self.slot - 0.5)"}),
     "jitter on top": (4, {DRAW: f"wait + {DRAW}"}),
+    "jitter of up to 50 ms": (4, {DRAW: "wait + random.randint(0, min(wait, 50))"}),
     "jitter by id": (4, {DRAW: "int(job.id[1:]) * 37 % (wait + 1)"}),
     "only keywords": (5, {", tenant: str =": ", *, tenant: str =", ", cycle:": ", *, cycle:"}),
     "a log of snapshots, without expiries": (
@@ -240,6 +242,24 @@ def test_a_wrong_idea_fails_with_a_trace(idea):
     assert check.expected
     assert check.trace
     assert not check.hidden or len(check.trace) < 20
+
+
+@pytest.mark.parametrize(
+    ("crowd", "got"),
+    [
+        ([*range(995, 1_005)] * 10, ""),
+        ([*range(995, 1_005)] * 10 + [1_005], ""),
+        ([*range(995, 1_005)] * 10 + [1_004], "101 jobs that wait 995 to 1004 ms"),
+        ([1_000] * 50, ""),
+        ([1_000] * 51, "51 jobs that wait 1000 ms"),
+    ],
+    ids=["half", "more in 11 ms", "more in 10 ms", "a quarter alike", "more alike"],
+)
+def test_the_check_and_the_picture_allow_the_same_crowds_of_retries(crowd, got):
+    waits = [*crowd, *range(200 - len(crowd))]
+    (check,) = grade(edited({DRAW: f"{waits}[int(job.id[1:]) - 1]"}), only("spread")).checks
+    assert check.got == got
+    assert Wave("", waits).is_spread == (check.verdict is Verdict.PASS)
 
 
 @pytest.mark.parametrize("method", ["submit", "poll", "renew", "fail", "retry_dead"])

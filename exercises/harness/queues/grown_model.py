@@ -1,11 +1,29 @@
 """The rules of ex19. Where a task leaves a choice, the model allows each option, and follows the answer's."""
 
+from bisect import bisect_left
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING
 
 DEFAULT_TENANT = "default"
+
+# The goal of jitter, for the checks and the page's picture.
+HERD = 200  # jobs that fail together
+MOST_ALIKE = HERD // 4  # with the same wait
+MOST_IN_A_WINDOW = HERD // 2
+WINDOW_MILLIS = 10
+
+
+def windows(waits: Iterable[int]) -> list[list[int]]:
+    """Return, for each wait, the waits in the 10 ms that begin with it. A fixed grid could split a crowd.
+
+    >>> windows([1_005, 995, 1_004])
+    [[995, 1004], [1004, 1005], [1005]]
+    """
+    ordered = sorted(waits)
+    return [ordered[first : bisect_left(ordered, wait + WINDOW_MILLIS)] for first, wait in enumerate(ordered)]
 
 
 class Policy(NamedTuple):

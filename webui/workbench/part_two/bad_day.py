@@ -54,10 +54,13 @@ def bad_day(world: GrownWorld) -> Caption:
     twice, unpaid = world.bank.paid_twice, len(world.bank.unpaid)
     outcomes[PAYMENTS] = Outcome(f"{twice} paid twice, {unpaid} unpaid", not twice and not unpaid)
 
-    if not outcomes[HERD.title].is_cured and "jitter" in world.queue.features:
+    if "jitter" in world.queue.features:
+        # Three jobs can meet or miss each other by chance, so the large herd decides, as in task 4.
         world.queue.is_running = False
-        if run_herd(world.queue.session, jitter=True).is_spread:
-            outcomes[HERD.title] = Outcome("equal waits, only by chance", is_cured=True)
+        is_spread = run_herd(world.queue.session, jitter=True).is_spread
+        if is_spread != outcomes[HERD.title].is_cured:
+            words = "equal waits, only by chance" if is_spread else "a large herd stays together"
+            outcomes[HERD.title] = Outcome(words, is_cured=is_spread)
 
     if harmful := [trouble for trouble in TROUBLES if not outcomes[trouble.title].is_cured]:
         text = f"Still needed: {', '.join(trouble.cure for trouble in harmful)}."

@@ -4,13 +4,12 @@ from collections import Counter
 from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import AnswerSession
+from exercises.harness.queues.grown_model import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, windows
 from jobqueue import ManualClock, RetryPolicy
 from webui.workbench.answer_calls import CallError, field_of
 from webui.workbench.part_two.calls import GrownCalls
 from webui.workbench.world import LEASE_MILLIS
 
-JOBS = 200
-MOST_ALIKE = JOBS // 4  # as the task says
 POLICY = RetryPolicy(max_attempts=20, base_backoff_millis=1000, max_backoff_millis=2000)
 """No permitted wait exceeds the cap after the first failure. From the second on, the backoff is at the cap."""
 FAILURES = 4  # enough that a draw from the uncapped backoff can exceed each permitted wait
@@ -30,25 +29,33 @@ class Wave(NamedTuple):
         return max(Counter(self.waits).values())
 
     @property
-    def is_spread(self) -> bool:
-        """Whether it meets the task's goal."""
-        return self.most_alike <= MOST_ALIKE
+    def most_in_a_window(self) -> int:
+        """The largest number of jobs that come back within 10 ms."""
+        return max(self.columns)
 
     @property
-    def width(self) -> int:
-        """The time from the first job's retry to the last one's."""
-        return max(self.waits) - min(self.waits)
+    def has_too_many_alike(self) -> bool:
+        """Whether more jobs share one wait than the task allows."""
+        return self.most_alike > MOST_ALIKE
+
+    @property
+    def is_spread(self) -> bool:
+        """Whether it meets the task's goal."""
+        return not self.has_too_many_alike and self.most_in_a_window <= MOST_IN_A_WINDOW
 
     @property
     def is_narrow(self) -> bool:
-        """Whether all jobs come back within a tenth of a second. The task allows that, but it helps little."""
-        return self.width <= COLUMN_MILLIS
+        """Whether all jobs come back within a tenth of a second. That can pass, but it helps little."""
+        return max(self.waits) - min(self.waits) <= COLUMN_MILLIS
 
     @property
     def columns(self) -> list[int]:
-        """How many jobs come back in each tenth of a second."""
-        counts = Counter(wait // COLUMN_MILLIS for wait in self.waits)
-        return [counts[column] for column in range(LONGEST_WAIT // COLUMN_MILLIS + 1)]
+        """For each tenth of a second, how many jobs come back in the busiest 10 ms that begin in it."""
+        columns = [0] * (LONGEST_WAIT // COLUMN_MILLIS + 1)
+        for window in windows(self.waits):
+            column = window[0] // COLUMN_MILLIS
+            columns[column] = max(columns[column], len(window))
+        return columns
 
 
 class Herd(NamedTuple):
@@ -67,7 +74,7 @@ def run_herd(session: AnswerSession, *, jitter: bool) -> Herd:
     """Let all jobs fail together, again and again. This ends the session's earlier queue."""
     clock = ManualClock()
     queue = GrownCalls(session, clock, POLICY, ["jitter"] if jitter else [])
-    job_ids = [queue.call("submit", "invoice", "", 0, None) for _ in range(JOBS)]
+    job_ids = [queue.call("submit", "invoice", "", 0, None) for _ in range(HERD)]
     waves = []
     for earlier_failures in range(FAILURES):
         backoff = min(POLICY.base_backoff_millis * 2**earlier_failures, POLICY.max_backoff_millis)
@@ -85,5 +92,5 @@ def _wait_of(queue: GrownCalls, job_id: str, now: int, backoff: int) -> int:
     wait = field_of("view", queue.call("view", job_id), "next_run_at", int) - now
     if not 0 <= wait <= 2 * backoff:
         allowed = f"Its backoff is {backoff} ms, so a wait is from 0 to {2 * backoff} ms."
-        raise CallError(f"One of {JOBS} failed invoices got a wait of {wait} ms.", allowed)
+        raise CallError(f"One of {HERD} failed invoices got a wait of {wait} ms.", allowed)
     return wait

@@ -6,6 +6,7 @@ As in part one, a caption says only what the calls have returned in this run.
 from collections import Counter
 from itertools import cycle
 
+from exercises.harness.queues.grown_model import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, WINDOW_MILLIS
 from jobqueue import JobStatus
 from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural
@@ -179,8 +180,8 @@ def retry_herd(world: GrownWorld) -> Caption:
 
     # Three jobs can meet again by chance, so only the large herd decides.
     headline = "The retries came apart, and all three are paid." if world.is_quiet() else f"{fell} so far."
-    question = f"Three jobs are too few to judge. What if {herd.JOBS} fail together, again and again?"
-    world.wait_for(f"Let {herd.JOBS} fail", headline, question)
+    question = f"Three jobs are too few to judge. What if {HERD} fail together, again and again?"
+    world.wait_for(f"Let {HERD} fail", headline, question)
     return _large_herd(world)
 
 
@@ -191,14 +192,20 @@ def _large_herd(world: GrownWorld) -> Caption:
     world.notes.herds = {"Before": before, "Now": now}
     if not now.is_spread:
         headline = "At the cap, the herd is back." if now.first.is_spread else "The herd stays together."
-        most_alike = max(wave.most_alike for wave in now)
-        text = f"{most_alike} of {herd.JOBS} jobs share one wait. At most {herd.MOST_ALIKE} may."
+        wave = now.at_the_cap if now.first.is_spread else now.first
+        if wave.has_too_many_alike:
+            text = f"{wave.most_alike} of {HERD} jobs share one wait. At most {MOST_ALIKE} may."
+        else:
+            crowd = f"{wave.most_in_a_window} of {HERD} retries come within {WINDOW_MILLIS} ms."
+            text = f"{crowd} At most {MOST_IN_A_WINDOW} may."
         return Caption(headline, text, "dead")
-    if widths := [wave.width for wave in now if wave.is_narrow]:
-        text = f"But {herd.JOBS} calls still come within {min(widths)} ms. A wider range helps the bank more."
-        return Caption("The waits differ, at the cap too.", text, "ok")
-    busiest = max(*now.first.columns, *now.at_the_cap.columns)
-    text = f"The busiest 0.1 s has {busiest} of {herd.JOBS} calls. But the bank still gets all of them."
+    most = max(wave.most_in_a_window for wave in now)
+    busiest = f"The busiest {WINDOW_MILLIS} ms have {most} of {HERD} calls."
+    if any(wave.is_narrow for wave in now):
+        return Caption(
+            "The waits differ, at the cap too.", f"{busiest} A wider range helps the bank more.", "ok"
+        )
+    text = f"{busiest} But the bank still gets all of them."
     return Caption("The retries are spread out, at the cap too.", text, "ok")
 
 
