@@ -8,10 +8,12 @@ from textwrap import indent
 import pytest
 
 import jobqueue
-from exercises.grader.checking import save
+from exercises.grader.checking import origin_is_unfinished, save
+from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.progress.progress_file import Progress, mark
 from tests.exercises.grown_queue_stages import after_task
 from tests.webui.exercise_tab import Page, right
@@ -168,8 +170,8 @@ def test_the_lanes_show_each_call_to_the_bank_a_second_payment_and_a_cut():
     [
         "real.randint(backoff // 2, backoff)",
         "int(backoff * real.uniform(0.9, 1.1))",
-        "backoff - real.randint(0, 20)",
-        "2 * backoff - real.randint(0, 20)",
+        "backoff - real.randint(0, 50)",
+        "2 * backoff - real.randint(0, 50)",
     ],
 )
 def test_no_jitter_that_meets_the_text_loses(wait):
@@ -184,6 +186,15 @@ def test_no_jitter_that_meets_the_text_loses(wait):
 def test_waits_within_a_tenth_of_a_second_are_not_called_spread_out(width, headline):
     source = drawing(f"950 + next(draws) % {width + 1}") + "draws = iter(range(9999))"
     assert ending(source, "4").startswith(f"ok: {headline}")
+
+
+@pytest.mark.slow
+def test_a_tiny_jitter_loses_its_scene_and_the_day():
+    source = drawing("backoff + next(draws) % 6") + "draws = iter(range(9999))"
+    assert ending(source, "4").startswith(
+        "dead: The herd stays together. 200 of 200 retries come within 10 ms."
+    )
+    assert ending(source, "day").endswith("Still needed: jitter.")
 
 
 @pytest.mark.slow
@@ -210,6 +221,7 @@ def test_a_quarter_may_share_one_wait():
     assert Wave("", [0] * 50 + list(range(1, 151))).is_spread
     assert not Wave("", [0] * 51 + list(range(1, 150))).is_spread
     assert Wave("", [0, 99, 100, 4000]).columns == [2, 1, *[0] * 38, 1]
+    assert Wave("", list(range(50))).columns == [10, *[0] * 40]
 
 
 WITHOUT_ONE_CURE = {
@@ -326,6 +338,68 @@ def test_only_an_undecided_race_lets_an_unfinished_queue_through(tmp_path, task,
     state.answer, state.open_task, state.verdict = mark(part_one.file.read_bytes()), task, verdict
     save(progress)
     assert Page(tmp_path, "ex19").file.exists() is not waits
+
+
+@pytest.fixture
+def checked_texts(monkeypatch):
+    """List the texts that are checked as part one. A last line `# 8 fail` gives task 8 that verdict."""
+    texts = []
+
+    def run(exercise, text, path, *, helpers, **_):
+        texts.append(text)
+        task, verdict = "".join([text.decode(), *helpers.values()]).split()[-2:]
+        return Result(exercise.id, str(path), (CheckResult("check", int(task), 1, "", Verdict(verdict)),))
+
+    monkeypatch.setattr(runner, "run", run)
+    return texts
+
+
+def passed_part_one(folder, source):
+    """Write part one, save a pass for it, and return its path."""
+    exercise = find("ex18")
+    file = AnswerFile.of(exercise, folder)
+    file.start(exercise)
+    file.path.write_bytes(source.encode())
+    progress = Progress.read(folder)
+    progress.of(exercise.id).answer = mark(source.encode())
+    progress.of(exercise.id).passed = True
+    save(progress)
+    return file.path
+
+
+@pytest.mark.parametrize("edited", ["ex18_your_own_queue.py", "mine.py"])
+@pytest.mark.parametrize(
+    ("result", "passes"),
+    [("8 pass", True), ("8 inconclusive", True), ("8 fail", False), ("7 inconclusive", False)],
+)
+@pytest.mark.usefixtures("checked_texts")
+def test_the_page_and_the_terminal_agree_on_an_edited_part_one(tmp_path, edited, result, passes):
+    passed_part_one(tmp_path, "import mine\n").with_name(edited).write_text(f"# {result}")
+    before = Progress.read(tmp_path)
+    assert origin_is_unfinished(EXERCISE, AnswerFile.of(EXERCISE, tmp_path)) is not passes
+    assert Page(tmp_path, "ex19").file.exists() is passes
+    assert Progress.read(tmp_path) == before
+
+
+def test_an_open_page_checks_each_edit_of_part_one_once_and_a_visit_checks_nothing(tmp_path, checked_texts):
+    page = Page(tmp_path, "ex19")
+    part_one = passed_part_one(tmp_path, "import mine\n")
+    assert "Copy my queue" in page.result()
+
+    part_one.with_name("mine.py").write_text("# 8 fail")
+    page.visit()
+    assert "Checking part one" in page.html
+    assert checked_texts == []
+    assert "First, part one" in page.result()
+
+    part_one.with_name("mine.py").write_text("# 8 pass")
+    assert "Copy my queue" in page.post("watch")
+    assert page.post("watch") == ""
+
+    page.file.write_text("# Part two has begun.")
+    part_one.write_text("# 8 fail")
+    page.edit("open", creates="yes")
+    assert len(checked_texts) == 2
 
 
 @pytest.mark.slow

@@ -221,6 +221,22 @@ def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_w
 
 
 @pytest.mark.slow
+def test_part_two_checks_a_part_one_whose_tab_was_closed_before_its_check(tmp_path):
+    tab = Tab(tmp_path, after_task(7) + KEYED_PAY, exercise="ex19")
+    _status, opened = tab.edit("open", creates="yes")
+    assert opened["text"].endswith(KEYED_PAY)
+
+
+def test_part_two_does_not_check_a_part_one_that_has_ended_the_last_python(tmp_path):
+    tab = Tab(tmp_path, after_task(1), exercise="ex19", trouble="hang")
+    assert "Go to part one, and press Run." in tab.settled(1)
+    assert tab.signs == []
+
+    (tmp_path / ANSWER).write_text(STARTER)
+    assert "First, part one has to pass" in tab.settled(1)
+
+
+@pytest.mark.slow
 def test_a_look_records_an_undecided_race_that_a_release_left_open(tmp_path):
     tab = Tab(tmp_path, after_task(8) + KEYED_PAY)
     tab.settled(8)

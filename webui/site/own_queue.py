@@ -95,8 +95,15 @@ class _CautiousWorkbench(Workbench):
     trouble = ""
     _troubled_text: bytes | None = None
 
+    def check_part_one(self) -> None:
+        if self.trouble and self.is_part_one_unchecked():
+            raise ExerciseError(
+                "Python had to start again before part one was checked. Go to part one, and press Run."
+            )
+        super().check_part_one()
+
     def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
-        if self.trouble and not again:
+        if self.trouble and not again and not self.waits_for_part_one():
             text = self.file.read(self.exercise)
             if self._troubled_text in {None, text}:
                 self._troubled_text = text

@@ -6,12 +6,10 @@ from functools import cache
 from pathlib import Path
 
 from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, PAY_ONCE
-from exercises.grader import ExerciseError
-from exercises.grader.checking import is_rehearsed, save
+from exercises.grader.checking import Original, is_rehearsed, save
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
-from exercises.grader.judging.records import Verdict
-from exercises.grader.progress.progress_file import Progress, mark
+from exercises.grader.progress.progress_file import Progress
 from webui.cli.pytest_setup import write_conftest
 from webui.workbench import pay_once
 from webui.workbench.editing import OpenAnswer
@@ -34,6 +32,7 @@ class Workbench:
 
     Attributes:
         has_scenes: Whether workers run on the answer. Any other exercise has still figures.
+        part_one: For part two, the queue to copy. None for any other exercise.
         editing: Held during one request of an editor.
     """
 
@@ -44,6 +43,7 @@ class Workbench:
         self.is_part_one = exercise.folder == EXERCISES / OWN_QUEUE_ID
         self.is_part_two = exercise.folder == EXERCISES / PART_TWO_ID
         self.has_scenes = self.is_part_one or self.is_part_two
+        self.part_one = Original(own_queue(), self.file.beside(own_queue())) if self.is_part_two else None
         self.plays = Plays()
         self.editing = threading.Lock()
         self._start = start
@@ -60,26 +60,23 @@ class Workbench:
         """Return whether there is no answer, and no first pass to go back to."""
         if self.file.first_passes():
             return False
-        if self.is_part_two and self.file.is_an_untouched_copy(self.exercise):
+        if self.part_one and self.file.is_an_untouched_copy(self.exercise):
             # `jobkit start` copies even half a queue.
-            return self.file.is_an_outdated_copy(self.exercise) or not self._has_part_one_passed()
+            return self.file.is_an_outdated_copy(self.exercise) or not self.part_one.has_passed()
         return not os.path.lexists(self.file.path) or self.file.holds_a_placeholder(self.exercise)
 
     def waits_for_part_one(self) -> bool:
         """Return whether part two can't begin yet, because the queue to copy hasn't passed its checks."""
-        return self.is_part_two and self.is_unbegun() and not self._has_part_one_passed()
+        return self.part_one is not None and self.is_unbegun() and not self.part_one.has_passed()
 
-    def _has_part_one_passed(self) -> bool:
-        part_one = own_queue()
-        state = self.progress().of(part_one.id)
-        try:
-            is_checked = state.answer == mark(AnswerFile.of(part_one, self.folder).read(part_one))
-        except ExerciseError:
-            return False
-        lacks_only_races = (
-            state.open_task == part_one.tasks[-1].number and state.verdict == Verdict.INCONCLUSIVE
-        )
-        return is_checked and (state.passed or lacks_only_races)
+    def is_part_one_unchecked(self) -> bool:
+        """Return whether part two waits for a queue that has changed since its last check."""
+        return self.part_one is not None and self.is_unbegun() and self.part_one.has_passed() is None
+
+    def check_part_one(self) -> None:
+        """Check the queue to copy, if part two needs its result. This runs the learner's code, and waits."""
+        if self.part_one and self.is_unbegun():
+            self.part_one.check()
 
     def create_files(self) -> bool:
         """Write the starter, the text and pytest's set-up, where missing. Return whether the answer is new."""

@@ -69,6 +69,7 @@ class Tab:
 
     def _move(self) -> View | None:
         move = self.form.get("move")
+        self.bench.check_part_one()
         if move == "start":
             self.bench.begin()
         stub_problem = self.form.get("stub_problem", "")
@@ -88,7 +89,7 @@ class Tab:
         return view | {"stamp": stamp, "is_settled": is_settled, "stub_problem": stub_problem}
 
     def _without_an_answer(self, problem: str) -> View | None:
-        stamp = self._stamp(problem)
+        stamp = self._stamp(f"{problem} {self.bench.waits_for_part_one()} {self.bench.is_part_one_unchecked()}")
         if self._has_seen(stamp):
             return None
         return self.first_view() | {"stamp": stamp, "is_settled": True, "problem": problem}
@@ -193,6 +194,7 @@ class Tab:
             "has_scenes": bench.has_scenes,
             "is_part_two": bench.is_part_two,
             "waits_for_part_one": bench.waits_for_part_one(),
+            "is_part_one_unchecked": bench.is_part_one_unchecked(),
             "named": None if bench.is_part_one else exercise.short,  # in the page's addresses
             "step": self.step,
             "kind": _PAGE_KINDS.get(self.step, "workbench part-two" if bench.is_part_two else "workbench"),
