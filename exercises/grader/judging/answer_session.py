@@ -9,7 +9,8 @@ clock. The first two leave out waits for a processor; see process/stopwatch.py. 
 
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import PurePath
 from typing import Any
@@ -124,6 +125,15 @@ class AnswerSession:
         """Return the seconds left for all checks; at most 0 once the wall-clock limit has passed."""
         left = self.exercise.limits.total_seconds - self.used_seconds
         return left if _now() < self._wall_deadline else min(left, 0.0)
+
+    @contextmanager
+    def off_the_clock(self) -> Iterator[None]:
+        """Run a check without any effect on the later checks' time limits."""
+        used_seconds = self.used_seconds
+        call_slowdown = PAGE.call_slowdown  # in a browser, a stopped call lowers it
+        yield
+        self.used_seconds = used_seconds
+        PAGE.call_slowdown = call_slowdown
 
     def begin_output(self) -> None:
         """Make `printed` return only what the answer prints from now on."""

@@ -1,0 +1,71 @@
+"""Runs the checks of the learner's task before their turn, so that a page can show a failure early.
+
+The final results don't change: a result that was found early counts only in its check's turn, and so does the
+time that it took.
+"""
+
+from collections import deque
+from collections.abc import Callable
+from dataclasses import replace
+from typing import NamedTuple
+
+from exercises.grader.judging.answer_session import AnswerSession
+from exercises.grader.judging.check import Check
+from exercises.grader.judging.check_loop import run_checks
+from exercises.grader.judging.records import CheckResult, Verdict
+
+HEAD_START_SECONDS = 2.0
+"""After this time, the task shares the time with the earlier ones, which the edit can have broken too."""
+
+
+class _EarlyResult(NamedTuple):
+    result: CheckResult
+    seconds: float
+
+
+class Lookahead:
+    """Runs one task's checks early, up to the first that doesn't pass. `on_result` gets each result."""
+
+    def __init__(
+        self,
+        session: AnswerSession,
+        task: int,
+        printed: dict[str, str] | None,
+        on_result: Callable[[CheckResult], None],
+    ) -> None:
+        self._session = session
+        self._task = task
+        self._printed = printed
+        self._on_result = on_result
+        # The checks of a learner's tests share their findings, so their order matters.
+        checks = session.exercise.checks if session.exercise.kind != "tests" else ()
+        self._waiting = deque(check for check in checks if check.task == task)
+        self._early: dict[str, _EarlyResult] = {}  # by the check's name
+
+    def in_turn(self, check: Check) -> CheckResult | None:
+        """Return the early result of a check whose turn has come; None if the check has to run now.
+
+        Before a check of an earlier task, this first runs some checks early.
+        """
+        if check.task < self._task:
+            while self._waiting and self._seconds_ahead() < HEAD_START_SECONDS + self._session.used_seconds:
+                self._run_early(self._waiting.popleft())
+            return None
+
+        early = self._early.get(check.name)
+        if early is None or early.seconds >= self._session.seconds_left():
+            return None
+        self._session.used_seconds += early.seconds
+        return early.result
+
+    def _seconds_ahead(self) -> float:
+        return sum(early.seconds for early in self._early.values())
+
+    def _run_early(self, check: Check) -> None:
+        with self._session.off_the_clock():
+            used_before = self._session.used_seconds
+            (result,) = run_checks(self._session, checks=[replace(check, needs=())], printed=self._printed)
+            self._early[check.name] = _EarlyResult(result, self._session.used_seconds - used_before)
+        if result.verdict is not Verdict.PASS:
+            self._waiting.clear()
+        self._on_result(result)
