@@ -25,7 +25,6 @@ from webui import create_app
 from webui.cli import main
 from webui.server import listen, serving
 from webui.workbench import revisions
-from webui.workbench.bench import Workbench
 from webui.workbench.given_types import types_of
 from webui.workbench.trials import run_example
 
@@ -337,13 +336,6 @@ def test_a_learners_only_test_that_never_ends_is_shown_with_its_line(work):
     result = Page(work, "ex13").run("def test_mine(make_queue):\n    while True: pass\n")
     assert "Line 2: while True" in result
     assert "no call" not in result
-
-
-@pytest.mark.slow
-def test_a_later_tasks_failure_is_not_announced_for_this_one(work):
-    bench = Workbench(find("ex08"), work, start=lambda check, **_: check())
-    bench.open().replace(bench.exercise.mistake("strict_priority").applied_to(right("ex08")))
-    assert [bench.revision().has_failed_by(task) for task in (1, 2)] == [False, True]
 
 
 @pytest.mark.slow

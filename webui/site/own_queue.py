@@ -19,7 +19,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any, NamedTuple, Protocol, TypedDict
 from urllib.parse import parse_qsl, urlsplit
 
-from exercises.course import IDEAS, OWN_QUEUE, PATHS, PAY_ONCE
+from exercises.course import IDEAS, OWN_QUEUE, PATHS, PAY_ONCE, CourseStep
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import save
@@ -30,6 +30,7 @@ from exercises.grader.progress.progress_file import ExerciseProgress
 from webui.site import bridge
 from webui.workbench.bench import Workbench
 from webui.workbench.editor_requests import reply_to
+from webui.workbench.guidance import FileState
 from webui.workbench.revisions import Revision
 from webui.workbench.tab import Tab
 
@@ -96,7 +97,7 @@ class _CautiousWorkbench(Workbench):
     _troubled_text: bytes | None = None
 
     def check_part_one(self) -> None:
-        if self.trouble and self.is_part_one_unchecked():
+        if self.trouble and self.file_state() is FileState.CHECKS_PART_ONE:
             raise ExerciseError(
                 "Python had to start again before part one was checked. Go to part one, and press Run."
             )
@@ -110,6 +111,10 @@ class _CautiousWorkbench(Workbench):
                 raise ExerciseError(self.trouble)
         self.trouble = ""
         return super().revision(in_cell=in_cell, again=again)
+
+
+def _can_take(step: CourseStep) -> bool:
+    return not step.exercise or step.exercise in bridge.packed_site().with_a_page
 
 
 class Board:
@@ -187,7 +192,7 @@ class Board:
             self._stored = self._stored_before_reply
         if "files" in request:
             self._copy_in(request["files"])
-        if self._bench.has_scenes and not self._bench.waits_for_part_one():
+        if self._bench.part.has_scenes and not self._bench.waits_for_part_one():
             self._bench.create_files()
 
         address = urlsplit(request["url"])
@@ -212,11 +217,11 @@ class Board:
     def _move(self, step: str, form: dict[str, str]) -> tuple[int, str]:
         if form.get("move") == "check":  # "Check again"
             PAGE.can_race = self._worker.has_jspi
-        view = Tab(self._bench, step, form).move()
+        view = Tab(self._bench, step, form, can_take=_can_take).move()
         self._has_shown_revision = True
         if view is None:
             return HTTPStatus.NO_CONTENT, ""
-        return HTTPStatus.OK, bridge.rendered(self._top, "workbench/world.html", view)
+        return HTTPStatus.OK, bridge.rendered(self._top, "workbench/world.html", view.variables())
 
     def _copy_in(self, files: dict[str, StoredFile]) -> None:
         """Make the changes that the page has seen. A check can have written other files meanwhile."""

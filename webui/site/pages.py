@@ -209,19 +209,19 @@ def _build_page(exercise: str = OWN_QUEUE) -> str:
     """Render an exercise's page with every step's first picture, which needs no Python in the browser."""
     with TemporaryDirectory() as folder:
         bench = Workbench(find(exercise), Path(folder))
-        if bench.has_scenes:
+        if bench.part.has_scenes:
             bench.create_files()
-        if bench.is_part_two:  # else each picture would say that part one comes first
+        if bench.part_one:  # else each picture would say that part one comes first
             bench.open().replace("# The visitor's own queue")
         answer = bench.open()
-        views = {step: Tab(bench, step).first_view() for step in bench.steps}
+        views = {step: Tab(bench, step).first_view().variables() for step in bench.part.steps}
 
     pictures = {step: render_template("workbench/world.html", **view) for step, view in views.items()}
-    version = version_of(answer.text.encode()) if bench.has_scenes else NO_FILE
+    version = version_of(answer.text.encode()) if bench.part.has_scenes else NO_FILE
     starter = {"text": answer.text, "version": version, "earlier": []}
     # Only the visitor's Python knows the text of an answer that grows from another.
     beginning = {"pictures": pictures, "file": None if bench.exercise.origin else starter}
-    return render_template("site/build.html", beginning=beginning, **views[bench.steps[0]])
+    return render_template("site/build.html", beginning=beginning, **views[bench.part.steps[0]])
 
 
 def _needs_python_page() -> str:

@@ -2,36 +2,27 @@
 
 import os
 import threading
-from functools import cache
 from pathlib import Path
 
-from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, PAY_ONCE
+from exercises.course import PAY_ONCE
 from exercises.grader.checking import Original, is_rehearsed, save
 from exercises.grader.judging.answers import AnswerFile
-from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
+from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.progress.progress_file import Progress
 from webui.cli.pytest_setup import write_conftest
 from webui.workbench import pay_once
 from webui.workbench.editing import OpenAnswer
-from webui.workbench.part_two.recording import FINALE
+from webui.workbench.guidance import FileState
+from webui.workbench.parts import own_queue, part_of
 from webui.workbench.plays import Plays
 from webui.workbench.revisions import Content, Revision, Starter, in_a_thread
 from webui.workbench.world import Frame
-
-FREE_PLAY = "play"
-
-
-@cache
-def own_queue() -> Exercise:
-    """Return the kit's ex18, even if a teacher's exercise has taken its number."""
-    return load(EXERCISES / OWN_QUEUE_ID)
 
 
 class Workbench:
     """What the pages of one exercise share. `start` begins each check and each picture.
 
     Attributes:
-        has_scenes: Whether workers run on the answer. Any other exercise has still figures.
         part_one: For part two, the queue to copy. None for any other exercise.
         editing: Held during one request of an editor.
     """
@@ -40,10 +31,8 @@ class Workbench:
         self.exercise = exercise
         self.folder = folder
         self.file = AnswerFile.of(exercise, folder)
-        self.is_part_one = exercise.folder == EXERCISES / OWN_QUEUE_ID
-        self.is_part_two = exercise.folder == EXERCISES / PART_TWO_ID
-        self.has_scenes = self.is_part_one or self.is_part_two
-        self.part_one = Original(own_queue(), self.file.beside(own_queue())) if self.is_part_two else None
+        self.part = part_of(exercise)
+        self.part_one = Original(own_queue(), self.file.beside(own_queue())) if self.part.is_a_copy else None
         self.plays = Plays()
         self.editing = threading.Lock()
         self._start = start
@@ -69,9 +58,15 @@ class Workbench:
         """Return whether part two can't begin yet, because the queue to copy hasn't passed its checks."""
         return self.part_one is not None and self.is_unbegun() and not self.part_one.has_passed()
 
-    def is_part_one_unchecked(self) -> bool:
-        """Return whether part two waits for a queue that has changed since its last check."""
-        return self.part_one is not None and self.is_unbegun() and self.part_one.has_passed() is None
+    def file_state(self) -> FileState:
+        """Return whether there is an answer, and if not, whether it can begin."""
+        is_unbegun = self.is_unbegun()
+        has_part_one_passed = self.part_one.has_passed() if self.part_one and is_unbegun else True
+        if has_part_one_passed is None:
+            return FileState.CHECKS_PART_ONE
+        if not has_part_one_passed:
+            return FileState.WAITS_FOR_PART_ONE
+        return FileState.PRESENT if self.file.path.exists() and not is_unbegun else FileState.MISSING
 
     def check_part_one(self) -> None:
         """Check the queue to copy, if part two needs its result. This runs the learner's code, and waits."""
@@ -95,7 +90,7 @@ class Workbench:
 
     def add_pay(self, answer: OpenAnswer) -> None:
         """Add the stub of `pay` to the learner's own queue, unless that has a `pay`."""
-        if self.is_part_one:
+        if PAY_ONCE in self.part.steps:
             answer.save(pay_once.with_stub(answer.text), answer.version)
 
     def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
@@ -124,9 +119,9 @@ class Workbench:
         is_unbegun = self.is_unbegun()
         if self.file.path.exists() and not is_unbegun:
             text = self.file.read(self.exercise)
-            part_one = self.file.starter(self.exercise) if self.is_part_two else ""
+            part_one = self.file.starter(self.exercise) if self.part_one else ""
             return Content(text, self.file.helpers(text), has_hints, part_one=part_one)
-        if is_unbegun and not self.has_scenes:  # a look leaves no file for pytest or a teacher to find
+        if is_unbegun and not self.part.has_scenes:  # a look leaves no file for pytest or a teacher to find
             return Content(self.exercise.text("starter.py").encode(), {}, has_hints, is_saved=False)
         return None
 
@@ -136,22 +131,14 @@ class Workbench:
         """Read the learner's progress."""
         return Progress.read(self.folder)
 
-    @property
-    def steps(self) -> list[str]:
-        """What an address can name: the tasks' numbers, and the steps after them."""
-        numbers = [str(task.number) for task in self.exercise.tasks]
-        if self.is_part_one:
-            return [*numbers, PAY_ONCE, FREE_PLAY]
-        return [*numbers, FINALE] if self.is_part_two else numbers
-
     def current_step(self) -> str:
         """Return the furthest step so far."""
         state = self.progress().of(self.exercise.id)
         if state.passed:
-            return PAY_ONCE if self.is_part_one else self.steps[-1]
+            return self.part.last_step or self.part.steps[-1]
         furthest = max(state.task_shown, state.open_task)
         reached = [str(task.number) for task in self.exercise.tasks if task.number <= furthest]
-        return reached[-1] if reached else self.steps[0]
+        return reached[-1] if reached else self.part.steps[0]
 
     def earned_tasks(self) -> set[int]:
         """Return the tasks that any version has passed since the last reset."""
@@ -164,7 +151,8 @@ class Workbench:
 
     def note_played(self, revision: Revision, frame: Frame) -> None:
         """Record "Pay once" if the learner has played it to a good end, on a queue that has tokens."""
-        if not frame.has_paid_once or any(task <= pay_once.TOKENS_TASK for task in revision.open_tasks()):
+        open_tasks = revision.findings().open_tasks
+        if not frame.has_paid_once or any(task <= pay_once.TOKENS_TASK for task in open_tasks):
             return
         progress = self.progress()
         state = progress.of(self.exercise.id)

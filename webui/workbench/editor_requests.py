@@ -63,7 +63,7 @@ def _require_same_file(bench: Workbench, fields: Fields) -> None:
 
 def _open(bench: Workbench, fields: Fields) -> OpenAnswer:
     """A page's first request `creates` the learner's own queue. Any other answer begins with its first save."""
-    if fields.get("creates") and bench.has_scenes:
+    if fields.get("creates") and bench.part.has_scenes:
         bench.check_part_one()
         if bench.is_unbegun() and not bench.waits_for_part_one():
             bench.create_files()

@@ -1,25 +1,117 @@
-"""Where a tab is in a recorded scene. Its form holds that, so each tab plays by itself."""
+"""Where a tab is in a scene. Its form holds that, so each tab plays by itself."""
 
-from collections.abc import Mapping
-from typing import NamedTuple
+import math
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field, replace
 
 from jobqueue import JobView
+from webui.workbench.free_play import MINUTE
+from webui.workbench.plays import MOST_PRESSES, PlayState
 from webui.workbench.scenes import REPLAY_SPEED
-from webui.workbench.world import Frame
+from webui.workbench.world import STARTING_FRAME, Frame
 
 Form = Mapping[str, str]
 
 
-class Playback(NamedTuple):
-    """A place in a scene."""
+@dataclass(frozen=True)
+class Playback:
+    """A place in a recorded scene. Without a `scene_id`, nothing is recorded yet, or the page has no scene."""
 
+    frames: list[Frame] = field(default_factory=lambda: [STARTING_FRAME])
+    scene_id: str = ""
     position: int = 0
     is_paused: bool = False
     followed: JobView | None = None  # the job that the learner has clicked
-    pressed: int | None = (
-        None  # from "Pay once" on: how many buttons the learner has pressed, which a save replays
-    )
+    pressed: int | None = None  # how many buttons the learner has pressed, if a save replays them
     is_replaying: bool = False
+
+    @property
+    def frame(self) -> Frame:
+        """The frame to show."""
+        return self.frames[self.position]
+
+    @property
+    def button(self) -> str:
+        """The button that the scene waits for; empty if it doesn't wait."""
+        return "" if self.is_replaying else self.frame.button
+
+    @property
+    def first_button(self) -> int | None:
+        """The position of the scene's first button; None if it has none."""
+        return next((position for position, frame in enumerate(self.frames) if frame.button), None)
+
+    @property
+    def is_opening(self) -> bool:
+        """Whether the scene is on its way to its first button."""
+        return self.position < (self.first_button or 0) and not self.is_replaying
+
+    @property
+    def is_over(self) -> bool:
+        """Whether the scene has reached its end."""
+        return bool(self.scene_id) and self.position == len(self.frames) - 1
+
+    @property
+    def is_playing(self) -> bool:
+        """Whether a tick moves the scene, unless it's paused."""
+        return bool(self.scene_id) and not self.is_over and not self.button
+
+    @property
+    def is_moving(self) -> bool:
+        """Whether the scene needs ticks."""
+        return self.is_playing and not self.is_paused
+
+    @property
+    def is_frozen(self) -> bool:
+        """Whether the picture's animations stop."""
+        return self.is_paused or self.is_over or not self.scene_id
+
+    @property
+    def has_held(self) -> bool:
+        """Whether the scene has ended well."""
+        return self.is_over and self.frame.caption.hue == "ok"
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether the scene has ended in any other way."""
+        return self.is_over and not self.has_held
+
+    @property
+    def takes_presses(self) -> bool:
+        """Whether the picture has the front page's buttons."""
+        return False
+
+    @property
+    def time(self) -> str:
+        """What the picture's clock says."""
+        return f"{self.frame.now / 1000:.1f} s"
+
+
+@dataclass(frozen=True)
+class FreePlayback(Playback):
+    """A place in free play, which has only its latest frame. `reached` are the keys of the goals so far."""
+
+    play: PlayState = field(default_factory=PlayState)
+    reached: Collection[str] = ()
+
+    @property
+    def is_over(self) -> bool:
+        """The minute has passed, or an error has ended it."""
+        return self.play.is_over
+
+    @property
+    def is_playing(self) -> bool:
+        """Free play waits for no button."""
+        return self.play.has_begun and not self.is_over
+
+    @property
+    def takes_presses(self) -> bool:
+        """A minute has a limit of presses."""
+        return self.is_playing and (self.is_replaying or self.play.presses < MOST_PRESSES)
+
+    @property
+    def time(self) -> str:
+        """The clock counts down."""
+        return f"{math.ceil((MINUTE - self.frame.now) / 1000)} s left"
 
 
 def number_in(form: Form, name: str, default: int) -> int:
@@ -30,8 +122,10 @@ def number_in(form: Form, name: str, default: int) -> int:
         return default
 
 
-def after_move(form: Form, frames: list[Frame], pressed: int | None) -> Playback:
-    """Return where the form's move leads."""
+def after_move(form: Form, beginning: Playback) -> Playback:
+    """Return where the form's move leads in the scene that has this beginning."""
+    frames = beginning.frames
+    pressed = beginning.pressed
     position = number_in(form, "position", 0)
     position = min(max(position, 0), len(frames) - 1)
     is_paused = "paused" in form
@@ -56,6 +150,11 @@ def after_move(form: Form, frames: list[Frame], pressed: int | None) -> Playback
             is_paused = verb == "pause"
         case ["show", job_id]:
             followed = "" if job_id == followed else job_id
-    return Playback(
-        position, is_paused, frames[position].views.get(followed), pressed, position <= replays_up_to
+    return replace(
+        beginning,
+        position=position,
+        is_paused=is_paused,
+        followed=frames[position].views.get(followed),
+        pressed=pressed,
+        is_replaying=position <= replays_up_to,
     )

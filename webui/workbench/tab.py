@@ -4,61 +4,48 @@ While a scene plays or a check runs, the form posts a "tick" five times a second
 once a second, with the *stamp* of what it shows, and gets no content unless that has changed.
 """
 
-import math
 import secrets
-from dataclasses import dataclass, field
-from typing import Any
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
 
-from exercises.course import PAY_ONCE, idea_for_task, idea_of
+from exercises.course import PAY_ONCE, CourseStep
 from exercises.grader import ExerciseError
 from exercises.grader.checking import Checked, now
-from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES
 from exercises.grader.judging.catalogue import Task
 from exercises.grader.judging.stubs import first_method
 from exercises.grader.progress import challenge
-from exercises.grader.progress.outlook import after_pass, lesson_before_task, steps_after
 from exercises.grader.progress.progress_file import Progress, mark
 from exercises.grader.reports import tasks
-from jobqueue.display.markup import excerpt
-from webui.front.picture import IN_DEAD
-from webui.front.workers import TICK
 from webui.reading.prose import coloured
 from webui.workbench import pay_once, texts
-from webui.workbench.bench import FREE_PLAY, Workbench
+from webui.workbench.bench import Workbench
 from webui.workbench.editing import ChangedElsewhereError
-from webui.workbench.free_play import GOALS, MINUTE
 from webui.workbench.given_types import types_of
-from webui.workbench.part_two import bad_day
-from webui.workbench.part_two.picture import grown_picture_of
+from webui.workbench.guidance import Situation
 from webui.workbench.part_two.recording import FINALE
-from webui.workbench.paying import key_words
-from webui.workbench.picture import picture_of
-from webui.workbench.playback import Form, Playback, after_move, number_in
-from webui.workbench.plays import MOST_PRESSES, PlayState
-from webui.workbench.race import RaceFrame
-from webui.workbench.revisions import Revision
-from webui.workbench.scenes import SCENES
-from webui.workbench.world import STARTING_FRAME, Caption, Frame
+from webui.workbench.parts import FREE_PLAY, PartWithScenes
+from webui.workbench.playback import Form, FreePlayback, Playback, after_move, number_in
+from webui.workbench.plays import PlayState
+from webui.workbench.revisions import UNREADABLE_FRAME, Revision
+from webui.workbench.status import Findings, TaskStatus
+from webui.workbench.view import StepText, View
 
-View = dict[str, Any]
-"""The variables of the templates in `templates/workbench/`."""
-
-_PAGE_KINDS = {PAY_ONCE: "workbench last-step", FREE_PLAY: "front-page free-play"}  # the classes of the body
 _ALL_BUTTONS = 99
 
 
 @dataclass(frozen=True)
 class Tab:
-    """One request of a tab. `step` is one of the bench's. A tab `in_cell` stands beside a notebook's cell."""
+    """One request of a tab. `step` is one of its part's steps. `Situation` explains the last two fields."""
 
     bench: Workbench
     step: str
     form: Form = field(default_factory=dict)
     in_cell: bool = False
+    can_take: Callable[[CourseStep], bool] = lambda _: True
 
     def first_view(self) -> View:
         """Return what the tab shows before its first move. It runs no code, and changes nothing."""
-        return self._view(None, self._play(None))
+        return self._view(None)
 
     def move(self) -> View | None:
         """Notice a save, and make the form's move. Return the next view; None if the last one still holds."""
@@ -83,16 +70,16 @@ class Tab:
         stamp = self._stamp(state)
         if self._has_seen(stamp):
             return None
-        view = self._view(revision, self._play(revision))
+        view = self._view(revision)
         # Work that has ended since the stamp can be missing from this view.
         is_settled = not revision.is_working and revision.state == state
-        return view | {"stamp": stamp, "is_settled": is_settled, "stub_problem": stub_problem}
+        return replace(view, stamp=stamp, is_settled=is_settled, stub_problem=stub_problem)
 
     def _without_an_answer(self, problem: str) -> View | None:
-        stamp = self._stamp(f"{problem} {self.bench.waits_for_part_one()} {self.bench.is_part_one_unchecked()}")
+        stamp = self._stamp(f"{problem} {self.bench.file_state()}")
         if self._has_seen(stamp):
             return None
-        return self.first_view() | {"stamp": stamp, "is_settled": True, "problem": problem}
+        return replace(self._view(None, problem), stamp=stamp, is_settled=True)
 
     def _add_pay(self) -> str:
         """Add the stub for a page without the editor. Return why that has failed, if it has."""
@@ -114,44 +101,35 @@ class Tab:
 
     # -- the moves in a scene -----------------------------------------------------------------------------
 
-    def _play(self, revision: Revision | None) -> View:
-        """Make the move in this step's scene, and return that scene's variables."""
-        if not self.bench.has_scenes:
-            return {}
+    def _play(self, revision: Revision | None) -> Playback:
+        """Make the move in this step's scene."""
+        part = self.bench.part
+        if not isinstance(part, PartWithScenes):
+            return Playback()
         if self.step == FREE_PLAY:
             return self._play_freely(revision)
-        if self.step == PAY_ONCE:
-            # Somebody who comes back has pressed each button already.
-            has_paid_once = self.bench.progress().of(self.bench.exercise.id).has_paid_once
-            pressed = number_in(self.form, "pressed", _ALL_BUTTONS if has_paid_once else 0)
-            return self._play_back(
-                revision, revision.pay_frames() if revision else None, STARTING_FRAME, pressed
+
+        pressed = self._pressed() if part.replays_presses(self.step) else None
+        frames = None
+        if revision:
+            frames = (
+                part.frames(revision, revision.answer, self.step) if revision.answer else [UNREADABLE_FRAME]
             )
-        if self.bench.is_part_two:
-            frames = revision.part_two_frames(self.step) if revision else None
-            return self._play_back(revision, frames, STARTING_FRAME, number_in(self.form, "pressed", 0))
-        task = int(self.step)
-        waiting = STARTING_FRAME if task in SCENES else RaceFrame(Caption("Looking for a race…"))
-        return self._play_back(revision, revision.frames(task) if revision else None, waiting)
+        if not revision or not frames:
+            return Playback([part.waiting_frame(self.step)], pressed=pressed)
 
-    def _play_back(
-        self, revision: Revision | None, frames: list[Frame] | None, waiting: Frame, pressed: int | None = None
-    ) -> View:
-        """Move in a recorded scene. Until its `frames` are there, it shows the frame `waiting`."""
-        scene_id = revision.id if revision and frames else ""
-        frames = frames or [waiting]
-        playback = Playback(pressed=pressed)
-        if revision and scene_id and scene_id == self.form.get("scene"):
-            playback = after_move(self.form, frames, pressed)
-            self.bench.note_played(revision, frames[playback.position])
-        return {
-            "scene_id": scene_id,
-            "frames": frames,
-            **playback._asdict(),
-            **grown_picture_of(frames, playback.position),
-        }
+        playback = Playback(frames, revision.id, pressed=pressed)
+        if self.form.get("scene") == revision.id:
+            playback = after_move(self.form, playback)
+            self.bench.note_played(revision, playback.frame)
+        return playback
 
-    def _play_freely(self, revision: Revision | None) -> View:
+    def _pressed(self) -> int:
+        """Return how many buttons the learner has pressed. Whoever comes back to "Pay once" has pressed all."""
+        is_back = self.step == PAY_ONCE and self.bench.progress().of(self.bench.exercise.id).has_paid_once
+        return number_in(self.form, "pressed", _ALL_BUTTONS if is_back else 0)
+
+    def _play_freely(self, revision: Revision | None) -> FreePlayback:
         plays = self.bench.plays
         name = self.form.get("scene") or secrets.token_hex(8)
         move = self.form.get("move", "")
@@ -160,126 +138,75 @@ class Tab:
         followed = self.form.get("followed", "")
         if move.startswith("show "):
             followed = "" if move == f"show {followed}" else move.removeprefix("show ")
-        return {
-            "goals": GOALS,
-            "reached": set(plays.goals),
-            "play": state,
-            "has_presses_left": state.is_replaying or state.presses < MOST_PRESSES,
-            "seconds_left": math.ceil((MINUTE - state.frame.now) / 1000),
-            "scene_id": name,
-            "frames": [state.frame],
-            **Playback(0, state.is_paused, state.frame.views.get(followed), None, state.is_replaying)._asdict(),
-            **picture_of([state.frame], 0, IN_DEAD),
-        }
+        return FreePlayback(
+            [state.frame],
+            name,
+            is_paused=state.is_paused,
+            followed=state.frame.views.get(followed),
+            is_replaying=state.is_replaying,
+            play=state,
+            reached=set(plays.goals),
+        )
 
     # -- the view -----------------------------------------------------------------------------------------
 
-    def _view(self, revision: Revision | None, scene: View) -> View:
+    def _view(self, revision: Revision | None, problem: str = "") -> View:
         bench = self.bench
-        exercise = bench.exercise
-        checked = revision.checked() if revision else None  # before the verdicts, which are complete by then
-        open_tasks = revision.open_tasks() if revision else {task.number for task in exercise.tasks}
+        playback = self._play(revision)
+        findings = revision.findings() if revision else Findings(bench.exercise)
+        task = self._shown_task(findings.checked)
         progress = bench.progress()
-        if self.step == PAY_ONCE:
-            step = self._last_step()
-        elif self.step == FREE_PLAY:
-            step = {"task": exercise.tasks[0], "first_method": "pay"}
-        elif self.step == FINALE:
-            step = self._finale()
-        else:
-            step = self._task(revision, checked, progress)
+        situation = Situation(
+            bench.part,
+            self.step,
+            TaskStatus(task, findings, is_earlier=self.step == PAY_ONCE),
+            progress,
+            playback,
+            bench.file_state(),
+            problem,
+            has_pay=bool(revision and revision.pay_line),
+            in_cell=self.in_cell,
+            can_take=self.can_take,
+        )
 
-        return {
-            "exercise": exercise,
-            "has_scenes": bench.has_scenes,
-            "is_part_two": bench.is_part_two,
-            "waits_for_part_one": bench.waits_for_part_one(),
-            "is_part_one_unchecked": bench.is_part_one_unchecked(),
-            "named": None if bench.is_part_one else exercise.short,  # in the page's addresses
-            "step": self.step,
-            "kind": _PAGE_KINDS.get(self.step, "workbench part-two" if bench.is_part_two else "workbench"),
-            "is_bare": self.in_cell,
-            "file": bench.file,
-            "has_file": bench.file.path.exists() and not bench.is_unbegun(),
-            "most_bytes": LARGEST_ANSWER_BYTES,
-            "revision": revision,
-            "main_output": revision.main_output() if revision else None,
-            "checked": checked,
-            "verdicts": dict(revision.verdicts) if revision else {},
-            "open_tasks": open_tasks,
-            "undecided_tasks": revision.undecided_tasks() if revision else set(),
-            "earned_tasks": bench.earned_tasks(),
-            "has_paid_once": progress.of(exercise.id).has_paid_once,
-            "later_steps": steps_after(progress, exercise.short),
-            "clock_note": self._clock_note(progress),
-            "tick": TICK,
-            "coloured": coloured,
-            "excerpt": excerpt,
-            "sentence": texts.sentence,
-            "what_happened": texts.what_happened,
-            **step,
-            **scene,
-        }
-
-    def _task(self, revision: Revision | None, checked: Checked | None, progress: Progress) -> View:
-        exercise = self.bench.exercise
-        task = self._shown_task(checked)
-        following = next((later for later in exercise.tasks if later.number > task.number), None)
-        shows_example = "example" in self.form or self.form.get("move") == "example"
-        view: View = {
-            "task": task,
-            "following_task": following,
-            "rules": texts.rules(exercise, task.number, checked),
-            "reference": texts.reference(exercise),
-            "example": coloured(tasks.runnable_example(exercise, task.number).rstrip()),
-            "shows_example": shows_example,
-            "example_output": revision.example_output(task.number) if revision and shows_example else None,
-            "types": revision.types if revision else types_of(exercise),
-            "first_method": first_method(exercise, task),
-        }
-        if self.bench.is_part_two:
-            view["types"] = []  # the learner knows them by now, and the lanes need their room
-        if self.bench.has_scenes:
-            idea = idea_for_task(task.number, exercise.short)
-            view["idea"] = idea if task.number == idea.tasks_of(exercise.short)[0] else None
-            if following:
-                view["next_lesson"] = lesson_before_task(progress, following.number, exercise.short)
-        else:
-            view["idea"] = None if exercise.is_own else idea_of(exercise.short)
-            view["figure"] = revision.figure(task.number) if revision else None
-            view["after_pass"] = after_pass(progress, exercise) if checked and checked.result.passed else None
-        return view
+        shows_example = self.step.isdecimal() and ("example" in self.form or self.form.get("move") == "example")
+        return View(
+            situation,
+            bench.file,
+            self._text(task, revision, findings.checked),
+            revision,
+            bench.earned_tasks(),
+            figure=revision.figure(task.number) if revision and not bench.part.has_scenes else None,
+            main_output=revision.main_output() if revision else None,
+            shows_example=shows_example,
+            example_output=revision.example_output(task.number) if revision and shows_example else None,
+            clock_note=self._clock_note(progress),
+        )
 
     def _shown_task(self, checked: Checked | None) -> Task:
-        """Return the step's task. A text that is read as a whole has one page, which follows the report."""
+        """Return the step's task, or the last one that an extra step needs."""
         exercise = self.bench.exercise
-        number = int(self.step)
-        if checked and not exercise.task_by_task:
+        last = exercise.tasks[-1].number
+        number = {PAY_ONCE: pay_once.TOKENS_TASK, FREE_PLAY: 1, FINALE: last}.get(self.step) or int(self.step)
+        if checked and not exercise.task_by_task:  # the whole text is on one page, which follows the report
             reported = checked.result.reported_check
-            number = reported.task if reported else exercise.tasks[-1].number
+            number = reported.task if reported else last
         return next(task for task in exercise.tasks if task.number == number)
 
-    def _last_step(self) -> View:
-        return {
-            "task": self.bench.exercise.tasks[pay_once.TOKENS_TASK - 1],
-            "rules": texts.rules_of_last_step(self.bench.exercise),
-            "first_method": "pay",
-            "types": [pay_once.LEASE],
-            "stub": pay_once.STUB,
-            "promises": pay_once.PARTS,
-            "pay_hints": pay_once.HINTS,
-            "cures": pay_once.CURES,
-            "key_words": key_words,
-        }
-
-    def _finale(self) -> View:
-        return {
-            "task": self.bench.exercise.tasks[-1],
-            "is_finale": True,
-            "first_method": "pay",
-            "troubles": bad_day.TROUBLES,
-            "outcome_titles": bad_day.OUTCOME_TITLES,
-        }
+    def _text(self, task: Task, revision: Revision | None, checked: Checked | None) -> StepText:
+        exercise = self.bench.exercise
+        if self.step == PAY_ONCE:
+            return StepText(rules=texts.rules_of_last_step(exercise), types=[pay_once.LEASE])
+        if not self.step.isdecimal():
+            return StepText()
+        return StepText(
+            first_method(exercise, task),
+            rules=texts.rules(exercise, task.number, checked),
+            example=coloured(tasks.runnable_example(exercise, task.number).rstrip()),
+            reference=texts.reference(exercise),
+            lesson=self.bench.part.lesson_of(task.number),
+            types=self.bench.part.shown_types(revision.types if revision else types_of(exercise)),
+        )
 
     def _clock_note(self, progress: Progress) -> str:
         exercise = self.bench.exercise

@@ -7,7 +7,7 @@ from markupsafe import Markup, escape
 
 from exercises.grader.checking import Checked
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import tasks
 from jobqueue.display.markup import excerpt
 from webui.reading.prose import prose
@@ -38,15 +38,11 @@ def reference(exercise: Exercise) -> Markup:
     return _html(tasks.for_all_tasks(exercise) if exercise.task_by_task else "")
 
 
-def what_happened(check: CheckResult) -> str:
-    """Return the headline for a check that didn't pass. Unlike its promise, that describes this run."""
-    if check.cause:
-        return check.cause
-    if check.expected:
-        return f"Expected: {check.expected.removesuffix('.')}. Got: {check.got.removesuffix('.')}."
-    if check.reason:
-        return check.reason
-    return "A check with hidden inputs fails." if check.hidden else "A check fails."
+def how_to_run(*, in_cell: bool) -> Markup:
+    """Return how to check an edit. Without the editor, the style sheet shows the words for `elsewhere`."""
+    if in_cell:
+        return Markup("run your cell")
+    return Markup('<span class="elsewhere">save</span><span class="here">press Run</span>')
 
 
 def sentence(text: str, longest: int = 600) -> Markup:

@@ -6,7 +6,7 @@ from jobqueue import JobStatus
 from webui.front.picture import Chip
 from webui.front.workers import SHORT_LEASE, TICK, SimulatedWorker
 from webui.workbench.answer_calls import HandOut
-from webui.workbench.part_two.world import CUT_MILLIS, GrownFrame
+from webui.workbench.part_two.world import CUT_MILLIS, GrownFrame, Notes
 from webui.workbench.picture import picture_of
 from webui.workbench.world import WORKERS, Frame
 
@@ -34,12 +34,12 @@ class Run(NamedTuple):
     cuts: list[tuple[int, int]]
 
 
-def grown_picture_of(frames: list[Frame], position: int) -> dict[str, Any]:
+def grown_picture_of(frames: list[Frame], position: int, dead_places: int = 1) -> dict[str, Any]:
     """Return the variables of `picture_of`, with the additions for a frame of part two."""
     frame = frames[position]
-    picture = picture_of(frames, position)
+    picture = picture_of(frames, position, dead_places)
     if not isinstance(frame, GrownFrame):
-        return picture
+        return picture | {"notes": Notes(), "runs": [], "is_dark": False}
 
     notes = frame.notes
     runs = [_run("Now", "", frame)]
@@ -56,7 +56,6 @@ def grown_picture_of(frames: list[Frame], position: int) -> dict[str, Any]:
         "overtakers": (),
         "lease_millis": _lease_millis(frame),
         "is_dark": any(frame.now < cut + CUT_MILLIS for cut in notes.cuts),
-        "has_no_bank": all(job.type != "invoice" for job in frames[-1].views.values()),
         "runs": runs,
         "span": max(span, 1),
     }

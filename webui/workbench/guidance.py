@@ -1,0 +1,301 @@
+"""Chooses what a page tells the learner to do next: the caption, the advice, the buttons and the link onward.
+
+Each function only looks at a `Situation`, so its tests need no process.
+"""
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from typing import Literal, NamedTuple
+
+from markupsafe import Markup
+
+from exercises.course import OWN_QUEUE, PAY_ONCE, CourseStep, Idea, idea_for_task
+from exercises.grader.progress.outlook import after_pass, lesson_before_task, steps_after
+from exercises.grader.progress.progress_file import Progress
+from webui.workbench.part_two.recording import FINALE
+from webui.workbench.parts import FREE_PLAY, Part
+from webui.workbench.playback import FreePlayback, Playback
+from webui.workbench.status import TaskState, TaskStatus
+from webui.workbench.texts import how_to_run
+from webui.workbench.world import Caption
+
+
+class FileState(Enum):
+    """Whether the learner has an answer. Part two can't begin before part one has passed."""
+
+    PRESENT = auto()
+    MISSING = auto()
+    WAITS_FOR_PART_ONE = auto()
+    CHECKS_PART_ONE = auto()
+
+
+@dataclass(frozen=True)
+class Situation:
+    """All that the page's decisions depend on.
+
+    Attributes:
+        problem: Why the answer can't be read or run.
+        has_pay: Whether the answer defines `pay`.
+        in_cell: Whether the page stands beside a notebook's cell.
+        can_take: Whether a step of the course can be taken here. A site lacks some exercises.
+    """
+
+    part: Part
+    step: str
+    status: TaskStatus
+    progress: Progress
+    playback: Playback = field(default_factory=Playback)
+    file: FileState = FileState.PRESENT
+    problem: str = ""
+    has_pay: bool = False
+    in_cell: bool = False
+    can_take: Callable[[CourseStep], bool] = lambda _: True
+
+    @property
+    def has_file(self) -> bool:
+        """Whether there is an answer."""
+        return self.file is FileState.PRESENT
+
+    @property
+    def can_run(self) -> bool:
+        """Whether there is an answer that can be read and run."""
+        return self.has_file and not self.problem
+
+    @property
+    def waits_for_part_one(self) -> bool:
+        """Whether part two can't begin yet."""
+        return self.file in {FileState.WAITS_FOR_PART_ONE, FileState.CHECKS_PART_ONE}
+
+    @property
+    def has_paid_once(self) -> bool:
+        """Whether the learner has ever played "Pay once" to a good end."""
+        return self.progress.of(self.part.exercise.id).has_paid_once
+
+    @property
+    def has_won(self) -> bool:
+        """Whether the page shows the part's last screen."""
+        is_last_step = self.step == self.part.last_step
+        return is_last_step and self.playback.has_held and not self.status.findings.open_tasks
+
+
+class Link(NamedTuple):
+    """A way onward, with its words as the main button, and its `short` words beside the verdict.
+
+    It leads to a step of this page, a lesson, a step of the course, an exercise by its short name, the map,
+    or whatever the map would continue with.
+    """
+
+    words: str
+    short: str
+    kind: Literal["step", "lesson", "course step", "exercise", "map", "onward"]
+    to: str | Idea | CourseStep = ""
+
+
+class Press(NamedTuple):
+    """A button that posts a move."""
+
+    id: str
+    move: str
+    words: str
+    is_main: bool = False
+
+
+class Controls(NamedTuple):
+    """The caption's buttons. A link is always the main one."""
+
+    link: Link | None = None
+    presses: tuple[Press, ...] = ()
+
+
+_REPLAY = Press("again", "again", "Replay")
+
+
+# -- the link onward --------------------------------------------------------------------------------------
+
+
+def next_link(situation: Situation) -> Link | None:
+    """Return where the learner goes from this page; None while there is work to do here."""
+    status = situation.status
+    open_tasks = status.findings.open_tasks
+    if situation.waits_for_part_one:
+        return Link("Go to part one", "Part one", "course step", CourseStep(idea_for_task(1), OWN_QUEUE))
+    if situation.step == PAY_ONCE and open_tasks:
+        return _to_task(min(open_tasks)) if status.findings.checked else None
+    if not situation.step.isdecimal():
+        return None if open_tasks else _after_the_part(situation)
+    if not status.passes:
+        return None
+    return _after_a_scene(situation) if situation.part.has_scenes else _after_a_figure(situation)
+
+
+def _to_task(number: int) -> Link:
+    return Link(f"Go on to task {number}", "Next task", "step", str(number))
+
+
+def _after_a_scene(situation: Situation) -> Link | None:
+    following = situation.status.following
+    if following is None and situation.part.last_step == FINALE:
+        return Link("Finale: a bad day", "Finale", "step", FINALE)
+    if following is None:
+        return Link("Last step: pay once", "Last step", "step", PAY_ONCE)
+
+    lesson = lesson_before_task(situation.progress, following.number, situation.part.exercise.short)
+    if lesson is None:
+        return _to_task(following.number)
+    if not situation.status.findings.checked:  # the lesson's end goes by the progress, which isn't saved yet
+        return None
+    return Link(f"Go on to lesson {lesson.number}", "Next lesson", "lesson", lesson)
+
+
+def _after_a_figure(situation: Situation) -> Link | None:
+    checked = situation.status.findings.checked
+    if following := situation.status.following:
+        return Link("Next task", "Next task", "step", str(following.number))
+    if checked is None or not checked.result.passed:
+        return None
+
+    offer = after_pass(situation.progress, checked.exercise)
+    if offer.lesson:
+        return Link("Next lesson", "Next lesson", "lesson", offer.lesson)
+    if offer.exercise:
+        return Link("Next exercise", "Next exercise", "exercise", offer.exercise.partition("_")[0])
+    return Link("Continue the course", "Continue", "onward")
+
+
+def _after_the_part(situation: Situation) -> Link:
+    later_steps = steps_after(situation.progress, situation.part.exercise.short)
+    step = next(filter(situation.can_take, later_steps), None)
+    if step is None:
+        return Link("Back to the course →", "Course", "map")
+    if step.exercise:
+        return Link(f"Go on to {step.name} →", "Next exercise", "course step", step)
+    name = "part two" if step.idea.part_two else step.name
+    return Link(f"Go on to {name} →", "Next lesson", "lesson", step.idea)
+
+
+# -- the buttons ------------------------------------------------------------------------------------------
+
+
+def controls(situation: Situation) -> Controls:
+    """Return the caption's buttons."""
+    playback = situation.playback
+    if situation.waits_for_part_one:
+        return Controls(next_link(situation))
+    if not situation.has_file:
+        button_id, words = situation.part.start_button
+        return Controls(presses=(Press(button_id, "start", words, is_main=True),))
+    if not situation.part.has_scenes:
+        return Controls(next_link(situation))
+    if isinstance(playback, FreePlayback):
+        start_over = Press("reset", "reset", "Start over", is_main=playback.is_over)
+        return Controls(presses=(_REPLAY, start_over) if playback.play.presses else (start_over,))
+    if playback.button:
+        return Controls(presses=(_press(playback, playback.position, is_main=True),))
+    return _between_presses(situation)
+
+
+def _between_presses(situation: Situation) -> Controls:
+    playback = situation.playback
+    first_button = playback.first_button
+    if situation.step == "8" and situation.status.state is TaskState.UNDECIDED:
+        return Controls(next_link(situation))
+    if first_button is not None and playback.is_opening and situation.step != FINALE:
+        return Controls(presses=(_press(playback, first_button, is_main=True),))
+    if first_button is None or not playback.is_over:
+        return Controls()
+
+    if situation.step == FINALE:
+        return Controls(presses=(_REPLAY,))
+    if situation.has_won:  # the last screen has the link
+        return Controls()
+    again = _REPLAY if situation.step == PAY_ONCE else _press(playback, first_button, is_main=False)
+    return Controls(next_link(situation) if playback.has_held else None, (again,))
+
+
+def _press(playback: Playback, position: int, *, is_main: bool) -> Press:
+    return Press("press", f"press {position}", playback.frames[position].button, is_main)
+
+
+# -- the words --------------------------------------------------------------------------------------------
+
+
+def caption(situation: Situation) -> Caption:
+    """Return the words above a scene."""
+    if situation.file is FileState.CHECKS_PART_ONE:
+        return Caption("Checking part one…", "Part two begins with a copy of that queue.")
+    if situation.file is FileState.WAITS_FOR_PART_ONE:
+        return Caption("First, part one has to pass its checks.", "Part two begins with a copy of that queue.")
+    if situation.file is FileState.MISSING:
+        return situation.part.invitation
+
+    # A scene tries less than the checks do, so its good end waits for them.
+    if situation.part.is_a_copy and situation.playback.has_held and not situation.status.passes:
+        if situation.status.state is TaskState.CHECKING:
+            return Caption("This run went well.", "The checks are still running…")
+        return Caption("This run went well, but a check doesn't pass.", "That check tests another case.", "run")
+    return situation.playback.frame.caption
+
+
+def advice(situation: Situation) -> str:
+    """Return the line below a scene's caption; empty if the caption and its button say enough."""
+    playback = situation.playback
+    if not situation.has_file or caption(situation).line:
+        return ""
+    if situation.step == FREE_PLAY:
+        return _advice_in_free_play(playback)
+    if playback.is_replaying:
+        return "Replaying your presses…"
+    if situation.step == PAY_ONCE:
+        return _advice_on_paying(situation)
+    if situation.status.passes:
+        return "" if situation.step == FINALE else _advice_after_a_pass(situation)
+    return _advice_after_a_failure(situation) if playback.is_over else ""
+
+
+def _advice_in_free_play(playback: Playback) -> str:
+    if playback.is_replaying:
+        return "Replaying your presses. Press anything to take over."
+    if playback.is_playing and not playback.takes_presses:
+        return Markup("That was this minute's last press.")
+    return ""
+
+
+def _advice_on_paying(situation: Situation) -> str:
+    findings = situation.status.findings
+    if situation.status.failed:
+        return f"This step needs tasks 1 to {situation.status.task.number}."
+    if situation.playback.has_held and findings.open_tasks and not findings.checked:
+        return "Checking the rest of your queue…"
+    if not situation.playback.has_failed:
+        return ""
+    if situation.has_pay:
+        run = how_to_run(in_cell=situation.in_cell)
+        return Markup("Change your <code>pay</code>, and {}. Your presses play again.").format(run)
+    place = "cell" if situation.in_cell else "file"
+    return Markup("Add <code>pay</code> to your {}, and make it better.").format(place)
+
+
+def _advice_after_a_pass(situation: Situation) -> str:
+    playback = situation.playback
+    if situation.status.state is TaskState.UNDECIDED:
+        return "You can go on, and leave this task undecided."
+    if playback.position == playback.first_button:
+        return "✓ The checks pass. Press the button to see the difference."
+    return ""
+
+
+def _advice_after_a_failure(situation: Situation) -> str:
+    status = situation.status
+    if status.findings.checked is None:
+        return ""
+    result = status.findings.checked.result
+    if situation.playback.has_held and not situation.part.is_a_copy:
+        return Markup("That holds, but a check below doesn't pass yet.")
+
+    is_open = result.open_task == status.task.number
+    if result.is_unloadable or result.setback_in or (is_open and not status.is_to_write):
+        return "The checks below say more."
+    if is_open:
+        return Markup("Read the rule, write it, and {}.").format(how_to_run(in_cell=situation.in_cell))
+    return f"Task {result.open_task} has to pass first."

@@ -1,0 +1,51 @@
+"""What the page of "Pay once" lists below its picture: the bank's statement, and the promises so far."""
+
+from typing import NamedTuple
+
+from webui.workbench.pay_once import PARTS
+from webui.workbench.paying import Entry, KeyedBank, key_words
+from webui.workbench.playback import Playback
+
+MOST_ENTRIES = 14
+_RESULTS = {"again": "paid again", "down": "no answer"}
+_HUES = {"again": "dead", "down": "run", "ignored": "ok"}
+
+
+class Item(NamedTuple):
+    """A line of a list, with its result in bold."""
+
+    words: str
+    result: str
+    hue: str = ""
+
+
+def statement(playback: Playback) -> list[Item]:
+    """Return the latest calls of the bank."""
+    # A worker's question is recorded with its payment, so the last frame has all that was asked by now.
+    bank, last_bank = playback.frame.bank, playback.frames[-1].bank
+    if not isinstance(bank, KeyedBank) or not isinstance(last_bank, KeyedBank):
+        return []
+    entries = [entry for entry in last_bank.entries if entry.at <= playback.frame.now]
+    entries.sort(key=lambda entry: entry.at)
+    return [_item(entry, bank) for entry in entries[-MOST_ENTRIES:]]
+
+
+def _item(entry: Entry, bank: KeyedBank) -> Item:
+    worker, invoice = entry.lease.worker_id, entry.lease.job_id
+    is_swallowed = entry.result == "ignored" and invoice in bank.unpaid
+    hue = "dead" if is_swallowed else _HUES.get(entry.result, "")
+    if entry.method == "pay":
+        words = f"{worker} pays {invoice}, with {key_words(entry.key)}"
+        return Item(words, _RESULTS.get(entry.result, entry.result), hue)
+    return Item(f"{worker} asks about {invoice}", _RESULTS.get(entry.result, f"“{entry.result}”"), hue)
+
+
+def promises(playback: Playback) -> list[Item]:
+    """Return what each part of the scene promises, with a sign for whether that has held."""
+    frame = playback.frame
+    items = [Item(promise, "✓", "ok") for promise in list(PARTS)[: frame.held]]
+    items += [Item(promise, "○") for promise in list(PARTS)[frame.held :]]
+    has_harm = isinstance(frame.bank, KeyedBank) and (frame.bank.paid_twice or frame.bank.lost)
+    if playback.has_failed and has_harm and frame.held < len(items):
+        items[frame.held] = Item(items[frame.held].words, "✕", "dead")
+    return items

@@ -1,0 +1,150 @@
+"""Where one task stands, from the checks that have ended so far."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from enum import StrEnum
+from functools import cached_property
+
+from exercises.grader.checking import Checked
+from exercises.grader.judging.catalogue import Exercise, Task
+from exercises.grader.judging.check import Check
+from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.judging.runner import REFUTING
+
+
+class TaskState(StrEnum):
+    """Where a task stands."""
+
+    CHECKING = "checking"
+    DIAGNOSING = "diagnosing"  # a check has failed, and the cause is known only after all checks
+    UNLOADABLE = "unloadable"
+    SETBACK = "setback"  # an edit has broken an earlier task
+    BLOCKED = "blocked"  # an earlier task hasn't passed yet
+    FAILING = "failing"
+    UNDECIDED = "undecided"  # it lacks only races that this browser couldn't decide
+    PASSED = "passed"
+
+
+@dataclass(frozen=True)
+class Findings:
+    """What the checks have found in one version of the answer.
+
+    Attributes:
+        results: Of the checks so far, by name.
+        checked: The final result; None while the checks run.
+    """
+
+    exercise: Exercise
+    results: Mapping[str, CheckResult] = field(default_factory=dict)
+    checked: Checked | None = None
+
+    def verdict_of(self, check: Check) -> Verdict | None:
+        """Return a check's verdict; None if it hasn't ended."""
+        result = self.results.get(check.name)
+        return result.verdict if result else None
+
+    @cached_property
+    def undecided_races(self) -> dict[str, CheckResult]:
+        """The races that this browser couldn't decide, by name."""
+        return {name: result for name, result in self.results.items() if result.is_undecided_race}
+
+    @cached_property
+    def open_tasks(self) -> set[int]:
+        """The tasks with a check that hasn't passed so far, other than an undecided race."""
+        checks = [check for check in self.exercise.checks if check.name not in self.undecided_races]
+        return {check.task for check in checks if self.verdict_of(check) is not Verdict.PASS}
+
+    @property
+    def undecided_tasks(self) -> set[int]:
+        """The tasks that lack only undecided races."""
+        return {race.task for race in self.undecided_races.values()} - self.open_tasks
+
+    @property
+    def warnings(self) -> list[str]:
+        """What went wrong with saving the result."""
+        return self.checked.warnings if self.checked else []
+
+    def holds_up(self, task: int) -> bool:
+        """Return whether the checks have ended, and this task or an earlier one doesn't pass."""
+        return self.checked is not None and any(number <= task for number in self.open_tasks)
+
+    @property
+    def has_stopped_a_call(self) -> bool:
+        """Whether a check was stopped at a limit."""
+        return any(result.verdict is Verdict.STOPPED for result in self.results.values())
+
+
+@dataclass(frozen=True)
+class TaskStatus:
+    """The findings, as the page of one task sees them. On the page of "Pay once", the task `is_earlier`."""
+
+    task: Task
+    findings: Findings
+    is_earlier: bool = False
+
+    @cached_property
+    def state(self) -> TaskState:
+        """Where the task stands."""
+        checked = self.findings.checked
+        if self.passes:
+            is_undecided = self.task.number in self.findings.undecided_tasks
+            return TaskState.UNDECIDED if is_undecided else TaskState.PASSED
+        if checked is None:
+            return TaskState.DIAGNOSING if self._has_a_failure else TaskState.CHECKING
+        if checked.result.is_unloadable:
+            return TaskState.UNLOADABLE
+        if self.failed and (self.failed.task < self.task.number or self.is_earlier):
+            return TaskState.SETBACK if checked.result.setback_in else TaskState.BLOCKED
+        return TaskState.FAILING
+
+    @property
+    def passes(self) -> bool:
+        """Whether the learner can go on. That includes an undecided task, which no text may call passed."""
+        open_tasks = self.findings.open_tasks
+        return not open_tasks or (self.findings.exercise.task_by_task and self.task.number < min(open_tasks))
+
+    @property
+    def failed(self) -> CheckResult | None:
+        """The one failure to work on; None after a pass, and while the checks run."""
+        checked = self.findings.checked
+        return checked.result.reported_check if checked and not self.passes else None
+
+    @property
+    def is_to_write(self) -> bool:
+        """Whether the learner hasn't begun the first open task, so that its failures are no mistakes."""
+        checked = self.findings.checked
+        return checked is not None and checked.progress.of(checked.exercise.id).verdict == Verdict.NOT_ATTEMPTED
+
+    @property
+    def following(self) -> Task | None:
+        """The task on the next page; None if this page is the last."""
+        exercise = self.findings.exercise
+        later = [task for task in exercise.tasks if task.number > self.task.number]
+        return later[0] if later and exercise.task_by_task else None
+
+    @property
+    def own_checks(self) -> list[Check]:
+        """The checks that belong to this page."""
+        exercise = self.findings.exercise
+        return [
+            check for check in exercise.checks if check.task == self.task.number or not exercise.task_by_task
+        ]
+
+    @property
+    def passed_checks(self) -> list[Check]:
+        """Those of them that have passed."""
+        return [check for check in self.own_checks if self.findings.verdict_of(check) is Verdict.PASS]
+
+    @property
+    def why_undecided(self) -> str:
+        """Why this browser couldn't decide the task's races; empty unless the task is undecided."""
+        if self.state is not TaskState.UNDECIDED:
+            return ""
+        return next(
+            race.reason for race in self.findings.undecided_races.values() if race.task == self.task.number
+        )
+
+    @property
+    def _has_a_failure(self) -> bool:
+        results = self.findings.results.values()
+        return any(result.verdict in REFUTING and result.task <= self.task.number for result in results)

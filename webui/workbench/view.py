@@ -1,0 +1,393 @@
+"""Everything that one reply of the page shows. The templates in `templates/workbench/` only print it."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from markupsafe import Markup
+
+from exercises.course import PAY_ONCE, Idea
+from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
+from exercises.grader.judging.check import Check
+from exercises.grader.judging.records import Verdict
+from exercises.grader.judging.runner import REFUTING
+from jobqueue.display.markup import excerpt
+from webui.front.picture import IN_DEAD
+from webui.front.workers import TICK
+from webui.reading.prose import coloured
+from webui.workbench import guidance, pay_once, statement, texts
+from webui.workbench.figures import Figure
+from webui.workbench.free_play import GOALS
+from webui.workbench.given_types import GivenType
+from webui.workbench.guidance import Link, Situation
+from webui.workbench.part_two import bad_day
+from webui.workbench.part_two.picture import grown_picture_of
+from webui.workbench.part_two.recording import FINALE
+from webui.workbench.part_two.world import GrownFrame
+from webui.workbench.parts import FREE_PLAY
+from webui.workbench.report import Report
+from webui.workbench.revisions import Revision
+from webui.workbench.status import TaskState
+from webui.workbench.trials import Output
+
+WATCH_MILLIS = 1000
+_BODY_CLASSES = {PAY_ONCE: "workbench last-step", FREE_PLAY: "front-page free-play"}
+_TEXT_TEMPLATES = {PAY_ONCE: "workbench/pay.html", FINALE: "workbench/part_two/day.html"}
+
+
+class StepTab(NamedTuple):
+    """A tab in the page's heading. Its `mark` is "ok", or "earlier" for a pass of an earlier version."""
+
+    step: str
+    sign: str
+    label: str
+    title: str
+    mark: str = ""
+    is_current: bool = False
+
+
+class CheckGroup(NamedTuple):
+    """A folded list of checks."""
+
+    name: str
+    sign: str
+    words: str
+    checks: list[Check]
+
+
+@dataclass(frozen=True)
+class StepText:
+    """The text beside the result, and the method at which the editor opens."""
+
+    first_method: str = "pay"
+    rules: str = ""
+    example: str = ""
+    reference: str = ""
+    lesson: Idea | None = None
+    types: Sequence[GivenType] = ()
+
+
+@dataclass(frozen=True)
+class View:
+    """One reply of the page.
+
+    Attributes:
+        earned_tasks: The tasks that any version has passed.
+        stub_problem: Why the stub of `pay` couldn't be added.
+        stamp: A hash of what the page shows.
+        is_settled: Whether all work on this version has ended.
+    """
+
+    situation: Situation
+    file: AnswerFile
+    text: StepText = field(default_factory=StepText)
+    revision: Revision | None = None
+    earned_tasks: set[int] = field(default_factory=set)
+    figure: Figure | None = None
+    main_output: Output | None = None
+    shows_example: bool = False
+    example_output: Output | None = None
+    clock_note: str = ""
+    stub_problem: str = ""
+    stamp: str = ""
+    is_settled: bool = False
+
+    def variables(self) -> dict[str, Any]:
+        """Return the templates' variables, with those of the picture that the front page shares."""
+        situation = self.situation
+        playback = situation.playback
+        dead_places = IN_DEAD if self.is_free_play else 1
+        return {
+            "view": self,
+            "situation": situation,
+            "part": situation.part,
+            "exercise": situation.part.exercise,
+            "step": situation.step,
+            "is_bare": situation.in_cell,
+            "status": situation.status,
+            "task": situation.status.task,
+            "findings": situation.status.findings,
+            "playback": playback,
+            "report": self.report,
+            "caption": guidance.caption(situation),
+            "advice": guidance.advice(situation),
+            "controls": guidance.controls(situation),
+            "onward": guidance.next_link(situation),
+            "how_to_run": texts.how_to_run(in_cell=situation.in_cell),
+            "most_bytes": LARGEST_ANSWER_BYTES,
+            "goals": GOALS,
+            "pay_once": pay_once,
+            "statement": statement,
+            "bad_day": bad_day,
+            "coloured": coloured,
+            "excerpt": excerpt,
+            "sentence": texts.sentence,
+            **grown_picture_of(playback.frames, playback.position, dead_places),
+        }
+
+    # -- the page's frame ---------------------------------------------------------------------------------
+
+    @property
+    def body_classes(self) -> str:
+        """The classes that choose the page's layout."""
+        return _BODY_CLASSES.get(self.situation.step, self.situation.part.body_classes)
+
+    @property
+    def text_template(self) -> str:
+        """The template of the text beside the result."""
+        return _TEXT_TEMPLATES.get(self.situation.step, "workbench/task.html")
+
+    @property
+    def is_free_play(self) -> bool:
+        """Whether the picture fills the page."""
+        return self.situation.step == FREE_PLAY
+
+    @property
+    def is_judged(self) -> bool:
+        """Whether this version has its verdict."""
+        status = self.situation.status
+        return status.passes or status.findings.checked is not None
+
+    @property
+    def hidden_fields(self) -> dict[str, object]:
+        """What the form sends back with its next move."""
+        playback = self.situation.playback
+        fields = {
+            "stamp": self.stamp,
+            "scene": playback.scene_id,
+            "position": playback.position,
+            "followed": playback.followed.id if playback.followed else "",
+            "problem": self.situation.problem,
+            "pressed": playback.pressed,
+            "paused": 1 if playback.is_paused else None,
+            "example": 1 if self.shows_example else None,
+        }
+        return {name: value for name, value in fields.items() if value is not None}
+
+    @property
+    def poll(self) -> tuple[str, str, int]:
+        """How the page asks for its next view: an element's id, the move, and the interval in ms."""
+        if self.is_settled and not self.situation.playback.is_moving:
+            return "watcher", "watch", WATCH_MILLIS
+        return "ticker", "tick", TICK
+
+    @property
+    def has_earlier_ticks(self) -> bool:
+        """Whether a task that has passed before doesn't pass now."""
+        findings = self.situation.status.findings
+        return findings.checked is not None and bool(self.earned_tasks & findings.open_tasks)
+
+    @property
+    def tabs(self) -> list[StepTab]:
+        """A tab for each step."""
+        situation = self.situation
+        tabs = [self._task_tab(task.number, task.title) for task in situation.part.exercise.tasks]
+        for extra in situation.part.extra_steps:
+            tab = StepTab(*extra, is_current=extra.name == situation.step)
+            if extra.name == PAY_ONCE and situation.has_paid_once:
+                fails_now = tab.is_current and situation.playback.has_failed
+                tab = _ticked(tab, "done", is_earlier=fails_now)
+            tabs.append(tab)
+        return tabs
+
+    def _task_tab(self, number: int, title: str) -> StepTab:
+        status = self.situation.status
+        is_current = self.situation.step.isdecimal() and number == status.task.number
+        tab = StepTab(str(number), str(number), title, f"Task {number}: {title}", is_current=is_current)
+        if number in status.findings.undecided_tasks:
+            tab = tab._replace(title=f"{tab.title}, undecided")
+            if number not in self.earned_tasks:
+                return tab._replace(sign=f"? {number}")
+        elif number not in status.findings.open_tasks:
+            return _ticked(tab, "passes", is_earlier=False)
+        return _ticked(tab, "passes", is_earlier=True) if number in self.earned_tasks else tab
+
+    # -- the result ---------------------------------------------------------------------------------------
+
+    @cached_property
+    def report(self) -> Report | None:
+        """The report on the one failure to work on."""
+        status = self.situation.status
+        if status.failed is None or status.findings.checked is None:
+            return None
+        has_caption = not self.situation.part.has_scenes
+        return Report(status.failed, status.findings.checked, status, has_caption, self.figure)
+
+    @property
+    def result_templates(self) -> list[str]:
+        """The templates below the picture."""
+        situation = self.situation
+        if situation.waits_for_part_one:
+            return []
+        if situation.step == PAY_ONCE and not self.report:  # a task that the step needs comes first
+            return ["workbench/pay_verdict.html"]
+        if situation.step != FINALE:
+            return ["workbench/checks.html"]
+        outcomes = (
+            ["workbench/part_two/outcomes.html"] if isinstance(situation.playback.frame, GrownFrame) else []
+        )
+        return outcomes if situation.status.passes else [*outcomes, "workbench/checks.html"]
+
+    @property
+    def verdict(self) -> str:
+        """Where the task stands, in words. After a failure in an earlier task, the template links to that."""
+        status = self.situation.status
+        all_pass = "" if status.following else self.situation.part.all_pass
+        return {
+            TaskState.CHECKING: "Checking…",
+            TaskState.DIAGNOSING: "A check fails. Looking for the cause…",
+            TaskState.UNLOADABLE: Markup("Your file can't be checked"),
+            TaskState.FAILING: f"{len(status.passed_checks)} of {len(status.own_checks)} checks pass",
+            TaskState.UNDECIDED: f"Task {status.task.number} is undecided",
+            TaskState.PASSED: f"✓ {all_pass or f'Task {status.task.number} passes'}",
+        }.get(status.state, "")
+
+    @property
+    def has_verdict_above_checks(self) -> bool:
+        """Whether the verdict stands above the checks, because the caption is about a scene."""
+        return self.situation.part.has_scenes
+
+    @property
+    def short_link(self) -> Link | None:
+        """The link beside the verdict. Only a finished check has saved the progress."""
+        status = self.situation.status
+        if not status.passes or not status.findings.checked:
+            return None
+        return guidance.next_link(self.situation)
+
+    @property
+    def outcome_hue(self) -> str:
+        """The colour of the caption on a page without a scene."""
+        if self.situation.status.state is TaskState.PASSED:
+            return "ok"
+        if self.situation.problem or (self.report and self.report.is_a_mistake):
+            return "dead"
+        return "run" if self.report else ""
+
+    @property
+    def is_gone(self) -> bool:
+        """Whether the answer's file has been removed."""
+        return self.is_settled and self.revision is None
+
+    @property
+    def is_drawing(self) -> bool:
+        """Whether a figure is still to come."""
+        return self.revision is not None and self.revision.is_drawing(self.situation.status.task.number)
+
+    @property
+    def progress_note(self) -> str:
+        """How far the checks are; empty once they've ended."""
+        status = self.situation.status
+        findings = status.findings
+        if findings.checked:
+            return ""
+        if status.passes:
+            return "Checking the later tasks…" if status.following else ""
+        if not findings.results:
+            return ""
+        note = f"{len(findings.results)} of {len(findings.exercise.checks)} checks have run."
+        if findings.has_stopped_a_call:
+            return f"{note} One was stopped at a limit: is there an endless loop?"
+        return note
+
+    @property
+    def closing(self) -> str:
+        """What follows the last task's pass: "why", "pay once" or nothing."""
+        situation = self.situation
+        if situation.status.state is not TaskState.PASSED or situation.status.following:
+            return ""
+        if situation.part.last_step != PAY_ONCE:
+            return "why"
+        return "" if situation.has_paid_once else "pay once"
+
+    @property
+    def check_groups(self) -> list[CheckGroup]:
+        """The page's checks, by their verdicts. A check can fail for a slip that its promise isn't about."""
+        status = self.situation.status
+        if not self.is_judged or status.state is TaskState.UNLOADABLE:
+            return []
+        passing = status.passed_checks
+        others = [check for check in status.own_checks if status.findings.verdict_of(check) is not Verdict.PASS]
+        refuted = [check for check in others if status.findings.verdict_of(check) in REFUTING]
+        failing = [] if status.is_to_write else refuted
+
+        open_words = "still to do" if status.is_to_write else "not judged yet"
+        if status.state is TaskState.UNDECIDED:
+            open_words = "undecided"
+        groups = [
+            CheckGroup(
+                "failing", "✕", "failing, perhaps for one reason" if failing[1:] else "failing", failing
+            ),
+            CheckGroup("open", "○", open_words, [check for check in others if check not in failing]),
+            CheckGroup("passing", "✓", "passing", passing),
+        ]
+        return [group for group in groups if group.checks]
+
+    @property
+    def outputs(self) -> list[tuple[str, Output]]:
+        """What the learner's code has printed, with a title: its main block, and one check or the scene."""
+        outputs = []
+        if self.main_output and (self.main_output.printed.strip() or self.main_output.problem):
+            outputs.append(("Your main block printed", self.main_output))
+        when, printed = self._prints()
+        if printed.strip():
+            outputs.append((f"Your prints, {when}", Output(printed)))
+        return outputs
+
+    def _prints(self) -> tuple[str, str]:
+        status = self.situation.status
+        if status.failed and status.failed.printed.strip():
+            return "in the failing check", status.failed.printed
+        if self.revision and status.findings.checked and not self.situation.part.has_scenes:
+            return "in a check that passes", self.revision.printed_in(status.task.number)
+        return "while the workers ran", self.situation.playback.frames[-1].printed
+
+    @property
+    def can_be_stale(self) -> bool:
+        """Whether the editor's next edit would outdate the result."""
+        situation = self.situation
+        has_editor = not situation.in_cell and not self.is_free_play
+        return has_editor and situation.has_file and situation.status.findings.checked is not None
+
+    # -- the scene ----------------------------------------------------------------------------------------
+
+    @property
+    def offers_pay_once(self) -> bool:
+        """Whether the caption links to "Pay once", because the scene has ended with a double payment."""
+        playback = self.situation.playback
+        return playback.has_held and bool(playback.frame.bank.paid_twice) and not self.is_free_play
+
+    @property
+    def points_at_a_stub(self) -> bool:
+        """Whether the caption's line is one to write, in a file."""
+        caption = self.situation.playback.frame.caption
+        return caption.line is not None and caption.hue == "run" and not self.situation.in_cell
+
+    @property
+    def lacks_pay(self) -> bool:
+        """Whether the answer defines no `pay`."""
+        return self.revision is not None and not self.situation.has_pay
+
+    @property
+    def has_misplaced_pay(self) -> bool:
+        """Whether the answer has a `pay` all the same, where no worker finds it."""
+        answer = self.revision.answer if self.revision else None
+        return answer is not None and "def pay(" in answer.source
+
+    @property
+    def hides_bank(self) -> bool:
+        """Whether the scene has nothing to do with the bank."""
+        situation = self.situation
+        if situation.part.is_a_copy:
+            jobs = situation.playback.frames[-1].views.values()
+            return bool(jobs) and all(job.type != "invoice" for job in jobs)
+        return situation.status.task.number < pay_once.TOKENS_TASK and not self.is_free_play
+
+
+def _ticked(tab: StepTab, words: str, *, is_earlier: bool) -> StepTab:
+    if is_earlier:
+        return tab._replace(
+            sign=f"✓ {tab.sign}", title=f"{tab.title}, passed in an earlier version", mark="earlier"
+        )
+    return tab._replace(sign=f"✓ {tab.sign}", title=f"{tab.title}, {words}", mark="ok")
