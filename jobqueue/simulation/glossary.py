@@ -101,7 +101,7 @@ KIT = {
     "mission": Term("A puzzle on the board: make a flawed queue break a guarantee in a few moves.", "02b"),
     "needs a look": Term("In grading, a case that jobkit leaves for the teacher to decide."),
     "path": Term("A choice of lessons and exercises, in the order in which to take them."),
-    "pay once": Term("The last step of part one: you write a payment that is safe to run twice."),
+    "pay once": Term("The step after task 3 of your own queue: you write a payment that is safe to run twice."),
     "run": Term("One try of your job in the crash test, with one choice of faults. Reports say `story`."),
     "story": Term("An animation of one failure, with a question, captions and an answer."),
     "task": Term("One step of an exercise, with its own checks. In Celery, a task is a handler or a job."),

@@ -114,10 +114,18 @@ def below_report(exercise: Exercise, answer: Path) -> Shown:
         links.append(site_link("build", "Build your own queue"))
     html = tag("p", raw=" · ".join(filter(None, links)))
 
+    progress = Progress.read(folder())
     last_task = exercise.tasks[-1].number
-    is_at_last_task = is_own_queue and Progress.read(folder()).current_task(exercise) == last_task
+    is_at_last_task = is_own_queue and progress.current_task(exercise) == last_task
     if is_at_last_task and has_build_page():
-        html = _move_to_the_page(last_task) + html
+        html = (
+            _move_to_the_page(
+                f"Task {last_task}", "So does “Pay once”: a zombie's invoice is still paid twice."
+            )
+            + html
+        )
+    elif is_own_queue and progress.is_pay_once_due() and has_build_page():
+        html = _move_to_the_page("“Pay once”", "It comes next: a zombie's invoice is still paid twice.") + html
     elif is_at_last_task:
         note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file into its folder `answers`."
         html = card([rich(note), " ", site_link("get", "Get the kit")]) + html
@@ -126,12 +134,10 @@ def below_report(exercise: Exercise, answer: Path) -> Shown:
     return Shown(html, words)
 
 
-def _move_to_the_page(task: int) -> str:
-    """Return a card that says where this task and the last step run, and how to take the answer there."""
+def _move_to_the_page(step: str, note: str) -> str:
+    """Return a card that says where a step runs, and how to take the answer there."""
     page = site_link("build", "Build your own queue")
-    where = (
-        f"Task {task} runs on the page {page}. So does the last step: a zombie's invoice is still paid twice."
-    )
+    where = f"{step} runs on the page {page}. {note}"
     how = "The page keeps a separate answer. Press <b>Download</b> below, then <b>Load a file…</b> on the page."
     return card([tag("div", raw=where), tag("div", raw=how)])
 

@@ -95,6 +95,7 @@ class FailedCheck(Checked):
         hint: returns the hints so far, and one more.
         task: the current task's Markdown, if the exercise is shown task by task. It's folded unless it's new.
         lesson: the lesson to read before a new task.
+        pay_once: the line that offers "Pay once" before that lesson.
     """
 
     def __init__(
@@ -106,9 +107,10 @@ class FailedCheck(Checked):
         task: str = "",
         *,
         lesson: Idea | None = None,
+        pay_once: Line | None = None,
     ) -> None:
         self._hint = hint
-        self._lesson_link = ""
+        self._links = ""
         words = notes + text_of(feedback.lines)
         if task and feedback.task_done:
             done, points = feedback.task_done
@@ -116,12 +118,9 @@ class FailedCheck(Checked):
             if notes or feedback.report:
                 self._report += card([listing(notes, feedback.report)], right=False)
             self._report += card([rendered(f"{task}\n\n{_GO_ON}")])
-            if lesson:
-                link = _link(f"lesson {lesson.number}, {lesson.title}", lesson.lesson)
-                self._lesson_link = card(
-                    [tag("div", raw=f"Next: {link.html}. Then come back for the task below.")]
-                )
-                words += f"Next: {link.text}. Then come back for the task below.\n\n"
+            if steps := _before_task(pay_once, lesson):
+                self._links = card([step.html for step in steps])
+                words += "".join(f"{step.text}\n\n" for step in steps)
             words += f"{task}\n\n{_GO_ON}"
         else:
             closing = "Change the cell, and run it again."
@@ -130,7 +129,7 @@ class FailedCheck(Checked):
             if task:
                 self._report += _folded("Read the task again", rendered(task))
         advice = f"For a hint, run in another cell: !jobkit hint {short}"
-        super().__init__(self._lesson_link + self._report + listing(advice), f"{words} {advice}")
+        super().__init__(self._links + self._report + listing(advice), f"{words} {advice}")
 
     def _ipython_display_(self) -> None:
         from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
@@ -141,9 +140,9 @@ class FailedCheck(Checked):
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
         scroll = _scroll_here()
-        still = Shown(self.html.removeprefix(self._lesson_link), self.text)
-        if self._lesson_link:  # inside a widget, a link to a notebook would reload JupyterLab
-            display({"text/html": scroll + self._lesson_link}, raw=True)
+        still = Shown(self.html.removeprefix(self._links), self.text)
+        if self._links:  # inside a widget, a link to a notebook would reload JupyterLab
+            display({"text/html": scroll + self._links}, raw=True)
             scroll = ""
         # A widget's HTML lacks the class that gives headings, lists and code their usual look.
         report = ipywidgets.HTML(scroll + tag("div", raw=self._report, cls="jp-RenderedHTMLCommon"))
@@ -155,6 +154,21 @@ class FailedCheck(Checked):
 
         button.on_click(ask)
         show_widget(ipywidgets.VBox([report, button, hints]), still, self.metadata)
+
+
+def _before_task(pay_once: Line | None, lesson: Idea | None) -> list[Shown]:
+    """Return the steps to take before a new task, each with its link."""
+    steps = []
+    if pay_once:
+        steps.append(Shown(listing("", [pay_once]), pay_once.text))
+    if lesson:
+        lead = "After that" if pay_once else "Next"
+        link = _link(f"lesson {lesson.number}, {lesson.title}", lesson.lesson)
+        closing = "Then come back for the task below."
+        steps.append(
+            Shown(tag("div", raw=f"{lead}: {link.html}. {closing}"), f"{lead}: {link.text}. {closing}")
+        )
+    return steps
 
 
 def folded_report(notes: str, feedback: Feedback, task: str) -> Shown:

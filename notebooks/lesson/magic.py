@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from exercises.cell_starter import for_a_cell
-from exercises.course import QUEUE_IDS
+from exercises.course import OWN_QUEUE_ID, QUEUE_IDS
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import about_the_copy
@@ -138,8 +138,20 @@ def _report(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Show
     lesson = None
     if chosen.id in QUEUE_IDS.values() and feedback.task_done:
         lesson = lesson_before_task(progress, number, chosen.short)
+    pay_once = None
+    # In a browser, `browser.below_report` says where that step runs.
+    if chosen.id == OWN_QUEUE_ID and feedback.task_done and progress.is_pay_once_due() and not IN_BROWSER:
+        from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - the HTTP client is slow to load
+
+        pay_once = pay_once_line(chosen, answer)
     return FailedCheck(
-        notes, feedback, chosen.short, lambda: _jobkit("hint", chosen.short).output, task, lesson=lesson
+        notes,
+        feedback,
+        chosen.short,
+        lambda: _jobkit("hint", chosen.short).output,
+        task,
+        lesson=lesson,
+        pay_once=pay_once,
     )
 
 

@@ -233,10 +233,15 @@ FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
         (["00"], [], "The life of a job", "lessons/01_life_of_a_job.html", []),
         (["01"], [], "Task 1: a queue that runs", "build.html?task=1", ["Skip to lesson 00"]),
         (["00", "01"], [1], "Leases and expiry", "lessons/02_leases_and_expiry.html", []),
+        (FIRST_PATH[:4], [1, 2], "Task 3", "build.html?task=3", ["Skip to lesson 04"]),
+        (FIRST_PATH[:4], [1, 2, 3], "Pay once", "build.html?task=pay", ["Skip to lesson 04"]),
+        (FIRST_PATH[:4], [1, 2, 3, "pay"], "Backoff", "lessons/04_backoff_and_jitter.html", []),
+        (FIRST_PATH[:4], [1, 2, 3, 4], "Backoff", "lessons/04_backoff_and_jitter.html", []),
+        (FIRST_PATH[:5], [1, 2, 3], "Task 4", "build.html?task=4", ["Skip to lesson 05"]),
         (FIRST_PATH[:-1], range(1, 6), "Task 6", "build.html?task=6", ["Skip to lesson 06"]),
-        (FIRST_PATH, range(1, 8), "Task 8", "build.html?task=8", ["Skip to the last step, pay once"]),
+        (FIRST_PATH, range(1, 8), "Task 8", "build.html?task=8", ["Skip to “Pay once”"]),
         (FIRST_PATH, [*range(1, 8), "pay"], "Task 8", "build.html?task=8", ["Skip to lesson 02b"]),
-        (FIRST_PATH, range(1, 9), "Last step: pay once", "build.html?task=pay", ["Skip to lesson 02b"]),
+        (FIRST_PATH, range(1, 9), "Pay once", "build.html?task=pay", ["Skip to lesson 02b"]),
     ],
 )
 def test_continue_leads_to_the_task_that_is_due(new_context, lite_top, *, lessons, tasks, title, target, skip):

@@ -182,9 +182,19 @@ def test_a_passed_task_of_the_own_queue_links_to_the_next_lesson(lessons, in_the
 
 
 @pytest.mark.slow
-def test_the_finished_own_queue_names_its_last_step_and_without_a_board_links_to_the_lesson(in_the_lab):
+def test_a_passed_task_3_links_to_pay_once_and_then_to_lesson_04(lessons, in_the_lab, monkeypatch):
+    monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "/board")
+    Progress(lessons.parent / "progress.json", course=Standing(finished=["02", "03"])).write()
+    assert "Pay once”:" not in in_the_lab.exercise("ex18", after_task(2)).text
+    report = in_the_lab.exercise("ex18", after_task(3))
+    assert re.findall(r'href="(.*?)"', report.html) == ["/board/build?task=pay", "04_backoff_and_jitter.ipynb"]
+    assert "After that: lesson 04" in report.text
+
+
+@pytest.mark.slow
+def test_the_finished_own_queue_offers_pay_once_and_without_a_board_links_to_the_lesson(in_the_lab):
     report = in_the_lab.exercise("ex18", f"{after_task(8)}\nMINE = True\n")
-    assert "Last step, pay once: jobkit build" in report.text
+    assert "Next, “Pay once”: jobkit build" in report.text
     assert re.findall(r'href="(.*?)"', report.html) == ["02b_heartbeats.ipynb"]
     assert "Compare it" not in report.html + report.text
 

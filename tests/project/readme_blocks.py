@@ -7,7 +7,7 @@ from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from exercises.course import IDEAS, PATHS, idea_of, task_words
+from exercises.course import IDEAS, PATHS, PAY_ONCE_FOLLOWS, idea_of, task_words
 from exercises.course.pace import path_duration
 from exercises.grader.judging.catalogue import catalogue
 from jobqueue import ManualClock, RetryPolicy, open_queue
@@ -133,6 +133,8 @@ def _course() -> str:
         lesson = f"[{idea.number} {idea.title}](../../notebooks/{idea.lesson}.ipynb)"
         tasks = idea.tasks or idea.part_two
         then = ", ".join([*work, task_words(tasks)] if tasks else work)
+        if PAY_ONCE_FOLLOWS in idea.tasks:
+            then += "; Pay once"
         rows.append((lesson, then, ", ".join(path.practice(idea))))
     return reference.table(("Lesson", "Then", "Optional practice"), rows) + "\n"
 

@@ -1,13 +1,14 @@
 """A learner's steps through the course."""
 
 import re
+from dataclasses import replace
 from importlib import import_module
 from pathlib import Path
 
 from click.testing import CliRunner
 
 import tests.notebooks.conftest  # noqa: F401 - it puts `lesson` on the path
-from exercises.course import IDEAS, OWN_QUEUE, PATHS
+from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID, PATHS
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.progress_file import Progress
 from webui.cli import main
@@ -30,6 +31,12 @@ def build_up_to(task, name=OWN_QUEUE):
     state = progress.of(find(name).id)
     state.has_passed = task in {None, len(find(name).tasks)}
     state.open_task = 0 if state.has_passed else task + 1
+    progress.write()
+
+
+def note_in_own_queue(**fields):
+    progress = Progress.read(Path())
+    progress.exercises[OWN_QUEUE_ID] = replace(progress.of(OWN_QUEUE_ID), **fields)
     progress.write()
 
 

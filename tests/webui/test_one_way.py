@@ -12,9 +12,18 @@ from exercises.course.pace import exercise_minutes
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.outlook import after_pass, outlook
 from exercises.grader.progress.progress_file import Progress
+from tests.exercises import own_queue_stages
 from tests.exercises.grown_queue_stages import after_task
 from tests.released.sources import KEPT
-from tests.webui.course_steps import FIRST_PATH, build_up_to, continues_with, ending, jobkit, lesson
+from tests.webui.course_steps import (
+    FIRST_PATH,
+    build_up_to,
+    continues_with,
+    ending,
+    jobkit,
+    lesson,
+    note_in_own_queue,
+)
 from webui import create_app
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks
@@ -44,6 +53,90 @@ def test_a_lesson_opens_the_first_open_task_of_either_part(own):
     build_up_to(6, "ex19")
     assert finish(own, "08") == "/lessons/08b_is_your_job_safe"
     assert finish(own, "08b") == "/build?exercise=ex14"
+
+
+@pytest.mark.parametrize(
+    ("lessons", "state", "step"),
+    [
+        (4, {"open_task": 3}, "task 3 of your own queue"),
+        (4, {"open_task": 4}, "“Pay once”"),
+        (4, {"open_task": 4, "has_paid_once": True}, "lesson 04"),
+        (5, {"open_task": 4}, "task 4 of your own queue"),
+        (4, {"open_task": 5}, "lesson 04"),
+        (4, {"open_task": 4, "task_shown": 5}, "lesson 04"),
+        (7, {"open_task": 8}, "task 8 of your own queue"),
+        (7, {"passed": True, "has_passed": True}, "“Pay once”"),
+        (7, {"passed": True, "has_passed": True, "has_paid_once": True}, "lesson 02b"),
+    ],
+)
+def test_pay_once_follows_task_3_and_if_it_is_skipped_task_8(lessons, state, step):
+    note_in_own_queue(**state)
+    progress = Progress.read(Path())
+    progress.course.finished = FIRST_PATH[:lessons]
+    assert outlook(progress).step.name == step
+    assert progress.is_pay_once_due() is (step == "“Pay once”")
+
+
+def test_after_task_3_the_board_leads_to_pay_once_and_shows_a_way_past_it(own):
+    build_up_to(3)
+    assert finish(own, "00", "01", "02", "03") == continues_with(own) == "/build?task=pay"
+    assert "Finish lesson and open “Pay once” →" in ending(own, "03")
+    assert re.search(r'onward"\s+href="/build\?task=pay"', own.get("/").text)
+    course = own.get("/course").text
+    assert re.findall(r'class="item \w+" href="/build\?task=(\w+)"', course) == [*"123", "pay", *"45678"]
+    assert "Skip to lesson 04" in course
+
+    assert finish(own, "04") == continues_with(own) == "/build?task=4"
+    assert finish(own, "03") == "/build?task=4"
+
+
+def test_after_task_3_the_terminal_offers_pay_once_until_the_learner_goes_on(own):
+    build_up_to(3)
+    assert jobkit("progress").endswith("Your own queue is ready for “Pay once”: jobkit build\n")
+    finish(own, "00", "01", "02")
+    offer = after_pass(Progress.read(Path()), find("ex02"))
+    assert (offer.lesson, offer.exercise) == (IDEAS["03"], "")
+    finish(own, "03")
+    assert jobkit("progress").endswith(
+        "Continue with “Pay once”: jobkit build\nOr skip to lesson 04, Backoff and jitter: jobkit lab\n"
+    )
+    finish(own, "04")
+    assert "Pay once" not in jobkit("progress")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("lessons", "is_offered"), [(["03"], True), (["03", "04"], False)])
+def test_the_check_that_passes_task_3_offers_pay_once_before_lesson_04(own, lessons, is_offered):
+    finish(own, *lessons)
+    Path("answers/ex18_your_own_queue.py").write_text(own_queue_stages.after_task(3), encoding="utf-8")
+    said = jobkit("check", "ex18")
+    assert ("Next, “Pay once”" in said) is is_offered
+    assert (
+        bool(re.search("“Pay once”: jobkit build.*\nYour next lesson is 04.*\nWrite task 4", said))
+        is is_offered
+    )
+
+
+def test_lesson_03_in_a_notebook_leads_to_pay_once_only_with_a_board(own, monkeypatch):
+    monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
+    build_up_to(3)
+    finish(own, "00", "01", "02")
+    monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: None)
+    assert "Pay once" not in lesson.finish("03").html
+
+    monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")
+    assert re.search(r'href="BOARD/build\?task=pay".*Open “Pay once” →', lesson.finish("03").html)
+    assert "Pay once" not in lesson.finish("04").html
+
+
+def test_a_notebook_in_a_site_says_where_pay_once_runs(monkeypatch):
+    monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
+    answer = Path("answers/ex18_your_own_queue.py")
+    answer.touch()
+    for task in 2, 3, 4:
+        build_up_to(task)
+        html = lesson.browser.below_report(find("ex18"), answer).html
+        assert ("“Pay once” runs on the page" in html) is (task == 3)
 
 
 def test_a_task_opens_a_lesson_where_the_learner_finished_the_last_one(own, tmp_path, monkeypatch):
@@ -173,7 +266,7 @@ def test_a_first_path_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
     assert "“Build a queue” is done" in own.get("/course").text
     assert "Your path is done" in jobkit("progress")
     assert continues_with(own) == "/build?task=pay"
-    assert after_pass(Progress.read(Path()), find("ex03")).closing_words.endswith("pay once: jobkit build")
+    assert after_pass(Progress.read(Path()), find("ex03")).closing_words.endswith("“Pay once”: jobkit build")
     assert finish(own, "06") == "/lessons/02b_heartbeats"
     build_up_to(0, "ex19")
     assert continues_with(own) == "/lessons/02b_heartbeats"

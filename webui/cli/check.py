@@ -165,12 +165,22 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
         failed = checked.result.reported_check
         if failed and failed.trace:  # no stub was reached, so nothing shows whether the task is written
             yield Line(f"If you have written task {number} already, check again to see what fails.", "quiet")
-        is_own_queue = exercise.id in QUEUE_IDS.values()
-        if is_own_queue and (lesson := lesson_before_task(checked.progress, number, exercise.short)):
-            yield Line(f"Your next lesson is {lesson.number}, “{lesson.title}”: jobkit lab")
+        if exercise.id in QUEUE_IDS.values():
+            yield from _before_task(checked, number)
         yield Line(f"Write task {number}, then: jobkit check {exercise.as_argument}", "strong")
         if checked.hints:
             yield Line(f"For a first step: jobkit hint {exercise.as_argument}")
+
+
+def _before_task(checked: Checked, number: int) -> Iterator[Line]:
+    """Yield what the course has before this task of the learner's own queue: "Pay once", and a lesson."""
+    from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
+
+    if checked.exercise.id == OWN_QUEUE_ID and checked.progress.is_pay_once_due():
+        yield Line("Your queue rejects a zombie's report, but the invoice is still paid twice.")
+        yield pay_once_line(checked.exercise, checked.answer)
+    if lesson := lesson_before_task(checked.progress, number, checked.exercise.short):
+        yield Line(f"Your next lesson is {lesson.number}, “{lesson.title}”: jobkit lab")
 
 
 def _watch_line(checked: Checked) -> str | None:
@@ -182,12 +192,12 @@ def _watch_line(checked: Checked) -> str | None:
 
 
 def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
-    from webui.cli.board_link import last_step_line, own_queue_line  # noqa: PLC0415 - it's slow to load
+    from webui.cli.board_link import own_queue_line, pay_once_line  # noqa: PLC0415 - it's slow to load
 
     yield Line()
     if checked.exercise.id == OWN_QUEUE_ID:
         if checked.progress.is_at_last_step():
-            yield last_step_line(checked.exercise, checked.answer)
+            yield pay_once_line(checked.exercise, checked.answer)
         return
     if checked.exercise.id == PART_TWO_ID and not IN_BROWSER:
         yield Line("For the finale, run your queue through one bad day: jobkit build ex19")

@@ -77,8 +77,8 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
     ahead = outlook(saved)
     show(_lessons(saved, ahead))
     show(_next_step(ahead))
-    if saved.is_at_last_step() and not any(step.task == PAY_ONCE for step in ahead.work):
-        show([Line("Your own queue has one step left, pay once: jobkit build", "strong")])
+    if saved.is_pay_once_due() and not any(step.task == PAY_ONCE for step in ahead.work):
+        show([Line("Your own queue is ready for “Pay once”: jobkit build", "strong")])
     warn(saved.warning)
 
 
@@ -124,6 +124,8 @@ def _next_step(ahead: Outlook) -> Iterator[Line]:
         yield from _path_done(ahead)
     if ahead.step:
         yield Line(in_a_terminal(ahead.work or [ahead.step]), "strong")
+        if ahead.step.task == PAY_ONCE and ahead.lesson:  # not everybody can run its page
+            yield Line(f"Or skip to lesson {ahead.lesson.number}, {ahead.lesson.title}: jobkit lab")
     elif ahead.then:
         yield Line(f"Take “{PATHS[ahead.then].title}” next: jobkit progress --path {ahead.then}", "strong")
 

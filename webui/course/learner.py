@@ -83,7 +83,7 @@ def carry_cookies_over() -> None:
 
 def ahead(after: Idea | None = None) -> Outlook:
     """Return what comes next for the current learner, from the map or from the end of the lesson `after`."""
-    return outlook(progress(), after, sees_answers=not is_shared())
+    return outlook(progress(), after, sees_answers=not is_shared(), can_pay=True)
 
 
 def chosen_path() -> CoursePath | None:

@@ -14,6 +14,7 @@ from exercises.course import (
     IDEAS,
     OWN_QUEUE,
     PATHS,
+    PAY_ONCE,
     READ_AT_THE_END,
     WHOLE_COURSE,
     CourseStep,
@@ -232,7 +233,7 @@ def finished() -> BaseResponse:
     if idea is None:
         abort(422, "There is no such lesson.")
     learner.finish_lesson(idea)
-    task = request.form.get("task", type=int)
+    task = PAY_ONCE if request.form.get("task") == PAY_ONCE else request.form.get("task", type=int)
     name = request.form.get("exercise", OWN_QUEUE if task else "")
     if name in exercises():
         return redirect(step_address(CourseStep(idea, name, task)), 303)

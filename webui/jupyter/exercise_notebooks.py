@@ -38,7 +38,7 @@ _OWN_QUEUE_IN_SITE = """\
 # ex18: build your own queue
 
 You write one queue, a few lines at a time. The page [Build your own queue](#build-page) has all eight tasks,
-the picture in which you break your queue, and the last step, “Pay once”. Tasks 1 to 7 also run here.
+the picture in which you break your queue, and the step “Pay once”. Tasks 1 to 7 also run here.
 
 The notebook and the page keep separate answers. To move yours to the page, press **Download** below its report,
 then **Load a file…** on the page."""

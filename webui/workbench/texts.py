@@ -29,7 +29,7 @@ def rules(exercise: Exercise, task: int, checked: Checked | None) -> Markup:
 
 def rules_of_last_step(exercise: Exercise) -> Markup:
     """Return the step's text without its last paragraph, which says where to find this page."""
-    text, _, _where = tasks.section(exercise, "## Last step: ").rpartition("\n\n")
+    text, _, _where = tasks.pay_once_text(exercise).rpartition("\n\n")
     return _html(text)
 
 

@@ -44,7 +44,7 @@ class ExerciseProgress:
         task_shown: The furthest task that the learner was shown.
         open_task: The first task that didn't pass in the last check that could run the file; else 0.
         way_on: What to try after that check, if no hint helps.
-        has_paid_once: Whether the learner's own queue has passed its last step, "Pay once".
+        has_paid_once: Whether the learner's own queue has passed the step "Pay once".
         undecided_tasks: The tasks that lacked only races which a browser couldn't decide, until they pass.
     """
 

@@ -85,6 +85,17 @@ function showNextInList(button) {
   else Object.assign(button, { href: `${TOP}course.html`, text: "Back to the course →" });
 }
 
+/** Return a path in the visitor's order. "Pay once" follows task 3 if the visitor is just there, and else task 8. */
+function inOrder(path) {
+  const place = path.steps.findIndex(({ task }) => task === "pay");
+  if (place < 0) return path;
+  const [taskBefore, pay, nextLesson, nextTask] = path.steps.slice(place - 1);
+  if (!isOpen(taskBefore) && isOpen(nextLesson) && isOpen(nextTask)) return path;
+  const steps = path.steps.filter((step) => step !== pay);
+  steps.splice(steps.findLastIndex(({ key }) => key.startsWith("exercises/ex18#")) + 1, 0, pay);
+  return { ...path, steps };
+}
+
 /** Return the open steps, the next one first, as outlook.py does on a board. */
 function dueSteps({ steps, length }) {
   const open = steps.filter(isDue);
@@ -177,9 +188,9 @@ function keepWorld({ elements }) {
 function showNextStep({ paths, usual }) {
   const chosen = Object.hasOwn(paths, read().path) ? read().path : usual;
   if (here === "course" && chosen !== usual) return location.replace(paths[chosen].href);
-  if (here.startsWith("paths/")) showContinue(paths[here.slice("paths/".length)]);
-  else if (find("#after-lesson")) showLessonsEnd(find("#after-lesson"), paths[chosen]);
-  else if (find(".onward, .continue")) showContinue(paths[chosen]);
+  if (here.startsWith("paths/")) showContinue(inOrder(paths[here.slice("paths/".length)]));
+  else if (find("#after-lesson")) showLessonsEnd(find("#after-lesson"), inOrder(paths[chosen]));
+  else if (find(".onward, .continue")) showContinue(inOrder(paths[chosen]));
 }
 
 function show() {
