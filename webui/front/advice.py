@@ -1,6 +1,15 @@
-"""Chooses what the caption says: the latest news for as long as the picture bears it out, and then advice."""
+"""Chooses what the caption is about, and what it offers.
+
+`current_news` keeps the latest news for as long as the picture bears it out. `Advice` decides the hue, the cure
+and the button that go with that news.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Literal
 
 from jobqueue import JobStatus, Lease
+from webui.front.bank import Payment
 from webui.front.caption import News
 from webui.front.discoveries import BACKLOG_JOBS
 from webui.front.options import YOUR_JOBS
@@ -8,12 +17,139 @@ from webui.front.troubles import TROUBLES
 from webui.front.world import FULL_LINE, World
 
 FLOOD = 4 * BACKLOG_JOBS  # with so many pending jobs, the visitor needs a way out more than an explanation
+LONGEST_OVERDUE = 6000  # milliseconds; a storm whose invoices have all died is never held, so the wait must end
+
+_HUES = {key: trouble.hue for key, trouble in TROUBLES.items()} | {
+    "next": "prompt", "replay": "prompt", "refused": "ghost",
+    "crash": "dead", "storm": "dead", "accepted": "dead",
+}  # fmt: skip
+
+
+@dataclass(frozen=True, slots=True)
+class Advice:
+    """What the caption shows beside its news. `messages.py` has the sentences.
+
+    Args:
+        is_flooded: whether the line is long, and still growing.
+        asleep: the zombies that are frozen.
+        to_wake: those that the visitor should wake now, each with another worker's payment of its invoice.
+        is_forgotten: whether a new world stands in for the visitor's own, which is gone.
+        is_on_site: whether the page belongs to a site of files, where Python runs in the browser.
+        waits_for_python: whether that Python has yet to start.
+    """
+
+    world: World
+    news: News
+    is_flooded: bool = False
+    asleep: Sequence[str] = ()
+    to_wake: Mapping[str, Payment | None] = field(default_factory=dict)
+    is_forgotten: bool = False
+    is_on_site: bool = False
+    waits_for_python: bool = False
+
+    @property
+    def what(self) -> str:
+        """The kind of news to tell."""
+        return "forgotten" if self.is_forgotten else self.news.what
+
+    @property
+    def who(self) -> str:
+        """The worker that the news is about."""
+        return self.news.lease.worker_id if self.news.lease else self.news.worker
+
+    @property
+    def down(self) -> list[str]:
+        """The workers that have crashed."""
+        return [name for name, worker in self.world.workers.items() if worker.state == "crashed"]
+
+    @property
+    def asked(self) -> str | None:
+        """The trouble that the caption asks for: "" at the tour's end, and None if it doesn't ask."""
+        is_in_order = self.world.bank.is_up and not self.down and not self.is_flooded
+        if self.news.what == "next" and is_in_order and not self.waits_for_python:
+            return self.world.discoveries.next_trouble
+        return None
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether the caption shows the tour's results."""
+        return self.what == "next" and self.asked == ""
+
+    @property
+    def hue(self) -> str:
+        """The CSS class of the caption's color."""
+        return "ok" if self.news.is_cured or self.has_ended else _HUES.get(self.what, "")
+
+    @property
+    def is_under_way(self) -> bool:
+        """Whether the visitor should watch, or press something in the picture, and not in the caption."""
+        world, lease = self.world, self.news.lease
+        is_building_up = world.clock.now() < world.discoveries.due_at.get(self.what, 0) + LONGEST_OVERDUE
+        if self.waits_for_python or self.asked is not None or (world.is_guided and is_building_up):
+            return True
+        match self.what:
+            case "frozen" | "crashed" | "woke":
+                return lease is not None
+            case "zombie":
+                return self.who in self.asleep
+            case "twice" if lease and world.is_guided and not world.caption.spotlight:
+                in_hand = world.workers[self.who].lease  # the picture is held once the worker has reported
+                return in_hand is not None and in_hand.token == lease.token
+        is_outage = self.what == "bank" and not world.bank.is_up
+        is_rush = self.what == "rate" and world.jobs_a_second > 1
+        return is_outage or is_rush or self.what in {"broken", "replay"}
+
+    @property
+    def subject(self) -> str:
+        """The trouble whose cure has its switch in the caption, or ""."""
+        if self.is_under_way or (self.world.caption.spotlight and self.news.is_cured):
+            return ""
+        match self.what:
+            case "zombie":  # Wake is the button to press
+                return ""
+            case "refused" | "accepted":
+                return "zombie"
+            case "switched":
+                return self.news.trouble
+            case "next" if self.is_flooded:
+                return "backlog"
+        return self.what if self.what in TROUBLES else ""
+
+    @property
+    def is_cure_on(self) -> bool:
+        """Whether the subject's cure is switched on."""
+        return bool(self.subject) and TROUBLES[self.subject].cure in self.world.cures
+
+    @property
+    def can_replay(self) -> bool:
+        """Whether "Try again" can replay the subject."""
+        return bool(self.subject) and self.subject == self.world.replayable
+
+    @property
+    def button(self) -> Literal["again", "carry on", "next", ""]:
+        """The caption's main button, if it has one."""
+        if self.can_replay and self.is_cure_on:
+            return "again"
+        is_held_uncured = self.world.caption.spotlight and not self.news.is_cured
+        if is_held_uncured and (self.can_replay or self.what != "crash"):
+            return "carry on"
+        return "" if self.is_under_way else "next"
+
+    @property
+    def changes(self) -> dict[str, float]:
+        """What the cure has added to each measure, while a replay's last picture is held; else empty."""
+        world, trial = self.world, self.world.trial
+        if not (trial and trial.without_cure and trial.with_cure):
+            return {}
+        if trial.trouble != world.caption.spotlight or trial.ended_at != world.clock.now():
+            return {}
+        return {name: result - trial.without_cure[name] for name, result in trial.with_cure.items()}
 
 
 def current_news(world: World, pending: int) -> list[News]:
     """Return the news to tell, and then the events that the caption only names.
 
-    A later event doesn't push an earlier one out, so there is time to read it. For "next", the template
+    A later event doesn't push an earlier one out, so there is time to read it. For "next", the caption
     suggests what to try.
     """
     caption = world.caption

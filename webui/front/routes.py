@@ -15,6 +15,7 @@ the first double payment does, so a script's ticks keep the clock going.
 
 import re
 from secrets import token_hex
+from typing import Any
 
 from flask import Blueprint, abort, current_app, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response
@@ -56,10 +57,9 @@ def page() -> str:
             "front/page.html",
             name=name,
             is_bare=is_bare,
-            is_forgotten=name and not existing,
             standing=learner.progress().course,
             listings=listings(),
-            **picture_of(world),
+            **picture_here(world, is_forgotten=bool(name) and not existing),
         )
 
 
@@ -81,7 +81,7 @@ def move() -> Response:
         visitors().keep(name, world)
 
         if is_fragment_wanted():
-            picture = render_template("front/world.html", name=name, is_bare=is_bare, **picture_of(world))
+            picture = render_template("front/world.html", name=name, is_bare=is_bare, **picture_here(world))
             response = Response(picture, mimetype="text/html")
             if not requested:  # the address names the new world, so that Reload and Back find it
                 response.headers["HX-Replace-Url"] = address
@@ -94,6 +94,13 @@ def move() -> Response:
             COOKIE, cookie, A_YEAR, path=f"{request.script_root}/", httponly=True, samesite="Lax"
         )
     return response
+
+
+def picture_here(world: World, *, is_forgotten: bool = False) -> dict[str, Any]:
+    """Return the picture's variables. On a site of files, the first picture waits for Python."""
+    site: Any = current_app.jinja_env.globals.get("site")
+    waits = bool(site and site.waits_for_python())
+    return picture_of(world, is_forgotten=is_forgotten, is_on_site=bool(site), waits_for_python=waits)
 
 
 def play(world: World, move: str) -> None:

@@ -1,7 +1,7 @@
 """The six things that a visitor can make go wrong on the front page, each with its cure.
 
 `discoveries.py` notices them, and `templates/front/cards.html` shows a card for each. The keys are saved in the
-visitor's cookie, and name messages in `caption.html`.
+visitor's cookie, and name messages in `messages.py`.
 """
 
 from dataclasses import dataclass
