@@ -101,7 +101,7 @@ WRONG_IDEAS = {
     "1 anybody_renews": "Your renew didn't refuse the zombie.",
     "2 idles_on_an_empty_band": "A worker stood idle beside waiting jobs.",
     "2 one_step_when_borrowing": "N took L's turn. Up to there, your last polls served NNLNNN.",
-    "3 turns_lose_their_place": "Bo was served 4 times while Cy got no turn.",
+    "3 turns_lose_their_place": "Bo was served 5 times while Cy got no turn.",
     "3 fewest_turns_first": "Cy was served 3 times while Ann got no turn.",
     "4 same_jitter_for_all": "The herd stays together. 200 of 200",
     "4 capped_after_the_draw": "At the cap, the herd is back.",
@@ -156,6 +156,38 @@ def test_the_lanes_show_heartbeats_and_end_without_red():
     slow, _, frozen, taken_over = bars(frames, "Now")
     assert slow == (0, 200, 3000, "J1", "ok", (600, 1000, 1400, 1800, 2200, 2600, 3000))
     assert (frozen.words, frozen.end, taken_over.hue) == ("frozen", 6000, "ok")
+
+
+def picture_at(frames, position):
+    return grown_picture_of(frames, position % len(frames))
+
+
+def test_the_cycle_shows_what_each_poll_served_and_what_it_skipped():
+    def rounds(frames, position):
+        cells = picture_at(frames, position)["rounds"]
+        signs = {"skipped": "-", "dead": "!", "": "."}
+        return " ".join("".join(signs.get(hue, served) for _, served, hue in turns) for turns in cells)
+
+    frames = frames_of(right("ex19"), "2")
+    assert rounds(frames, 0) == "......"
+    assert rounds(frames, -1) == "HHHNNL HHHNNL HHHNNL ---NNL ---N.."
+    assert rounds(frames_of(right("ex18"), "2"), -1) == "HHH!!! HHH..."
+
+
+def test_the_album_waits_only_once_both_mails_have_bars_and_marks_their_arrival():
+    frames = frames_of(right("ex19"), "3")
+    pause = next(position for position, frame in enumerate(frames) if frame.button == "One at a time")
+    now = picture_at(frames, pause)["runs"][-1]
+    assert {bar.words for bar in now.bars if bar.end - bar.start >= 800} == {"Ann", "Bo", "Cy"}
+    assert now.arrivals == {1400: ["Bo", "Cy"]}
+
+
+@pytest.mark.slow
+def test_the_finale_has_a_color_for_each_tenant_and_band_and_marks_when_bo_arrived():
+    now = picture_at(frames_of(right("ex19"), "day"), -1)["runs"][-1]
+    hues = {bar.words: bar.hue for bar in now.bars if bar.hue != "ghost"}
+    assert len({hues[mark] for mark in ("Ann", "Bo", "H", "N", "L")}) == 5
+    assert list(now.arrivals.values()) == [["Bo"], ["L"]]
 
 
 def test_the_lanes_show_each_call_to_the_bank_a_second_payment_and_a_cut():
@@ -238,6 +270,12 @@ WITHOUT_ONE_CURE = {
 @pytest.mark.parametrize("cure", WITHOUT_ONE_CURE)
 def test_the_finale_names_each_missing_cure_and_no_other(cure):
     assert ending(WITHOUT_ONE_CURE[cure], "day").endswith(f"troubles did harm. Still needed: {cure}.")
+
+
+@pytest.mark.slow
+def test_the_finale_loses_a_job_that_only_submit_could_have_saved():
+    saves_late = overriding("submit", "job_id = inherited()", "self.store.pop(job_id, None)", "return job_id")
+    assert ending(saves_late, "day") == "dead: 1 of 6 troubles did harm. Still needed: a store."
 
 
 @pytest.mark.slow

@@ -112,13 +112,14 @@ def _album(world: GrownWorld) -> Outcome:
     world.say("Ann uploads an album, and Bo wants one mail.")
     for _ in range(6):
         world.add("photo", "Ann", tenant="Ann")
-    world.run(TICK)
+    world.run(1000)  # so that the lanes show which photos had begun before Bo came
     mail = world.watch(world.add("mail", "Bo", tenant="Bo"))
     world.run(_PATIENCE, until=lambda: not world.waiting("Bo"))
     if world.waiting("Bo"):
         return Outcome("Bo got no turn", is_cured=False)
     photos = world.served_before(mail).count("Ann")
-    return Outcome(f"{plural(photos, 'photo')} went before Bo" if photos else "Bo was next", photos <= 1)
+    words = f"Bo waited behind {plural(photos, 'photo')}" if photos else "Bo was next"
+    return Outcome(words, photos <= 1)
 
 
 def _flood(world: GrownWorld) -> Outcome:
@@ -143,6 +144,7 @@ def _power_cut(world: GrownWorld) -> Outcome:
     for _ in range(4):
         world.add("mail", "N")
     world.run(_PATIENCE, until=lambda: _has_just_paid(world))
+    world.add("mail", "N")  # no poll sees it, so only submit can have saved it
     world.cut_the_power()
     world.run(1000)
     world.run(_PATIENCE, until=world.is_quiet)

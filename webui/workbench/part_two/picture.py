@@ -6,12 +6,13 @@ from jobqueue import JobStatus
 from webui.front.picture import Chip
 from webui.front.workers import SHORT_LEASE, TICK, SimulatedWorker
 from webui.workbench.answer_calls import HandOut
-from webui.workbench.part_two.world import CUT_MILLIS, GrownFrame, Notes
+from webui.workbench.part_two.calls import CYCLE
+from webui.workbench.part_two.world import CUT_MILLIS, GrownFrame, Notes, Turn
 from webui.workbench.picture import picture_of
 from webui.workbench.world import WORKERS, Frame
 
 IN_LINE = 12
-_MARK_HUES = {"H": "band-h", "N": "band-n", "L": "watched", "Ann": "band-n", "Bo": "watched", "Cy": "band-h"}
+_MARK_HUES = {"H": "band-h", "N": "band-n", "L": "watched", "Ann": "ann", "Bo": "bo", "Cy": "cy"}
 
 
 class Bar(NamedTuple):
@@ -26,12 +27,16 @@ class Bar(NamedTuple):
 
 
 class Run(NamedTuple):
-    """One run's three lanes, with the start and the end of each power cut."""
+    """One run's three lanes, with the start and the end of each power cut.
+
+    `arrivals` says, by the instant, whose first watched job was submitted then.
+    """
 
     title: str
     remark: str
     bars: list[Bar]
     cuts: list[tuple[int, int]]
+    arrivals: dict[int, list[str]]
 
 
 def grown_picture_of(frames: list[Frame], position: int, dead_places: int = 1) -> dict[str, Any]:
@@ -39,7 +44,7 @@ def grown_picture_of(frames: list[Frame], position: int, dead_places: int = 1) -
     frame = frames[position]
     picture = picture_of(frames, position, dead_places)
     if not isinstance(frame, GrownFrame):
-        return picture | {"notes": Notes(), "runs": [], "is_dark": False}
+        return picture | {"notes": Notes(), "runs": [], "rounds": [], "is_dark": False}
 
     notes = frame.notes
     runs = [_run("Now", "", frame)]
@@ -57,6 +62,7 @@ def grown_picture_of(frames: list[Frame], position: int, dead_places: int = 1) -
         "lease_millis": _lease_millis(frame),
         "is_dark": any(frame.now < cut + CUT_MILLIS for cut in notes.cuts),
         "runs": runs,
+        "rounds": [] if frame.turns is None else _rounds(frame.turns),
         "span": max(span, 1),
     }
 
@@ -90,7 +96,27 @@ def _run(title: str, remark: str, frame: GrownFrame) -> Run:
     for hand_out in frame.hand_outs:
         bars += _bars_of(frame, hand_out)
     cuts = [(cut, min(cut + CUT_MILLIS, frame.now)) for cut in frame.notes.cuts]
-    return Run(title, remark, [*bars, *_idle_bars(frame)], cuts)
+    return Run(title, remark, [*bars, *_idle_bars(frame)], cuts, _arrivals(frame))
+
+
+def _arrivals(frame: GrownFrame) -> dict[int, list[str]]:
+    first_arrivals: dict[str, int] = {}
+    for job_id, at in frame.notes.watched.items():
+        first_arrivals.setdefault(frame.notes.marks[job_id], at)
+    arrivals: dict[int, list[str]] = {}
+    for mark, at in first_arrivals.items():
+        arrivals.setdefault(at, []).append(mark)
+    return arrivals
+
+
+def _rounds(turns: list[Turn]) -> list[list[tuple[str, str, str]]]:
+    """Return each round of the cycle so far. A turn has its letter, the band that was served, and a hue."""
+    cells = []
+    for turn in turns:
+        hue = "dead" if turn.is_wrong else _MARK_HUES.get(turn.served, "skipped")
+        cells.append((turn.letter, turn.served, hue))
+    cells += [(letter, "", "") for letter in CYCLE[len(cells) % len(CYCLE) :]]  # those that come next
+    return [cells[first : first + len(CYCLE)] for first in range(0, len(cells), len(CYCLE))]
 
 
 def _bars_of(frame: GrownFrame, hand_out: HandOut) -> list[Bar]:

@@ -4,7 +4,6 @@ As in part one, a caption says only what the calls have returned in this run.
 """
 
 from collections import Counter
-from itertools import cycle
 
 from exercises.harness.queues.grown_model import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, WINDOW_MILLIS
 from jobqueue import JobStatus
@@ -67,6 +66,7 @@ def _frozen_worker(world: GrownWorld, first_photo: str) -> Caption:
 
 def flood(world: GrownWorld) -> Caption:
     """Task 2: urgent mails arrive as fast as the workers can do them."""
+    world.draws_cycle = True
     stagger(world)
     world.watch(world.add("mail", "L"))
     for band in "LLNNNNN":
@@ -99,17 +99,13 @@ def flood(world: GrownWorld) -> Caption:
 
 
 def _wrong_shares(world: GrownWorld) -> Caption | None:
-    """Name the first hand-out that doesn't follow the cycle, which skips a band without a waiting job."""
-    letters = cycle(CYCLE)
-    served = "".join(world.served())
-    for turn, band in enumerate(served):
-        arrived = [mark for job_id, mark in world.notes.marks.items() if world.arrivals[job_id].turn <= turn]
-        waiting = Counter(arrived) - Counter(served[:turn])
-        due = next(letter for letter in letters if letter in waiting or letter == band)
-        if band != due:
-            latest = served[: turn + 1][-len(CYCLE) :]
-            text = f"Up to there, your last polls served {latest}. The cycle is {CYCLE}."
-            return Caption(f"{band} took {due}'s turn.", text, "dead")
+    """Name the first hand-out that doesn't follow the cycle."""
+    served = ""
+    for turn in world.turns():
+        served += turn.served
+        if turn.is_wrong:
+            text = f"Up to there, your last polls served {served[-len(CYCLE) :]}. The cycle is {CYCLE}."
+            return Caption(f"{turn.served} took {turn.letter}'s turn.", text, "dead")
     return None
 
 
@@ -133,6 +129,7 @@ def album(world: GrownWorld) -> Caption:
     world.run(6400, until=lambda: not world.waiting("Bo") and not world.waiting("Cy"))
     if problem := _idle_workers(world) or _unfair_turns(world):
         return problem
+    world.run(800)  # so that the lanes show both mails while the scene waits
     headline = f"Bo and Cy were served within {seconds(max(map(world.wait_of, mails)))}."
     world.wait_for("One at a time", headline, "What if they keep coming back, with one mail at a time?")
 

@@ -1,6 +1,8 @@
 """The world of part two: part one's workers and bank, with tenants, a shop and power cuts."""
 
+from collections import Counter
 from dataclasses import dataclass, field, replace
+from itertools import cycle
 from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import Answer
@@ -8,7 +10,7 @@ from jobqueue import JobStatus, Lease, ManualClock
 from webui.front.options import NewJob
 from webui.front.workers import FAILS_AFTER, TICK, Cure, Worker
 from webui.workbench.answer_calls import Call, CallError
-from webui.workbench.part_two.calls import GrownCalls
+from webui.workbench.part_two.calls import CYCLE, GrownCalls
 from webui.workbench.part_two.herd import Herd
 from webui.workbench.paying import AMOUNT, KeyedBank, PayingWorker
 from webui.workbench.world import Frame, World
@@ -39,6 +41,18 @@ class Request(NamedTuple):
     def order(self) -> str:
         """The order's name."""
         return f"{self.tenant}'s order {self.number}"
+
+
+class Turn(NamedTuple):
+    """A letter of the cycle, and the band that a poll has served in its turn; empty if the letter is skipped."""
+
+    letter: str
+    served: str = ""
+
+    @property
+    def is_wrong(self) -> bool:
+        """Whether another band has taken the turn."""
+        return self.served not in {"", self.letter}
 
 
 class Outcome(NamedTuple):
@@ -76,6 +90,7 @@ class GrownFrame(Frame):
 
     bank: KeyedBank = field(default_factory=KeyedBank)
     notes: Notes = field(default_factory=Notes)
+    turns: list[Turn] | None = None  # in a scene that draws the cycle
     before: "GrownFrame | None" = None
 
 
@@ -139,6 +154,7 @@ class GrownWorld(World):
         self.paying = paying
         self.notes = Notes()
         self.arrivals: dict[str, Arrival] = {}  # by job id
+        self.draws_cycle = False
         self.is_fragile = False  # whether three calls at once knock the bank over
         self.knock_outs: list[int] = []  # when they have
         for worker in self.workers.values():
@@ -222,6 +238,21 @@ class GrownWorld(World):
         end = self.queue.hand_outs.index(own[0]) if own else None
         return self.served()[self.arrivals[job_id].turn : end]
 
+    def turns(self) -> list[Turn]:
+        """Lay the hand-outs along the cycle, which skips a band without a waiting job."""
+        letters = cycle(CYCLE)
+        served = self.served()
+        turns = []
+        for index, band in enumerate(served):
+            arrived = [mark for job_id, mark in self.notes.marks.items() if self.arrivals[job_id].turn <= index]
+            waiting = Counter(arrived) - Counter(served[:index])
+            for letter in letters:
+                if letter in waiting or letter == band:
+                    turns.append(Turn(letter, band))
+                    break
+                turns.append(Turn(letter))
+        return turns
+
     def wait_of(self, job_id: str) -> int:
         """Return how long a job has waited for its first turn."""
         own = self.queue.hand_outs_of(job_id)
@@ -262,7 +293,8 @@ class GrownWorld(World):
         paid = {self.bank.orders[job_id] for job_id in self.bank.payments}
         self.bank.unpaid = sorted(orders - paid)
         self.bank.lost = self.bank.unpaid if self.is_quiet() else []
-        self.frames.append(GrownFrame(**vars(self.frame(button)), notes=self.notes.copy()))
+        turns = self.turns() if self.draws_cycle else None
+        self.frames.append(GrownFrame(**vars(self.frame(button)), notes=self.notes.copy(), turns=turns))
 
     def _call_the_bank(self, now: int) -> None:
         """Note who is about to call the bank. If all workers are, it falls over."""
