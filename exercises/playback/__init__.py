@@ -17,7 +17,7 @@ For a check:
 conversation.py     divides the check's calls into scripts, and picks one
 script_recorder.py  records one script
 
-For the last step of the learner's own queue:
+For the step "Pay once":
 
 payers.py           calls the learner's `pay`, in the answer's process
 """

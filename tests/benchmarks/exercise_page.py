@@ -10,6 +10,7 @@ from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
 
+from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from webui import create_app
 from webui.front.workers import TICK
@@ -26,6 +27,20 @@ def wait_for(client, query, pattern):
     return html
 
 
+def late_mistake(exercise, task, right):
+    """Return an answer with the known mistake that the task's latest fixed script finds; else its first one."""
+    names = [check.name for check in exercise.checks if check.task == task]
+    mistakes = [known for known in exercise.misconceptions if known.forms and known.killed_by in names]
+    mistakes.sort(key=lambda known: names.index(known.killed_by))
+    for mistake in reversed(mistakes):
+        source = mistake.applied_to(right)
+        alone = runner.with_only(exercise, mistake.killed_by)
+        (result,) = runner.run(alone, source.encode(), Path("answer.py"), copies=False).checks
+        if not result.hidden and not result.schedule:
+            return source
+    return mistakes[0].applied_to(right) if mistakes else None
+
+
 def seconds_to_verdict(exercise, task, source):
     query = f"exercise={exercise.short}&task={task}"
     with TemporaryDirectory() as folder:
@@ -33,7 +48,7 @@ def seconds_to_verdict(exercise, task, source):
         wait_for(client, query, 'id="watcher"')  # the learner reads the task first
         began = time.monotonic()
         client.post(f"/build/save?{query}", json={"text": source, "base": ""}, headers={"Editor-Key": "key"})
-        wait_for(client, query, 'data-judged="yes"|Looking for the cause')
+        wait_for(client, query, 'data-judged="yes"|data-failed="yes"')
         to_verdict = time.monotonic() - began
         wait_for(client, query, 'data-judged="yes"')
         to_report = time.monotonic() - began
@@ -65,25 +80,19 @@ def main():
     reports = []
     for exercise in [find(name) for name in sys.argv[1:]] or catalogue():
         right = exercise.text("solution.py") + "\nMINE = True\n"
-        task_of = {check.name: check.task for check in exercise.checks}
         for task in exercise.tasks if exercise.task_by_task else exercise.tasks[-1:]:
             passes.append(seconds_to_verdict(exercise, task.number, right)[0])
             line = f"{exercise.short}, task {task.number}: right {passes[-1]:.1f} s"
-            mistakes = [
-                known
-                for known in exercise.misconceptions
-                if known.forms and task_of[known.killed_by] == task.number
-            ]
-            if mistakes:
-                to_verdict, to_report = seconds_to_verdict(exercise, task.number, mistakes[0].applied_to(right))
+            if wrong := late_mistake(exercise, task.number, right):
+                to_verdict, to_report = seconds_to_verdict(exercise, task.number, wrong)
                 failures.append(to_verdict)
                 reports.append(to_report)
-                line += f", wrong {failures[-1]:.1f} s"
+                line += f", wrong {to_verdict:.1f} s, its cause {to_report:.1f} s"
             print(line, flush=True)
     for name, times in ("Right", passes), ("Wrong", failures), ("Wrong, with its cause", reports):
-        quick = [seconds for seconds in times if seconds <= 1]
+        quick = [seconds for seconds in times if seconds <= 2]
         print(
-            f"{name}: {len(quick)} of {len(times)} within 1 s; "
+            f"{name}: {len(quick)} of {len(times)} within 2 s; "
             f"median {median(times):.1f} s, most {max(times):.1f} s"
         )
 

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.weekly
 MAIN_BUTTON = ":is(.onward, .finish .primary, #go-on, #next-step):visible"
 SCENES_BUTTON = "#press.nudge"
 WAY = (
-    "00 01 ex18:1 02 ex18:2 03 ex18:3 04 ex18:4 05 ex18:5 ex18:6 ex18:7 06 ex18:8 ex18:pay "
+    "00 01 ex18:1 02 ex18:2 03 ex18:3 ex18:pay 04 ex18:4 05 ex18:5 ex18:6 ex18:7 06 ex18:8 ex18:end "
     "02b ex19:1 07 ex19:2 ex19:3 ex19:4 08 ex19:5 ex19:6 ex19:day "
     "08b ex14:1 ex14:2 ex14:3 ex15:1 ex15:2 ex15:3 ex15:4 ex16:1 ex16:2 ex16:3 08c"
 )
@@ -34,10 +34,15 @@ def place_of(page):
 
 def answer_for(name, task):
     """Return what the learner pastes at this task; None if there is nothing to write."""
+    if task in {"end", "day"}:
+        return None
     if name == "ex18":
-        return with_pay(KEYED) if task == "pay" else own_queue_stages.after_task(int(task))
+        if task == "pay":
+            return with_pay(KEYED, own_queue_stages.after_task(3))
+        queue = own_queue_stages.after_task(int(task))
+        return with_pay(KEYED, queue) if int(task) > 3 else queue
     if name == "ex19":
-        return None if task == "day" else grown_queue_stages.after_task(int(task))
+        return grown_queue_stages.after_task(int(task))
     return find(name).text("solution.py") if task == "1" else None
 
 
@@ -68,7 +73,7 @@ def test_the_main_button_leads_to_ex16_and_submit_is_written_once(new_context, t
         page.goto(f"{board}/#key=k")
         for place in WAY.split():
             press_on(page)
-            assert place_of(page) == place
+            assert place_of(page) == place.replace(":end", ":pay")
             name, _, task = place.partition(":")
             if not task:
                 page.check("#whole")

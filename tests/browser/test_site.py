@@ -532,7 +532,7 @@ def test_without_its_python_the_build_page_says_so_and_still_has_its_tasks_and_e
     expect(page.locator("#loading")).to_contain_text("Python didn't start")
     expect(page.locator("#task-title")).to_contain_text("Task 3")
     page.click("#step-pay")
-    expect(page.locator("#task-title")).to_have_text("Last step: pay once")
+    expect(page.locator("#task-title")).to_have_text("Pay once")
     page.go_back()
     expect(page.locator("#task-title")).to_contain_text("Task 3")
 

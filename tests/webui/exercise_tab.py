@@ -5,7 +5,7 @@ import re
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from tests.patience import until
-from tests.webui.pages import words
+from tests.webui.pages import strictly, words
 from webui import create_app
 
 
@@ -31,7 +31,7 @@ class Page:
 
     def post(self, move="tick"):
         fields = dict(re.findall(r'type="hidden" name="(\w+)" value="(.*?)"', self.html))
-        response = self.client.post(self.addresses["post"], data={**fields, "move": move})
+        response = strictly(self.client, self.addresses["post"], {**fields, "move": move})
         assert response.status_code in {200, 204}
         self.html = response.text or self.html
         return response.text

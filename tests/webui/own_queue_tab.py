@@ -8,6 +8,7 @@ from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import find
 from tests.exercises.own_queue_stages import after_task
 from tests.patience import until
+from tests.webui.pages import strictly
 from webui import create_app
 from webui.workbench.pay_once import pay_once
 from webui.workbench.paying import PayingWorld
@@ -38,7 +39,7 @@ class Tab:
 
     def post(self, move="tick"):
         fields = dict(re.findall(r'type="hidden" name="(\w+)" value="(.*?)"', self.html))
-        response = self.client.post(self.address, data={**fields, "move": move})
+        response = strictly(self.client, self.address, {**fields, "move": move})
         assert response.status_code == 200
         self.html = response.text
         return self.html

@@ -6,7 +6,10 @@ import re
 from collections import Counter
 from html.parser import HTMLParser
 from typing import TYPE_CHECKING
+from unittest.mock import patch
 from urllib.parse import parse_qs, urlsplit
+
+from jinja2 import StrictUndefined
 
 from jobqueue.simulation.saved_runs.link import encode
 from jobqueue.simulation.saved_runs.recipe import Recipe
@@ -19,6 +22,13 @@ if TYPE_CHECKING:
 HTMX = {"HX-Request": "true"}
 SCRIPT = {"Accept": "application/json"}
 _VOID = frozenset({"meta", "link", "input", "br", "hr", "img"})
+
+
+def strictly(client, address, form):
+    """Post a move of an exercise's page. A name that its templates read but don't get is an error."""
+    templates = client.application.jinja_env
+    with patch.object(templates, "undefined", StrictUndefined):
+        return client.post(address, data=form)
 
 
 class Parsed(HTMLParser):

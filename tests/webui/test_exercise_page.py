@@ -18,6 +18,7 @@ from exercises.grader.judging.stubs import first_method
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from tests.exercises.graded_answers import need_server_for
+from tests.exercises.own_queue_stages import after_task
 from tests.patience import PATIENCE, until
 from tests.webui.exercise_tab import Page, right
 from tests.webui.pages import words
@@ -171,6 +172,30 @@ def test_going_back_to_the_starter_reaches_the_progress(work):
     assert Progress.read(work).of(page.exercise.id).points == 0
 
 
+def test_a_run_shows_the_tabs_failure_first_and_says_why_the_report_then_changes(work, monkeypatch):
+    may_go_on = Event()
+    note = revisions.Revision._note
+
+    def pause_after_a_failure(revision, results, result):
+        note(revision, results, result)
+        if result.verdict == "fail":
+            may_go_on.wait(PATIENCE)
+
+    monkeypatch.setattr(revisions.Revision, "_note", pause_after_a_failure)
+    page = Page(work, "ex18", task=4)
+    too_long = after_task(4).replace("(job.attempts - 1)", "job.attempts")
+    page.edit("save", text=too_long.replace("= JobStatus.SUCCEEDED", "= JobStatus.DEAD"), replace="yes")
+    until(lambda: 'data-failed="yes"' in page.post())
+    early = words(page.html)
+    may_go_on.set()
+    assert re.search(
+        r"Looking for the cause… 1 of 81 checks have run\..* Expected: .* Got: .* The calls", early
+    )
+    assert "✓" not in early
+    assert "The first failure that you saw was in task 4. But task 1 doesn't pass" in page.result()
+    assert "The first failure" not in page.run(too_long)
+
+
 def test_a_still_page_gets_content_only_after_a_change(work):
     page = Page(work, "ex01")
     page.run(right("ex01"))
@@ -304,15 +329,6 @@ def test_a_wrong_address_says_what_there_is(work, query, said):
 def test_the_workbench_needs_no_flask():
     code = "import sys, webui.workbench.tab, webui.workbench.editor_requests; sys.exit('flask' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
-
-
-@pytest.mark.slow
-def test_a_wrong_idea_after_a_pass_still_has_a_hint(work):
-    page = Page(work, "ex08", task=2)
-    page.run(right("ex08"))
-    result = page.run(page.exercise.mistake("strict_priority").applied_to(right("ex08")))
-    assert "Task 2 has passed before" in result
-    assert page.exercise.tasks[1].first_step in result
 
 
 @pytest.mark.slow

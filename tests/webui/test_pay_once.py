@@ -26,6 +26,7 @@ from tests.webui.own_queue_tab import (
 from tests.webui.pages import words
 from webui import create_app
 from webui.cli import board_link, main
+from webui.workbench.bench import Workbench
 from webui.workbench.pay_once import STUB, line_of_pay
 from webui.workbench.picture import picture_of
 
@@ -289,11 +290,11 @@ def test_the_step_is_remembered_and_leads_back_to_an_open_task(tmp_path):
     tab.wait_for("Go on to task 4")
     assert "Why it works" in tab.html
     assert "You built a job queue" not in tab.html
-    assert "Last step: pay once, done" in tab.client.get("/build?task=4").text
+    assert "Pay once, done" in tab.client.get("/build?task=4").text
     assert re.search(r'class="item done" href="/build\?task=pay"', tab.client.get("/course").text)
 
     tab.save(with_pay("pass", after_task(3)))
-    tab.wait_for("Last step: pay once, passed in an earlier version")
+    tab.wait_for("Pay once, passed in an earlier version")
     assert has_paid_once(tmp_path)
 
 
@@ -312,13 +313,13 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     tab = Tab(tmp_path, "/build?task=8")
     tab.save(with_pay(KEYED))
-    tab.wait_for(">Last step<")
+    tab.wait_for(">Pay once<")
     for lesson in "00", "01", "02", "03", "04", "05", "06":
         tab.client.post("/progress/finished", data={"lesson": lesson})
     course = tab.client.get("/course").text
     assert "“Build a queue” is done" in course
-    assert "Last step: pay once →" in course
-    assert "pay once: jobkit build" in CliRunner().invoke(main, ["progress"]).output
+    assert "Pay once” →" in course
+    assert "“Pay once”: jobkit build" in CliRunner().invoke(main, ["progress"]).output
     assert "/build/moves?task=pay" in tab.client.get("/build").text
 
     tab = Tab(tmp_path, "/build?task=pay")
@@ -326,9 +327,11 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     tab.wait_for("You built a job queue")
     assert "Go on to part two → Free play" in words(tab.html)
     assert "Go on to lesson 02b" in tab.client.get("/course").text
-    assert "pay once" not in CliRunner().invoke(main, ["progress"]).output
+    assert "Pay once" not in CliRunner().invoke(main, ["progress"]).output
     tab.client.post("/progress/finished", data={"lesson": "02b"})
-    Tab(tmp_path, "/build?task=pay").wait_for("Go on to task 1 of part two")  # with no press
+    tab = Tab(tmp_path, "/build?task=8")
+    tab.wait_for(">Finish<")
+    until(lambda: "Go on to task 1 of part two" in tab.client.post("/build/moves?task=pay").text)  # no replay
     Tab(tmp_path, "/build?task=play").wait_for("Go on to task 1 of part two")
 
 
@@ -343,13 +346,13 @@ def test_a_learner_who_has_read_no_lesson_is_not_sent_to_jupyter(tmp_path, monke
 
 
 @pytest.mark.slow
-def test_the_terminal_ends_with_the_last_step_alone(tmp_path, monkeypatch):
+def test_the_terminal_ends_with_pay_once_alone(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(board_link, "board_with", lambda *_: "http://127.0.0.1:8000")
     Tab(tmp_path).save(FINISHED)
     said = CliRunner().invoke(main, ["check", "ex18"]).output
     assert "81 of 81 points" in said
-    assert said.endswith("\nLast step, pay once: http://127.0.0.1:8000/build?task=pay\n")
+    assert said.endswith("\nNext, “Pay once”: http://127.0.0.1:8000/build?task=pay\n")
     assert not re.search("jobkit|Task 1:|ex17", said)
 
 
@@ -357,7 +360,7 @@ def test_the_terminal_ends_with_the_last_step_alone(tmp_path, monkeypatch):
 def test_a_board_that_runs_no_answers_leads_to_lesson_08b():
     client = create_app().test_client()
     assert "Open lesson 08b" in client.get("/build?task=pay").text
-    assert re.search(r'href="/lessons/08b\w+">\s*(<.*\s*)*Last step: pay once', client.get("/course").text)
+    assert re.search(r'href="/lessons/08b\w+">\s*(<.*\s*)*Pay once', client.get("/course").text)
 
 
 @pytest.mark.slow
@@ -406,10 +409,23 @@ def test_a_notebooks_page_shows_the_stub_to_copy_into_the_cell(tmp_path):
     assert "add-pay" not in tab.html
 
 
-@pytest.mark.slow
-def test_the_zombies_caption_links_to_the_step(tmp_path):
-    tab = Tab(tmp_path, "/build?task=3")
-    tab.save(after_task(3))
-    press(tab, "Freeze A")
-    press(tab, "Wake A")
-    tab.wait_for('<a href="/build?task=pay">Cure that')
+@pytest.mark.parametrize(
+    ("open_task", "verdict", "has_paid", "step"),
+    [
+        (3, "not attempted", False, "3"),
+        (4, "not attempted", False, "pay"),
+        (4, "not attempted", True, "4"),
+        (4, "fail", False, "4"),
+        (5, "not attempted", False, "5"),
+    ],
+)
+def test_the_page_opens_at_the_step_between_task_3_and_any_work_on_task_4(
+    tmp_path, open_task, verdict, has_paid, step
+):
+    progress = Progress.read(tmp_path)
+    state = progress.of(EXERCISE.id)
+    state.open_task = open_task
+    state.verdict = verdict
+    state.has_paid_once = has_paid
+    progress.write()
+    assert Workbench(EXERCISE, tmp_path).current_step() == step

@@ -185,7 +185,7 @@ def test_without_jspi_task_8_stays_open_and_the_last_screen_says_so(tmp_path):
     page = tab.settled(8)
     assert "Task 8 is undecided" in page
     assert "lacks JSPI" in page
-    assert "Last step: pay once</a>" in page
+    assert "Go on to “Pay once”</a>" in page
 
     scene = tab.settled("pay").partition('name="scene" value="')[2].partition('"')[0]
     page = tab.move("pay", f"scene={scene}&position=99999")

@@ -271,22 +271,6 @@ def test_a_pass_is_saved_and_the_page_stays_with_its_task(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("finished", "way_on"), [([], "task 2"), (["01"], "lesson 02"), (["01", "02"], "task 2")]
-)
-def test_a_learner_who_follows_the_lessons_goes_on_to_the_next_one(tmp_path, finished, way_on):
-    progress = Progress.read(tmp_path)
-    progress.course.finished = finished
-    progress.write()
-    tab = Tab(tmp_path)
-    tab.save(after_task(1))
-    tab.wait_for("Start workers")
-    tab.post(re.search(r"press \d+", tab.html)[0])
-    tab.wait_for("Go on to ")
-    assert f"Go on to {way_on}" in tab.html
-
-
-@pytest.mark.slow
 def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path, monkeypatch):
     may_save = Event()
     monkeypatch.setattr("exercises.grader.checking.way_on", lambda *_: may_save.wait(PATIENCE) and [])

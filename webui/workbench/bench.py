@@ -4,10 +4,11 @@ import os
 import threading
 from pathlib import Path
 
-from exercises.course import PAY_ONCE
+from exercises.course import PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.grader.checking import Original, is_rehearsed, save
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import Verdict
 from exercises.grader.progress.progress_file import Progress
 from webui.cli.pytest_setup import write_conftest
 from webui.workbench import pay_once
@@ -93,10 +94,11 @@ class Workbench:
         if PAY_ONCE in self.part.steps:
             answer.save(pay_once.with_stub(answer.text), answer.version)
 
-    def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
+    def revision(self, *, in_cell: bool = False, again: bool = False, first_task: int = 0) -> Revision | None:
         """Return the revision of what is in the file now; None if there is nothing to run.
 
         `again` stands for a press of Run: even an unchanged file is checked, and the result counts as work.
+        If the file has to be checked, the checks of `first_task` run first.
 
         Raises:
             ExerciseError: The file can't be read.
@@ -110,7 +112,13 @@ class Workbench:
                 return None
             if in_cell not in self._latest or self._latest[in_cell].is_outdated:
                 self._latest[in_cell] = Revision(
-                    self.exercise, self.file, content, in_cell=in_cell, is_a_look=not again, start=self._start
+                    self.exercise,
+                    self.file,
+                    content,
+                    in_cell=in_cell,
+                    is_a_look=not again,
+                    first_task=first_task,
+                    start=self._start,
                 )
             return self._latest[in_cell]
 
@@ -133,7 +141,11 @@ class Workbench:
 
     def current_step(self) -> str:
         """Return the furthest step so far."""
-        state = self.progress().of(self.exercise.id)
+        progress = self.progress()
+        state = progress.of(self.exercise.id)
+        has_begun_open_task = state.verdict != Verdict.NOT_ATTEMPTED
+        if PAY_ONCE in self.part.steps and progress.is_pay_once_due() and not has_begun_open_task:
+            return PAY_ONCE
         if state.passed:
             return self.part.last_step or self.part.steps[-1]
         furthest = max(state.task_shown, state.open_task)
@@ -152,7 +164,7 @@ class Workbench:
     def note_played(self, revision: Revision, frame: Frame) -> None:
         """Record "Pay once" if the learner has played it to a good end, on a queue that has tokens."""
         open_tasks = revision.findings().open_tasks
-        if not frame.has_paid_once or any(task <= pay_once.TOKENS_TASK for task in open_tasks):
+        if not frame.has_paid_once or any(task <= PAY_ONCE_FOLLOWS for task in open_tasks):
             return
         progress = self.progress()
         state = progress.of(self.exercise.id)

@@ -10,7 +10,7 @@ from typing import Literal, NamedTuple
 
 from markupsafe import Markup
 
-from exercises.course import OWN_QUEUE, PAY_ONCE, CourseStep, Idea, idea_for_task
+from exercises.course import OWN_QUEUE, PAY_ONCE, PAY_ONCE_FOLLOWS, CourseStep, Idea, idea_for_task
 from exercises.grader.progress.outlook import after_pass, lesson_before_task, steps_after
 from exercises.grader.progress.progress_file import Progress
 from webui.workbench.part_two.recording import FINALE
@@ -108,6 +108,7 @@ class Controls(NamedTuple):
     presses: tuple[Press, ...] = ()
 
 
+JOB_SAFETY = "08b"  # the lesson
 _REPLAY = Press("again", "again", "Replay")
 
 
@@ -121,7 +122,7 @@ def next_link(situation: Situation) -> Link | None:
     if situation.waits_for_part_one:
         return Link("Go to part one", "Part one", "course step", CourseStep(idea_for_task(1), OWN_QUEUE))
     if situation.step == PAY_ONCE and open_tasks:
-        return _to_task(min(open_tasks)) if status.findings.checked else None
+        return _to_task(situation, min(open_tasks)) if status.findings.checked else None
     if not situation.step.isdecimal():
         return None if open_tasks else _after_the_part(situation)
     if not status.passes:
@@ -129,23 +130,27 @@ def next_link(situation: Situation) -> Link | None:
     return _after_a_scene(situation) if situation.part.has_scenes else _after_a_figure(situation)
 
 
-def _to_task(number: int) -> Link:
-    return Link(f"Go on to task {number}", "Next task", "step", str(number))
+def _to_task(situation: Situation, number: int) -> Link | None:
+    """Return the link to a task, or to the lesson that comes before it."""
+    exercise = situation.part.exercise
+    lesson = lesson_before_task(situation.progress, number, exercise.short) if number > 1 else None
+    if lesson is None:
+        return Link(f"Go on to task {number}", "Next task", "step", str(number))
+    if not situation.status.findings.checked:  # the lesson's end goes by the progress, which isn't saved yet
+        return None
+    return Link(f"Go on to lesson {lesson.number}", "Next lesson", "lesson", lesson)
 
 
 def _after_a_scene(situation: Situation) -> Link | None:
     following = situation.status.following
-    if following is None and situation.part.last_step == FINALE:
+    can_pay = PAY_ONCE in situation.part.steps and not situation.has_paid_once
+    if can_pay and (following is None or situation.status.task.number == PAY_ONCE_FOLLOWS):
+        return Link("Go on to “Pay once”", "Pay once", "step", PAY_ONCE)
+    if following:
+        return _to_task(situation, following.number)
+    if situation.part.last_step == FINALE:
         return Link("Finale: a bad day", "Finale", "step", FINALE)
-    if following is None:
-        return Link("Last step: pay once", "Last step", "step", PAY_ONCE)
-
-    lesson = lesson_before_task(situation.progress, following.number, situation.part.exercise.short)
-    if lesson is None:
-        return _to_task(following.number)
-    if not situation.status.findings.checked:  # the lesson's end goes by the progress, which isn't saved yet
-        return None
-    return Link(f"Go on to lesson {lesson.number}", "Next lesson", "lesson", lesson)
+    return Link("Finish part one", "Finish", "step", PAY_ONCE)
 
 
 def _after_a_figure(situation: Situation) -> Link | None:
@@ -196,21 +201,19 @@ def controls(situation: Situation) -> Controls:
 
 
 def _between_presses(situation: Situation) -> Controls:
+    """The main button first plays the scene, so that the learner sees their fix. Only then does it lead on."""
     playback = situation.playback
     first_button = playback.first_button
-    if situation.step == "8" and situation.status.state is TaskState.UNDECIDED:
-        return Controls(next_link(situation))
-    if first_button is not None and playback.is_opening and situation.step != FINALE:
+    if first_button is not None and playback.is_opening:
         return Controls(presses=(_press(playback, first_button, is_main=True),))
-    if first_button is None or not playback.is_over:
+    if not playback.is_over or (situation.has_won and situation.step == PAY_ONCE):
         return Controls()
 
-    if situation.step == FINALE:
-        return Controls(presses=(_REPLAY,))
-    if situation.has_won:  # the last screen has the link
-        return Controls()
-    again = _REPLAY if situation.step == PAY_ONCE else _press(playback, first_button, is_main=False)
-    return Controls(next_link(situation) if playback.has_held else None, (again,))
+    if situation.step.isdecimal():
+        again = () if first_button is None else (_press(playback, first_button, is_main=False),)
+        return Controls(next_link(situation), again)
+    leads_on = playback.has_held and not situation.has_won  # the last screen has the link itself
+    return Controls(next_link(situation) if leads_on else None, () if first_button is None else (_REPLAY,))
 
 
 def _press(playback: Playback, position: int, *, is_main: bool) -> Press:
@@ -235,6 +238,16 @@ def caption(situation: Situation) -> Caption:
             return Caption("This run went well.", "The checks are still running…")
         return Caption("This run went well, but a check doesn't pass.", "That check tests another case.", "run")
     return situation.playback.frame.caption
+
+
+def outlook_after_the_finale(situation: Situation) -> str:
+    """Return what the last screen's button has to do with jobs that run twice; empty if nothing."""
+    link = next_link(situation)
+    if link and isinstance(link.to, Idea) and link.to.number == JOB_SAFETY:
+        return f"Lesson {JOB_SAFETY} shows how to make the job itself safe."
+    if link and isinstance(link.to, CourseStep) and link.to.idea.number == JOB_SAFETY:
+        return f"In {link.to.name}, you make a job itself safe."
+    return ""
 
 
 def advice(situation: Situation) -> str:
@@ -263,7 +276,7 @@ def _advice_in_free_play(playback: Playback) -> str:
 
 def _advice_on_paying(situation: Situation) -> str:
     findings = situation.status.findings
-    if situation.status.failed:
+    if findings.checked and not situation.status.passes:
         return f"This step needs tasks 1 to {situation.status.task.number}."
     if situation.playback.has_held and findings.open_tasks and not findings.checked:
         return "Checking the rest of your queue…"

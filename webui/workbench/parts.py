@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from functools import cache, partial
 from typing import NamedTuple
 
-from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, PAY_ONCE, Idea, idea_for_task, idea_of
+from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, PAY_ONCE, PAY_ONCE_FOLLOWS, Idea, idea_for_task, idea_of
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
 from webui.workbench import pay_once
@@ -40,7 +40,7 @@ class Part:
     Attributes:
         has_scenes: Whether workers run on the answer.
         is_a_copy: Whether the answer begins as a copy of part one.
-        last_step: The step that follows the last task, with the part's last screen.
+        last_step: The step with the part's last screen, to which the last task leads.
         all_pass: The verdict on the last task's page; empty if that is like any other task's.
         invitation: The caption before the learner has a file.
     """
@@ -108,7 +108,7 @@ class PartOne(PartWithScenes):
     """The kit's ex18."""
 
     extra_steps = (
-        ExtraStep(PAY_ONCE, "$", "pay once", "Last step: pay once"),
+        ExtraStep(PAY_ONCE, "$", "pay once", "Pay once"),
         ExtraStep(FREE_PLAY, "▶", "free play", "Free play"),
     )
     last_step = PAY_ONCE
@@ -121,6 +121,12 @@ class PartOne(PartWithScenes):
     def name_in_addresses(self) -> None:
         """An address without an exercise means this one."""
         return None
+
+    @property
+    def steps(self) -> list[str]:
+        """The step "Pay once" comes as soon as the queue has tokens."""
+        numbers = [str(task.number) for task in self.exercise.tasks]
+        return [*numbers[:PAY_ONCE_FOLLOWS], PAY_ONCE, *numbers[PAY_ONCE_FOLLOWS:], FREE_PLAY]
 
     def frames(self, revision: Revision, answer: Answer, step: str) -> list[Frame] | None:
         """The last task shows a race, which the checks have to find first."""

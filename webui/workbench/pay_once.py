@@ -1,4 +1,4 @@
-"""The scene of the last step, "Pay once": four invoices for the same amount, and what each one meets."""
+"""The scene of "Pay once": four invoices for the same amount, and what each one meets."""
 
 import ast
 import re
@@ -16,8 +16,6 @@ from webui.workbench.paying import AMOUNT, PayingWorld, key_words, other_key_wor
 from webui.workbench.scenes import NEVER, STUCK_AFTER, give_a_an_invoice, unfinished, wait_for_rival
 from webui.workbench.world import Caption
 
-TOKENS_TASK = 3
-"""The last task that this step needs."""
 LEASE = GivenType("lease", ["job_id", "token", "type", "payload (the amount)", "attempt", "lease_until"])
 STUB = '''def pay(bank, lease):
     """Pay the lease's invoice."""

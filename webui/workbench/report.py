@@ -4,12 +4,11 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
-from exercises.grader.checking import Checked
-from exercises.grader.judging.records import CheckResult, SourceLine, Verdict
+from exercises.grader.judging.records import SEEN_AT_THE_END, CheckResult, Result, SourceLine, Verdict
 from exercises.grader.judging.runner import REFUTING
 from exercises.grader.reports.explanation import Explanation, explain
 from webui.workbench.figures import Figure
-from webui.workbench.status import TaskStatus
+from webui.workbench.status import TaskState, TaskStatus
 
 LONGEST_HEADLINE = 200  # characters
 _WORTH_ANOTHER_TRY = {Verdict.INCONCLUSIVE, Verdict.STOPPED, Verdict.GRADER_FAULT}
@@ -39,24 +38,42 @@ class Report:
     """The report on a `check`. Any part of it can be empty.
 
     On a page without a scene, the report `has_caption`: its `headline` stands above the picture, and the
-    report doesn't repeat what that headline or the `figure` shows.
+    report doesn't repeat what that headline or the `figure` shows. While the checks run, it has no cause and
+    no hints. `first_shown` is the name of the check that this tab has shown first in that time.
     """
 
     check: CheckResult
-    checked: Checked
     status: TaskStatus
     has_caption: bool = False
     figure: Figure | None = None
+    first_shown: str = ""
+
+    @property
+    def result(self) -> Result:
+        """The final result; until then, one of this check alone."""
+        findings = self.status.findings
+        return findings.checked.result if findings.checked else Result(findings.exercise.id, "", (self.check,))
+
+    @property
+    def why_another_check(self) -> str:
+        """Why the report isn't about the check that the tab has shown first."""
+        tasks = {check.name: check.task for check in self.status.findings.exercise.checks}
+        if self.first_shown == self.check.name or self.first_shown not in tasks:
+            return ""
+        if self.check.task < tasks[self.first_shown]:
+            earlier = f"But task {self.check.task} doesn't pass either, so start there."
+            return f"The first failure that you saw was in task {tasks[self.first_shown]}. {earlier}"
+        return "The first failure that you saw was in another check. This one is the better place to start."
 
     @cached_property
     def explanation(self) -> Explanation:
         """The sentences that the terminal has too."""
-        return explain(self.check, self.checked.result, self.checked.exercise, hints=self.checked.hints)
+        return explain(self.check, self.result, self.status.findings.exercise, hints=self._gives_hints)
 
     @property
     def id(self) -> str:
         """An id that changes with the failure, so that the hints fold again."""
-        diagnosis = self.checked.result.diagnosis
+        diagnosis = self.result.diagnosis
         return f"report-{self.check.name}-{diagnosis.misconception if diagnosis else ''}"
 
     @property
@@ -65,7 +82,7 @@ class Report:
         classes = ["report"]
         if self.status.is_to_write:
             classes.append("to-write")
-        if self.checked.result.setback_in:
+        if self.result.setback_in:
             classes.append("setback")
         return " ".join(classes)
 
@@ -82,28 +99,30 @@ class Report:
 
     @property
     def is_a_mistake(self) -> bool:
-        """Whether the check has shown written code to be wrong."""
-        return self.check.verdict in REFUTING and not self.status.is_to_write
+        """Whether the check has shown written code to be wrong. Only the final result knows what is written."""
+        is_final = self.status.findings.checked is not None
+        return is_final and self.check.verdict in REFUTING and not self.status.is_to_write
 
     @property
     def goal(self) -> str:
         """The check's rule, with its label."""
-        if self.checked.result.is_unloadable or self.status.is_to_write:
+        if self.status.state is TaskState.UNLOADABLE or self.status.is_to_write:
             return ""
-        return f"{'Goal' if self.checked.exercise.kind == 'tests' else 'In the check'}: {self.check.promise}"
+        label = "Goal" if self.status.findings.exercise.kind == "tests" else "In the check"
+        return f"{label}: {self.check.promise}"
 
     # -- about a task that is still to write ----------------------------------------------------------------
 
     @property
     def stub(self) -> SourceLine | None:
         """The starter's line that the check has stopped at. A scene's caption names that by itself."""
-        is_plain_stub = not self.check.trace and not self.check.how and not self.checked.result.is_unloadable
+        is_plain_stub = not self.check.trace and not self.check.how and not self.result.is_unloadable
         return self.check.line if self.has_caption and self.status.is_to_write and is_plain_stub else None
 
     @property
     def introduction(self) -> str:
         """What the exercise is about, for a learner who has just come."""
-        exercise = self.checked.exercise
+        exercise = self.status.findings.exercise
         return exercise.summary if self.check.task == 1 and exercise.task_by_task else ""
 
     @property
@@ -161,15 +180,17 @@ class Report:
 
     @property
     def failing_step(self) -> str:
-        """The call that the closer look is about."""
-        if not self.checked.result.closer_look:
+        """The call that has failed. Without a closer look, the final report lists it only among the calls."""
+        is_known = self.check.note != SEEN_AT_THE_END
+        if not self.result.closer_look and (self.status.findings.checked or not is_known):
             return ""
         return next((step for step, is_failing in self.calls if is_failing), "")
 
     @property
     def returned_at(self) -> SourceLine | None:
-        """Where the last call returned."""
-        return self.check.line if self.check.has_returned else None
+        """Where the last call returned. Beside a repaired line or the edited ones, it would only distract."""
+        has_better_lines = self.explanation.repaired or self.shows_edit or self.status.is_to_write
+        return self.check.line if self.check.has_returned and not has_better_lines else None
 
     @property
     def note(self) -> str:
@@ -179,12 +200,12 @@ class Report:
     @property
     def is_worth_another_try(self) -> bool:
         """Whether the same code can get another verdict."""
-        return self.check.verdict in _WORTH_ANOTHER_TRY
+        return self.status.findings.checked is not None and self.check.verdict in _WORTH_ANOTHER_TRY
 
     @property
     def hints(self) -> list[Hint]:
         """The hints for the diagnosis, or else a task's first step."""
-        result = self.checked.result
+        result = self.result
         task = self.explanation.hinted_task
         # A learner who stays on a passed task's page to try something hasn't read the next task.
         is_task_unread = task is not None and task.number > self.status.task.number
@@ -193,10 +214,12 @@ class Report:
 
         texts = self.explanation.hints
         is_bare_setback = result.setback_in and not (texts or is_task_unread or self.has_caption)
-        if not self.checked.hints or result.is_unloadable or is_bare_setback:
+        if not self._gives_hints or result.is_unloadable or is_bare_setback:
             return []
         if not texts or self.status.is_to_write:
-            return [Hint("Hint: a first step", self.checked.exercise.tasks[self.check.task - 1].first_step)]
+            return [
+                Hint("Hint: a first step", self.status.findings.exercise.tasks[self.check.task - 1].first_step)
+            ]
 
         hints = [Hint(f"Hint {number} of {len(texts)}", text) for number, text in enumerate(texts, start=1)]
         hints[-1] = hints[-1]._replace(otherwise=self.explanation.debugging)
@@ -211,6 +234,11 @@ class Report:
     def debugging(self) -> str:
         """How to look into the failure, unless the last hint says that."""
         return "" if self.status.is_to_write or self.explanation.hints else self.explanation.debugging
+
+    @property
+    def _gives_hints(self) -> bool:
+        checked = self.status.findings.checked
+        return checked is not None and checked.hints
 
     def _is_in_headline(self, text: str) -> bool:
         return text == self.headline and len(text) <= LONGEST_HEADLINE

@@ -32,11 +32,13 @@ class Findings:
     Attributes:
         results: Of the checks so far, by name.
         checked: The final result; None while the checks run.
+        early_results: Of the checks that ran before their turn. They can show a failure, but never a pass.
     """
 
     exercise: Exercise
     results: Mapping[str, CheckResult] = field(default_factory=dict)
     checked: Checked | None = None
+    early_results: Mapping[str, CheckResult] = field(default_factory=dict)
 
     def verdict_of(self, check: Check) -> Verdict | None:
         """Return a check's verdict; None if it hasn't ended."""
@@ -69,9 +71,14 @@ class Findings:
         return self.checked is not None and any(number <= task for number in self.open_tasks)
 
     @property
+    def all_results(self) -> list[CheckResult]:
+        """A result for each check that has ended, early or in its turn."""
+        return list({**self.results, **self.early_results}.values())
+
+    @property
     def has_stopped_a_call(self) -> bool:
         """Whether a check was stopped at a limit."""
-        return any(result.verdict is Verdict.STOPPED for result in self.results.values())
+        return any(result.verdict is Verdict.STOPPED for result in self.all_results)
 
 
 @dataclass(frozen=True)
@@ -90,7 +97,7 @@ class TaskStatus:
             is_undecided = self.task.number in self.findings.undecided_tasks
             return TaskState.UNDECIDED if is_undecided else TaskState.PASSED
         if checked is None:
-            return TaskState.DIAGNOSING if self._has_a_failure else TaskState.CHECKING
+            return TaskState.DIAGNOSING if self.failed else TaskState.CHECKING
         if checked.result.is_unloadable:
             return TaskState.UNLOADABLE
         if self.failed and (self.failed.task < self.task.number or self.is_earlier):
@@ -105,9 +112,16 @@ class TaskStatus:
 
     @property
     def failed(self) -> CheckResult | None:
-        """The one failure to work on; None after a pass, and while the checks run."""
-        checked = self.findings.checked
-        return checked.result.reported_check if checked and not self.passes else None
+        """The one failure to work on. While the checks run, that is the first one so far."""
+        if self.passes:
+            return None
+        if self.findings.checked:
+            return self.findings.checked.result.reported_check
+
+        failures = [result for result in self.findings.all_results if result.verdict in REFUTING]
+        if self.findings.exercise.task_by_task:
+            failures = [result for result in failures if result.task <= self.task.number]
+        return min(failures, key=lambda result: result.task, default=None)
 
     @property
     def is_to_write(self) -> bool:
@@ -143,8 +157,3 @@ class TaskStatus:
         return next(
             race.reason for race in self.findings.undecided_races.values() if race.task == self.task.number
         )
-
-    @property
-    def _has_a_failure(self) -> bool:
-        results = self.findings.results.values()
-        return any(result.verdict in REFUTING and result.task <= self.task.number for result in results)

@@ -8,7 +8,7 @@ import secrets
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 
-from exercises.course import PAY_ONCE, CourseStep
+from exercises.course import PAY_ONCE, PAY_ONCE_FOLLOWS, CourseStep
 from exercises.grader import ExerciseError
 from exercises.grader.checking import Checked, now
 from exercises.grader.judging.catalogue import Task
@@ -62,7 +62,9 @@ class Tab:
         stub_problem = self.form.get("stub_problem", "")
         if move == "add-pay" and self.bench.file.path.exists():
             stub_problem = self._add_pay()
-        revision = self.bench.revision(in_cell=self.in_cell, again=move in {"start", "check"})
+        first_task = int(self.step) if self.step.isdecimal() and self.bench.exercise.task_by_task else 0
+        again = move in {"start", "check"}
+        revision = self.bench.revision(in_cell=self.in_cell, again=again, first_task=first_task)
         if revision is None:
             return self._without_an_answer(self.form.get("problem", ""))
 
@@ -122,6 +124,8 @@ class Tab:
         if self.form.get("scene") == revision.id:
             playback = after_move(self.form, playback)
             self.bench.note_played(revision, playback.frame)
+        elif pressed == _ALL_BUTTONS and not revision.findings().open_tasks:
+            playback = replace(playback, position=len(frames) - 1)  # the learner has come for the last screen
         return playback
 
     def _pressed(self) -> int:
@@ -180,14 +184,22 @@ class Tab:
             main_output=revision.main_output() if revision else None,
             shows_example=shows_example,
             example_output=revision.example_output(task.number) if revision and shows_example else None,
+            first_shown=self._first_shown(revision, situation.status),
             clock_note=self._clock_note(progress),
         )
+
+    def _first_shown(self, revision: Revision | None, status: TaskStatus) -> str:
+        """Return the name of the first failing check that this tab has shown before the final result."""
+        revision_id, _, name = self.form.get("first_shown", "").partition(" ")
+        if revision and revision.id == revision_id and name:
+            return name
+        return status.failed.name if status.failed and not status.findings.checked else ""
 
     def _shown_task(self, checked: Checked | None) -> Task:
         """Return the step's task, or the last one that an extra step needs."""
         exercise = self.bench.exercise
         last = exercise.tasks[-1].number
-        number = {PAY_ONCE: pay_once.TOKENS_TASK, FREE_PLAY: 1, FINALE: last}.get(self.step) or int(self.step)
+        number = {PAY_ONCE: PAY_ONCE_FOLLOWS, FREE_PLAY: 1, FINALE: last}.get(self.step) or int(self.step)
         if checked and not exercise.task_by_task:  # the whole text is on one page, which follows the report
             reported = checked.result.reported_check
             number = reported.task if reported else last
@@ -196,7 +208,7 @@ class Tab:
     def _text(self, task: Task, revision: Revision | None, checked: Checked | None) -> StepText:
         exercise = self.bench.exercise
         if self.step == PAY_ONCE:
-            return StepText(rules=texts.rules_of_last_step(exercise), types=[pay_once.LEASE])
+            return StepText(rules=texts.rules_of_pay_once(exercise), types=[pay_once.LEASE])
         if not self.step.isdecimal():
             return StepText()
         return StepText(

@@ -27,7 +27,7 @@ def rules(exercise: Exercise, task: int, checked: Checked | None) -> Markup:
     return html.replace(Markup("<li>") + name, Markup('<li class="run">') + name)
 
 
-def rules_of_last_step(exercise: Exercise) -> Markup:
+def rules_of_pay_once(exercise: Exercise) -> Markup:
     """Return the step's text without its last paragraph, which says where to find this page."""
     text, _, _where = tasks.pay_once_text(exercise).rpartition("\n\n")
     return _html(text)

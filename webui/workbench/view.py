@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from markupsafe import Markup
 
-from exercises.course import PAY_ONCE, Idea
+from exercises.course import PAY_ONCE, PAY_ONCE_FOLLOWS, Idea
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.records import Verdict
@@ -32,7 +32,7 @@ from webui.workbench.status import TaskState
 from webui.workbench.trials import Output
 
 WATCH_MILLIS = 1000
-_BODY_CLASSES = {PAY_ONCE: "workbench last-step", FREE_PLAY: "front-page free-play"}
+QUICK_CHECKS = 10  # after so many, a site's page expects a long wait
 _TEXT_TEMPLATES = {PAY_ONCE: "workbench/pay.html", FINALE: "workbench/part_two/day.html"}
 
 
@@ -75,6 +75,7 @@ class View:
     Attributes:
         earned_tasks: The tasks that any version has passed.
         stub_problem: Why the stub of `pay` couldn't be added.
+        first_shown: The check whose failure the tab has shown first, while this version was being checked.
         stamp: A hash of what the page shows.
         is_settled: Whether all work on this version has ended.
     """
@@ -90,6 +91,7 @@ class View:
     example_output: Output | None = None
     clock_note: str = ""
     stub_problem: str = ""
+    first_shown: str = ""
     stamp: str = ""
     is_settled: bool = False
 
@@ -114,6 +116,7 @@ class View:
             "advice": guidance.advice(situation),
             "controls": guidance.controls(situation),
             "onward": guidance.next_link(situation),
+            "outlook_after_the_finale": guidance.outlook_after_the_finale,
             "how_to_run": texts.how_to_run(in_cell=situation.in_cell),
             "most_bytes": LARGEST_ANSWER_BYTES,
             "goals": GOALS,
@@ -131,7 +134,7 @@ class View:
     @property
     def body_classes(self) -> str:
         """The classes that choose the page's layout."""
-        return _BODY_CLASSES.get(self.situation.step, self.situation.part.body_classes)
+        return "front-page free-play" if self.is_free_play else self.situation.part.body_classes
 
     @property
     def text_template(self) -> str:
@@ -145,7 +148,7 @@ class View:
 
     @property
     def is_judged(self) -> bool:
-        """Whether this version has its verdict."""
+        """Whether this version has its final verdict."""
         status = self.situation.status
         return status.passes or status.findings.checked is not None
 
@@ -159,17 +162,24 @@ class View:
             "position": playback.position,
             "followed": playback.followed.id if playback.followed else "",
             "problem": self.situation.problem,
+            "first_shown": f"{self.revision.id} {self.first_shown}" if self.revision else "",
             "pressed": playback.pressed,
             "paused": 1 if playback.is_paused else None,
             "example": 1 if self.shows_example else None,
         }
         return {name: value for name, value in fields.items() if value is not None}
 
-    @property
-    def poll(self) -> tuple[str, str, int]:
-        """How the page asks for its next view: an element's id, the move, and the interval in ms."""
-        if self.is_settled and not self.situation.playback.is_moving:
+    def poll(self, *, is_on_a_site: bool) -> tuple[str, str, int]:
+        """Return how the page asks for its next view: an element's id, the move, and the interval in ms."""
+        status = self.situation.status
+        if self.situation.playback.is_moving:
+            return "ticker", "tick", TICK
+        if self.is_settled:
             return "watcher", "watch", WATCH_MILLIS
+        # A site has one thread, so each request takes its time from the checks.
+        is_long_wait = status.failed is not None or len(status.findings.results) > QUICK_CHECKS
+        if is_on_a_site and is_long_wait and not status.findings.checked:
+            return "slow-ticker", "tick", WATCH_MILLIS
         return "ticker", "tick", TICK
 
     @property
@@ -189,7 +199,7 @@ class View:
                 fails_now = tab.is_current and situation.playback.has_failed
                 tab = _ticked(tab, "done", is_earlier=fails_now)
             tabs.append(tab)
-        return tabs
+        return sorted(tabs, key=lambda tab: situation.part.steps.index(tab.step))
 
     def _task_tab(self, number: int, title: str) -> StepTab:
         status = self.situation.status
@@ -209,10 +219,10 @@ class View:
     def report(self) -> Report | None:
         """The report on the one failure to work on."""
         status = self.situation.status
-        if status.failed is None or status.findings.checked is None:
+        if status.failed is None:
             return None
         has_caption = not self.situation.part.has_scenes
-        return Report(status.failed, status.findings.checked, status, has_caption, self.figure)
+        return Report(status.failed, status, has_caption, self.figure, self.first_shown)
 
     @property
     def result_templates(self) -> list[str]:
@@ -277,16 +287,14 @@ class View:
 
     @property
     def progress_note(self) -> str:
-        """How far the checks are; empty once they've ended."""
+        """How far the checks are; empty unless they're running."""
         status = self.situation.status
         findings = status.findings
-        if findings.checked:
+        if self.revision is None or findings.checked:
             return ""
+        note = f"{len(findings.all_results)} of {len(findings.exercise.checks)} checks have run."
         if status.passes:
-            return "Checking the later tasks…" if status.following else ""
-        if not findings.results:
-            return ""
-        note = f"{len(findings.results)} of {len(findings.exercise.checks)} checks have run."
+            return f"Checking the later tasks: {note}" if status.following else ""
         if findings.has_stopped_a_call:
             return f"{note} One was stopped at a limit: is there an endless loop?"
         return note
@@ -305,7 +313,7 @@ class View:
     def check_groups(self) -> list[CheckGroup]:
         """The page's checks, by their verdicts. A check can fail for a slip that its promise isn't about."""
         status = self.situation.status
-        if not self.is_judged or status.state is TaskState.UNLOADABLE:
+        if status.state in {TaskState.CHECKING, TaskState.DIAGNOSING, TaskState.UNLOADABLE}:
             return []
         passing = status.passed_checks
         others = [check for check in status.own_checks if status.findings.verdict_of(check) is not Verdict.PASS]
@@ -353,10 +361,10 @@ class View:
     # -- the scene ----------------------------------------------------------------------------------------
 
     @property
-    def offers_pay_once(self) -> bool:
-        """Whether the caption links to "Pay once", because the scene has ended with a double payment."""
-        playback = self.situation.playback
-        return playback.has_held and bool(playback.frame.bank.paid_twice) and not self.is_free_play
+    def waits_for_pay(self) -> bool:
+        """Whether adding the stub of `pay` is the thing to do next, because no button of the scene is."""
+        controls = guidance.controls(self.situation)
+        return not controls.link and not any(press.is_main for press in controls.presses)
 
     @property
     def points_at_a_stub(self) -> bool:
@@ -382,7 +390,7 @@ class View:
         if situation.part.is_a_copy:
             jobs = situation.playback.frames[-1].views.values()
             return bool(jobs) and all(job.type != "invoice" for job in jobs)
-        return situation.status.task.number < pay_once.TOKENS_TASK and not self.is_free_play
+        return situation.status.task.number < PAY_ONCE_FOLLOWS and not self.is_free_play
 
 
 def _ticked(tab: StepTab, words: str, *, is_earlier: bool) -> StepTab:

@@ -34,7 +34,8 @@ async function ask(action, fields = {}) {
   if (status !== OK) throw new Refusal(reply.problem, status);
   file = reply;
   hasHadFile ||= Boolean(file.version || file.earlier.length);
-  if (action !== "open") byId("watcher")?.dispatchEvent(new Event("saved")); // a still page would notice only within a second
+  // These two ask only once a second.
+  if (action !== "open") document.querySelector("#watcher, #slow-ticker")?.dispatchEvent(new Event("saved"));
 }
 
 /** Do one step at a time, so that each builds on the last one's version. */
@@ -240,7 +241,7 @@ function follow() {
   seenRevision = revision;
   if (!view || draftOf(path) || version !== file?.version) return; // the lines are those of the checked text
 
-  const named = [":is(.report > p, .report .changed)", "#news"].map((place) => [...world.querySelectorAll(`${place} [data-line]`)]);
+  const named = [":is(.report > p:not(.returned), .report .changed)", "#news"].map((place) => [...world.querySelectorAll(`${place} [data-line]`)]);
   const lines = (named.find((buttons) => buttons.length) ?? []).map((button) => ({
     number: Number(button.dataset.line),
     hue: button.closest("#caption.run, .report.to-write, .changed") ? "run" : "dead",

@@ -116,7 +116,7 @@ async function show(step) {
   visit = { step };
   await window.htmx.swap({ text: firstPicture(step), target: world, swap: "innerMorph", sourceElement: world });
   const { classList } = document.body;
-  classList.remove("workbench", "last-step", "front-page", "free-play");
+  classList.remove("workbench", "front-page", "free-play");
   classList.add(...document.getElementById("playback").dataset.kind.split(" "));
   document.dispatchEvent(new Event("jobkit:step"));
 }

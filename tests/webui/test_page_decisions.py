@@ -1,0 +1,379 @@
+"""What the exercise page decides, by table: where a task stands, what comes next, and what a report shows."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from flask import render_template
+from jinja2 import StrictUndefined
+
+from exercises.grader.checking import Checked
+from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.records import (
+    CheckResult,
+    CloserLook,
+    Diagnosis,
+    How,
+    RepairedLine,
+    SourceLine,
+    TaskByTaskResult,
+    Verdict,
+)
+from exercises.grader.progress.progress_file import Progress
+from tests.webui.pages import Parsed, words
+from webui import create_app
+from webui.workbench import guidance
+from webui.workbench.guidance import FileState, Situation
+from webui.workbench.parts import part_of
+from webui.workbench.playback import FreePlayback, Playback
+from webui.workbench.plays import MOST_PRESSES, PlayState
+from webui.workbench.status import Findings, TaskStatus
+from webui.workbench.view import View
+from webui.workbench.world import Caption, Frame
+
+LINE = SourceLine(7, "poll", "return None")
+WRONG = {"verdict": Verdict.FAIL, "expected": "J1", "got": "None", "trace": ("submit -> J1", "A polls -> None")}
+STUB = {"verdict": Verdict.NOT_ATTEMPTED, "reason": "Still to write.", "line": LINE}
+UNLOADABLE = {"verdict": Verdict.FAIL, "reason": "Python cannot read the file."}
+UNDECIDED = {"verdict": Verdict.INCONCLUSIVE, "how": How.UNDECIDED_RACE, "reason": "No threads here."}
+PARTS_ONE_AND_TWO = ["00", "01", "02", "03", "04", "05", "06", "02b", "07", "08"]
+
+
+def results_of(exercise, open_task, failure):
+    """Return a pass for each check before the open task, and the failure for each other."""
+    results = []
+    for check in exercise.checks:
+        result = CheckResult(check.name, check.task, check.points, check.promise, Verdict.PASS)
+        results.append(replace(result, **failure) if open_task and check.task >= open_task else result)
+    return results
+
+
+def situation(place, open_task=0, failure=WRONG, *, ended=None, early=0, **more):
+    """Return a page such as "ex18 3". With `ended`, only so many checks have run, and the task `early`."""
+    name, step = place.split()
+    exercise = find(name)
+    results = results_of(exercise, open_task, failure)
+    extras = {field: more.pop(field, None) for field in ("diagnosis", "closer_look")}
+    result = TaskByTaskResult(exercise.id, "answer.py", tuple(results), **extras)
+
+    progress = Progress(Path())
+    progress.course.finished = more.pop("finished", [])
+    progress.of(exercise.id).has_paid_once = more.pop("has_paid_once", False)
+    checked = None
+    if ended is None:
+        progress.note_result(result, b"")
+        checked = Checked(exercise, None, b"", "", result, progress, hints=more.pop("hints", True), warnings=[])
+
+    in_turn = {result.name: result for result in results[:ended]}
+    ahead = {result.name: result for result in results if result.task == early}
+    findings = Findings(exercise, in_turn, checked, ahead)
+    number = {"pay": 3, "play": 1, "day": 6}.get(step) or int(step)
+    status = TaskStatus(exercise.tasks[number - 1], findings, is_earlier=step == "pay")
+    return Situation(part_of(exercise), step, status, progress, **more)
+
+
+def scene(moment):
+    """Return a place in a scene of four frames, whose second has a button."""
+    ending = Frame(Caption("The end.", hue="dead" if moment == "failed" else "ok"))
+    frames = [Frame(Caption("")), Frame(Caption(""), "Freeze A"), Frame(Caption("")), ending]
+    position = {"opening": 0, "waiting": 1, "replaying": 1, "playing": 2}.get(moment, 3)
+    return Playback(frames, "id", position, is_replaying=moment == "replaying")
+
+
+def free_play(**state):
+    play = PlayState(has_begun=True, **state)
+    return FreePlayback(scene_id="id", play=play, is_replaying=play.is_replaying)
+
+
+def view_of(situation, **more):
+    return View(situation, AnswerFile.of(situation.part.exercise, Path()), **more)
+
+
+@pytest.fixture(scope="module")
+def html_of():
+    app = create_app()
+    app.jinja_env.undefined = StrictUndefined
+
+    def html_of(situation, **more):
+        with app.test_request_context():
+            return render_template("workbench/world.html", **view_of(situation, **more).variables())
+
+    return html_of
+
+
+SETBACK = CloserLook(since_task=2, setback_in=3)
+
+
+@pytest.mark.parametrize(
+    ("given", "state", "verdict"),
+    [
+        (situation("ex18 2", ended=0), "checking", "Checking…"),
+        (situation("ex18 2", ended=9), "checking", "Checking…"),
+        (situation("ex18 2", ended=10), "passed", "✓ Task 2 passes"),
+        (situation("ex18 2", ended=9, early=2), "checking", "Checking…"),
+        (situation("ex18 2", 2, ended=0, early=2), "diagnosing", "A check fails. Looking for the cause…"),
+        (situation("ex18 2", 1, ended=1), "diagnosing", "A check fails. Looking for the cause…"),
+        (situation("ex18 2", 3, ended=0, early=3), "checking", "Checking…"),
+        (situation("ex18 2", 2, STUB, ended=0, early=2), "checking", "Checking…"),
+        (situation("ex17 1", 2, ended=99), "diagnosing", "A check fails. Looking for the cause…"),
+        (situation("ex18 2", 1, UNLOADABLE), "unloadable", "Your file can't be checked"),
+        (situation("ex18 2", 2), "failing", "0 of 5 checks pass"),
+        (situation("ex18 2", 1), "blocked", "First, task 1 has to pass"),
+        (situation("ex18 pay", 3), "blocked", "First, task 3 has to pass"),
+        (situation("ex18 3", 2, closer_look=SETBACK), "setback", "A check of task 2 fails now"),
+        (situation("ex18 2", 3), "passed", "✓ Task 2 passes"),
+        (situation("ex18 8", 8, UNDECIDED), "undecided", "Task 8 is undecided"),
+        (situation("ex18 8"), "passed", "✓ You have built a job queue"),
+        (situation("ex19 6"), "passed", "✓ Task 6 passes"),
+        (situation("ex08 4"), "passed", "✓ All tasks pass"),
+        (situation("ex17 1"), "passed", "✓ All tasks pass"),
+    ],
+)
+def test_where_a_task_stands(html_of, given, state, verdict):
+    assert given.status.state == state
+    assert verdict in words(html_of(given))
+
+
+def is_not_ex14(step):
+    return step.exercise != "ex14"
+
+
+@pytest.mark.parametrize(
+    ("given", "link"),
+    [
+        (situation("ex18 1", 1), None),
+        (situation("ex18 1", 2), "Go on to task 2"),
+        (situation("ex18 1", 2, finished=["01"]), "Go on to lesson 02"),
+        (situation("ex18 1", 2, finished=["01"], ended=5), None),
+        (situation("ex18 1", 2, finished=["01", "02"]), "Go on to task 2"),
+        (situation("ex18 3", 4, finished=["03"]), "Go on to “Pay once”"),
+        (situation("ex18 3", 4, finished=["03"], has_paid_once=True), "Go on to lesson 04"),
+        (situation("ex18 pay", 4, finished=["03"]), "Go on to lesson 04"),
+        (situation("ex18 pay", 4), "Go on to task 4"),
+        (situation("ex18 pay", 4, ended=30), None),
+        (situation("ex18 pay", 1), "Go on to task 1"),
+        (situation("ex18 4", 5), "Go on to task 5"),
+        (situation("ex18 8"), "Go on to “Pay once”"),
+        (situation("ex18 8", 8, UNDECIDED), "Go on to “Pay once”"),
+        (situation("ex18 8", has_paid_once=True), "Finish part one"),
+        (situation("ex18 pay", finished=PARTS_ONE_AND_TWO[:7]), "Go on to part two →"),
+        (situation("ex18 play", 8), None),
+        (situation("ex19 1", ended=0, file=FileState.WAITS_FOR_PART_ONE), "Go to part one"),
+        (situation("ex19 3", 4), "Go on to task 4"),
+        (situation("ex19 6"), "Finale: a bad day"),
+        (situation("ex19 day"), "Go on to lesson 08b →"),
+        (situation("ex19 day", finished=["08b"]), "Go on to ex14 →"),
+        (situation("ex19 day", finished=["08b"], can_take=is_not_ex14), "Go on to ex15 →"),
+        (situation("ex19 day", can_take=lambda _: False), "Back to the course →"),
+        (situation("ex08 1", 2), "Next task"),
+        (situation("ex08 4", ended=999), None),
+        (situation("ex08 4"), "Next exercise"),
+        (situation("ex01 1", finished=["01"]), "Next task"),
+    ],
+)
+def test_where_a_page_leads(given, link):
+    found = guidance.next_link(given)
+    assert (found and found.words) == link
+
+
+@pytest.mark.parametrize(
+    ("given", "playback", "buttons", "advice"),
+    [
+        (situation("ex18 2", 3), Playback(), "", ""),
+        (situation("ex18 2", 3), scene("opening"), "*Freeze A", ""),
+        (situation("ex18 2", 3), scene("waiting"), "*Freeze A", "✓ The checks pass. Press the button"),
+        (situation("ex18 2", 3), scene("playing"), "", ""),
+        (situation("ex18 2", 3), scene("held"), "*Go on to task 3, Freeze A", ""),
+        (situation("ex18 2", 3), scene("failed"), "*Go on to task 3, Freeze A", ""),
+        (situation("ex18 2", 2), scene("waiting"), "*Freeze A", ""),
+        (situation("ex18 2", 2), scene("held"), "Freeze A", "That holds, but a check below doesn't pass"),
+        (situation("ex18 2", 2), scene("failed"), "Freeze A", "The checks below say more."),
+        (situation("ex18 2", 2, STUB), scene("failed"), "Freeze A", "Read the rule, write it, and"),
+        (situation("ex18 2", 1), scene("failed"), "Freeze A", "Task 1 has to pass first."),
+        (situation("ex18 2", 2, ended=6), scene("failed"), "Freeze A", ""),
+        (situation("ex18 8", 8, UNDECIDED), Playback(scene_id="id"), "*Go on to “Pay once”", "You can go on"),
+        (situation("ex18 1", ended=0, file=FileState.MISSING), Playback(), "*Create my file", ""),
+        (situation("ex18 pay", 4), scene("waiting"), "*Freeze A", ""),
+        (situation("ex18 pay", 4), scene("replaying"), "", "Replaying your presses…"),
+        (situation("ex18 pay", 4), scene("failed"), "Replay", "Add pay to your file"),
+        (situation("ex18 pay", 4, in_cell=True), scene("failed"), "Replay", "Add pay to your cell"),
+        (situation("ex18 pay", 4, has_pay=True), scene("failed"), "Replay", "Change your pay"),
+        (situation("ex18 pay", 3), scene("failed"), "Replay", "This step needs tasks 1 to 3."),
+        (situation("ex18 pay", 4, ended=30), scene("held"), "Replay", "Checking the rest of your queue…"),
+        (situation("ex18 pay", 4, finished=["03"]), scene("held"), "*Go on to lesson 04, Replay", ""),
+        (situation("ex18 pay"), scene("held"), "", ""),
+        (situation("ex18 play"), free_play(), "Start over", ""),
+        (situation("ex18 play"), free_play(presses=MOST_PRESSES - 1), "Replay, Start over", ""),
+        (situation("ex18 play"), free_play(presses=MOST_PRESSES), "Replay, Start over", "That was this minute"),
+        (situation("ex18 play"), free_play(presses=1, is_replaying=True), "Replay, Start over", "Replaying"),
+        (situation("ex18 play"), free_play(is_over=True), "*Start over", ""),
+        (situation("ex19 1", ended=0, file=FileState.MISSING), Playback(), "*Copy my queue", ""),
+        (situation("ex19 1", ended=0, file=FileState.CHECKS_PART_ONE), Playback(), "*Go to part one", ""),
+        (situation("ex19 2", 2), scene("held"), "Freeze A", "The checks below say more."),
+        (situation("ex19 day", 6), scene("held"), "Replay", "The checks below say more."),
+        (situation("ex19 day"), scene("held"), "Replay", ""),
+        (situation("ex08 1", 1), Playback(), "", ""),
+        (situation("ex08 1", 2), Playback(), "*Next task", ""),
+    ],
+)
+def test_the_buttons_and_the_advice(html_of, given, playback, buttons, advice):
+    """A star marks the main button. No screen has two."""
+    given = replace(given, playback=playback)
+    link, presses = guidance.controls(given)
+    shown = [f"*{link.words}"] if link else []
+    shown += [f"*{press.words}" if press.is_main else press.words for press in presses]
+    assert ", ".join(shown) == buttons
+    assert words(guidance.advice(given)).startswith(advice)
+    assert bool(guidance.advice(given)) == bool(advice)
+
+    classes = [attributes.get("class", "").split() for _, attributes in Parsed(html_of(given)).elements]
+    main_buttons = [names for names in classes if {"nudge", "primary"}.intersection(names)]
+    assert len(main_buttons) == ("*" in buttons) + given.has_won
+
+
+@pytest.mark.parametrize(
+    ("given", "headline"),
+    [
+        (situation("ex19 2", 3), "The end."),
+        (situation("ex19 2", ended=0), "This run went well."),
+        (situation("ex19 2", 2, ended=0, early=2), "This run went well, but a check doesn't pass."),
+        (situation("ex19 2", 2), "This run went well, but a check doesn't pass."),
+        (situation("ex19 2", ended=0, file=FileState.CHECKS_PART_ONE), "Checking part one…"),
+        (
+            situation("ex19 2", ended=0, file=FileState.WAITS_FOR_PART_ONE),
+            "First, part one has to pass its checks.",
+        ),
+        (situation("ex18 2", 2), "The end."),
+    ],
+)
+def test_a_good_end_of_part_two_waits_for_the_checks(given, headline):
+    assert guidance.caption(replace(given, playback=scene("held"))).headline == headline
+
+
+@pytest.mark.parametrize(
+    ("more", "sentence"),
+    [
+        ({}, "Lesson 08b shows how to make the job itself safe."),
+        ({"finished": ["08b"]}, "In ex14, you make a job itself safe."),
+        ({"finished": ["08b"], "can_take": lambda step: not step.exercise}, ""),
+    ],
+)
+def test_the_finale_names_only_what_its_button_leads_to(more, sentence):
+    assert guidance.outlook_after_the_finale(situation("ex19 day", **more)) == sentence
+
+
+@pytest.mark.parametrize(
+    ("given", "earned", "tabs"),
+    [
+        (situation("ex18 1", 3), set(), "✓ 1|✓ 2|3|$|4|5|6|7|8|▶"),
+        (situation("ex18 1", 2, has_paid_once=True), {1, 2}, "✓ 1|✓ 2 earlier|3|✓ $|4|5|6|7|8|▶"),
+        (situation("ex19 6", ended=0, early=6), set(), "1|2|3|4|5|6|★"),
+        (situation("ex19 6", 6, UNDECIDED), set(), "✓ 1|✓ 2|✓ 3|✓ 4|✓ 5|? 6|★"),
+    ],
+)
+def test_a_tab_is_ticked_only_by_checks_in_their_turn_or_by_an_earlier_version(given, earned, tabs):
+    shown = view_of(given, earned_tasks=earned).tabs
+    assert "|".join(f"{tab.sign} earlier" if tab.mark == "earlier" else tab.sign for tab in shown) == tabs
+
+
+@pytest.mark.parametrize("place", ["ex18 3", "ex19 3", "ex14 3"])
+def test_an_early_failure_has_its_values_and_calls_but_no_cause_or_hint(html_of, place):
+    shown = words(html_of(situation(place, 3, ended=0, early=3)))
+    assert "Expected: J1. Got: None." in shown
+    assert "The calls of the failing check submit -> J1 ✕ A polls -> None" in shown
+    assert "Hint" not in shown
+    assert "What the check is about" not in shown
+    assert "Hint" in html_of(situation(place, 3))
+
+
+def test_an_early_failure_gives_way_to_one_in_an_earlier_task():
+    assert situation("ex18 3", 2, ended=5, early=3).status.failed.task == 3
+    assert situation("ex18 3", 2, ended=6, early=3).status.failed.task == 2
+
+
+@pytest.mark.parametrize(
+    ("first_shown", "said"),
+    [
+        ("", ""),
+        ("handed_out_again", ""),
+        (
+            "says_why",
+            "The first failure that you saw was in another check. This one is the better place to start.",
+        ),
+        (
+            "waits",
+            "The first failure that you saw was in task 4. But task 2 doesn't pass either, so start there.",
+        ),
+    ],
+)
+def test_a_report_says_why_it_is_about_another_check_than_the_first(first_shown, said):
+    assert view_of(situation("ex18 4", 2), first_shown=first_shown).report.why_another_check == said
+
+
+@pytest.mark.parametrize(
+    ("given", "note"),
+    [
+        (situation("ex14 3", ended=0), "0 of 12 checks have run."),
+        (situation("ex14 3", ended=2, early=3), "5 of 12 checks have run."),
+        (situation("ex14 3", ended=10, early=3), "12 of 12 checks have run."),
+        (situation("ex14 1", ended=6), "Checking the later tasks: 6 of 12 checks have run."),
+        (
+            situation("ex14 1", 1, {"verdict": Verdict.STOPPED}, ended=1),
+            "1 of 12 checks have run. One was stopped",
+        ),
+        (situation("ex14 3"), ""),
+    ],
+)
+def test_the_page_counts_the_checks_while_they_run(given, note):
+    shown = view_of(given, revision=object()).progress_note
+    assert shown.partition(" at a limit")[0] == note
+
+
+@pytest.mark.parametrize(
+    ("given", "on_a_site"),
+    [
+        (situation("ex19 6", ended=10), 200),
+        (situation("ex19 6", ended=11), 1000),
+        (situation("ex19 6", 6, ended=0, early=6), 1000),
+        (situation("ex19 6", ended=11, playback=scene("playing")), 200),
+        (situation("ex19 6"), 200),
+    ],
+)
+def test_only_a_site_asks_less_often_during_a_long_wait(given, on_a_site):
+    assert view_of(given).poll(is_on_a_site=True)[-1] == on_a_site
+    assert view_of(given).poll(is_on_a_site=False)[-1] == 200
+
+
+DIAGNOSIS = Diagnosis("slip", "A slip", "It slips.", "handed_out_again", ("Look.", "Fix."), exact=True)
+PROVED = replace(DIAGNOSIS, repaired=(RepairedLine(SourceLine(3, "poll", "a == b"), "a = b"),))
+
+
+@pytest.mark.parametrize(
+    ("given", "is_shown"),
+    [
+        (situation("ex18 2", 2, WRONG | {"line": LINE}), True),
+        (situation("ex18 2", 2, WRONG | {"line": LINE}, ended=6), True),
+        (situation("ex18 2", 2, WRONG | {"line": LINE}, diagnosis=PROVED), False),
+    ],
+)
+def test_the_line_that_returned_is_in_view_unless_a_repair_names_a_better_one(html_of, given, is_shown):
+    unfolded = words(html_of(given)).partition("The calls of the failing check")[0]
+    assert ("The last call returned here: Line 7: return None" in unfolded) == is_shown
+
+
+@pytest.mark.parametrize(
+    ("given", "hints"),
+    [
+        (situation("ex18 2", 2), ["Hint: a first step"]),
+        (situation("ex18 2", 2, diagnosis=DIAGNOSIS), ["Hint 1 of 2", "Hint 2 of 2"]),
+        (situation("ex18 2", 2, hints=False), []),
+        (situation("ex18 2", 1, UNLOADABLE), []),
+        (situation("ex18 3", 2, closer_look=SETBACK), ["Hint for task 3"]),
+        (situation("ex18 2", 2, closer_look=SETBACK), ["Hint: a first step"]),
+        (situation("ex18 8", 2, closer_look=CloserLook(since_task=8, setback_in=8)), []),
+        (situation("ex08 4", 2, closer_look=CloserLook(since_task=4, setback_in=4)), ["Hint: a first step"]),
+    ],
+)
+def test_which_hints_a_report_has(given, hints):
+    assert [hint.title for hint in view_of(given).report.hints] == hints
