@@ -6,6 +6,8 @@ import pytest
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.instance_repairs import classes_for_objects
+from exercises.grader.judging.syntax import parse
 from tests.exercises.graded_answers import report_text, up_to
 from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import STARTER, after_task
@@ -51,6 +53,12 @@ def repair_of(source):
         ("missing_values", LOOP, "for job in self.jobs.items():"),
         ("curly_quotes", 'token: str = ""', "token: str = “”"),
         ("curly_quotes", 'token: str = ""', 'token: str = "”'),
+        ("class_for_object", IS_DUE, IS_DUE.replace("job.lease_until", "Lease.lease_until")),
+        ("class_for_object", IS_DUE, IS_DUE.replace("job.lease_until", "Job.lease_until")),
+        ("class_for_object", HOLDER_TEST, HOLDER_TEST.replace("job.token", "Lease.token")),
+        ("class_for_object", RUNNING, "Job.status = JobStatus.RUNNING"),
+        ("class_for_object", "self.jobs[job.id] = job", "JobQueue.jobs[job.id] = job"),
+        ("class_for_object", "run_at = self.time.now()", "run_at = TimeSource.now()"),
         ("expires_without_a_lease", IS_DUE, "if now >= job.lease_until:"),
         ("expires_without_a_lease", IS_DUE, IS_DUE.replace("== JobStatus.RUNNING", "!= JobStatus.SUCCEEDED")),
         ("and_for_or", HOLDER_TEST, HOLDER_TEST.replace(" or ", " and ")),
@@ -120,7 +128,78 @@ def test_a_slip_in_a_loop_is_named_although_the_same_call_then_raises_another_er
     assert repair_of(changed(RIGHT, (LOOP, "for job in self.jobs.values:"), other)) == ("missing_call", LOOP)
 
 
+@pytest.mark.slow
+def test_a_policy_that_is_read_from_its_class_is_named_although_a_later_step_fails_too():
+    source = changed(after_task(4).replace("self.policy.", "RetryPolicy."), ("attempts += 1", "attempts = 1"))
+    assert repair_of(source) == (
+        "class_for_object",
+        "backoff = self.policy.base_backoff_millis * 2 ** (job.attempts - 1)",
+    )
+
+
+@pytest.mark.parametrize(
+    ("code", "meant"),
+    [
+        ("def f(self): return Policy.most", ["self.rules"]),
+        ("def f(self, other, job): return Job.attempts", ["job"]),
+        ("def f(self, b, j: Job): return Job.attempts", ["j"]),
+        ("def f(self, policy, j): return policy.most, j.attempts, Job.attempts", ["j"]),
+        ("def f(self, policy, j): return j.attempts, Policy.most", ["policy"]),
+        ("def f(self, text): return text.strip(), Job.attempts", []),
+        ("def f(self, job): return Job.count, Job.new(), Job.LIMIT", []),
+        ("def f(self, job): return job.attempts, Elsewhere.attempts", []),
+        ("def f(): return Queue.rules, Policy.most", []),
+    ],
+)
+def test_the_object_for_a_class_is_found_by_annotation_name_or_use(code, meant):
+    source = f"""
+class Policy:
+    most: int
+class Job:
+    attempts: int
+    count = 0
+    @classmethod
+    def new(cls): ...
+class Queue:
+    def __init__(self, given: Policy):
+        self.rules = given
+    {code}
+"""
+    assert [found.meant for found in classes_for_objects(parse(source))] == meant
+
+
+def test_a_class_without_an_object_to_use_instead_gets_advice():
+    advice = "Does your code use a class's name"
+    for value, is_advised in (("Lease.job_id", True), ("7", False)):
+        report = report_text(grade(changed(STARTER, (SUBMIT, f"return {value}"))), EXERCISE)
+        assert (advice in report) is is_advised
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("check", "edits", "error"),
+    [
+        ("refused", [], "UnknownJobError"),
+        ("refused", [("raise UnknownJobError", "raise KeyError")], "KeyError"),
+        ("zombie_completes", [], "IllegalStateError"),
+    ],
+    ids=["a crash in the caller", "the wrong error too", "an ignored result"],
+)
+def test_an_error_that_a_helper_returns_is_shown_at_its_own_line(check, edits, error):
+    exercise = runner.with_only(find("ex18"), check)
+    source = changed(after_task(7), *edits).replace(f"raise {error}", f"return {error}")
+    result = runner.run(exercise, source.encode(), PurePosixPath("answer.py"), seed=1)
+    (repair,) = result.diagnosis.repaired
+    assert repair.line.text.startswith(f"return {error}(")
+    assert repair.repaired.startswith(f"raise {error}(")
+    assert "in view" not in report_text(result, exercise)
+
+
 NO_REPAIR = {
+    "a class in a line that doesn't matter": [(RUNNING, "print(Job.attempts)")],
+    "a function that creates an error": [
+        (RUNNING, "def problem():\n            return ValueError()\n        job.status = JobStatus.DEAD")
+    ],
     "a repair that breaks an earlier call": [
         ("return job.id", "return list(self.jobs)[-1]"),
         (RUNNING, "job.id.status = 1"),

@@ -24,6 +24,7 @@ diagnosis.py          matches the failures with a known mistake
 slips.py              a beginner's slip behind an exception, and its repair
 repairs.py            mistakes of any exercise, found by repairing them in a copy of the answer
 order_repairs.py, time_repairs.py, lock_repairs.py   the repairs for heaps, for rounded times, and for locks
+instance_repairs.py   the repair for a class in place of its object
 repaired_lines.py     the learner's lines that a repair has changed
 closer_look.py        runs the reported check again, also on a kept version; edits.py compares the two
 records.py            the result

@@ -8,6 +8,16 @@ from typing import Any, NamedTuple
 from exercises.grader.judging.acts import Act, ActKind, act_of
 
 JOB_ID = re.compile(r"\bJ\d+\b")
+# In an error or a value that comes from using a class in place of its object, as in `Lease.token`.
+CLASS_FOR_OBJECT = re.compile(
+    r"""
+    member_descriptor                     # a field of a dataclass with slots
+    | _tuplegetter                        # a field of a named tuple
+    | type\ object\ '\w+'\ has\ no\ attribute  # any other field without a default
+    | positional\ argument:\ 'self'        # a method
+    """,
+    re.VERBOSE,
+)
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
 CHANGES_A_GIVEN = "Your code changes what it was given: "  # how a cause begins that leaves nothing to guess
 TOO_BUSY = "The machine was too busy to run your code"  # how the reason begins at the wall-clock limit

@@ -8,6 +8,7 @@ import ast
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
+from exercises.grader.judging.instance_repairs import use_the_objects
 from exercises.grader.judging.lock_repairs import lock_every_method, share_one_lock
 from exercises.grader.judging.order_repairs import LoopOverTheFront, insert_in_order, mend_heaps
 from exercises.grader.judging.syntax import (
@@ -122,12 +123,23 @@ class _RaiseAndCall(ast.NodeTransformer):
     """Completes statements that do nothing: `StaleTokenError(...)` gets its `raise`, `self.sweep` its `()`."""
 
     def visit_Expr(self, node: ast.Expr) -> ast.stmt:
-        named = node.value.func if isinstance(node.value, ast.Call) else node.value
-        if last_name(named).endswith("Error"):
+        if _is_an_error(node.value):
             return ast.Raise(node.value)
         if isinstance(node.value, ast.Attribute):
             return ast.Expr(ast.Call(node.value, [], []))
         return node
+
+
+class _RaiseInsteadOfReturning(ast.NodeTransformer):
+    """Turns `return UnknownJobError(job_id)` into a `raise`."""
+
+    def visit_Return(self, node: ast.Return) -> ast.stmt:
+        return ast.Raise(node.value) if node.value and _is_an_error(node.value) else node
+
+
+def _is_an_error(node: ast.expr) -> bool:
+    named = node.func if isinstance(node, ast.Call) else node
+    return last_name(named).endswith("Error")
 
 
 def _unshare_class_containers(tree: ast.Module) -> None:
@@ -205,6 +217,8 @@ REPAIRS = (
     *TEST_REPAIRS,
     Repair("compared_and_not_assigned", _AssignInsteadOfComparing().visit),
     Repair("statement_without_effect", _RaiseAndCall().visit),
+    Repair("returned_error", _RaiseInsteadOfReturning().visit),
+    Repair("class_for_object", use_the_objects),
     Repair("and_for_or", _refuse_if_either_is_wrong),
     Repair("or_for_and", _accept_if_both_are_right),
     Repair("expires_without_a_lease", _expire_only_running_jobs),

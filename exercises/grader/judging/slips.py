@@ -6,11 +6,29 @@ the check needn't pass then: a first draft has stubs and further slips. It only 
 
 import ast
 import re
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from exercises.grader.judging.records import CheckResult, How, RepairedLine, SourceLine, Verdict
-from exercises.grader.judging.syntax import UNREADABLE, last_name, lines_of, parse, spans
+from exercises.grader.judging.instance_repairs import classes_for_objects
+from exercises.grader.judging.records import (
+    CLASS_FOR_OBJECT,
+    CheckResult,
+    How,
+    RepairedLine,
+    SourceLine,
+    Verdict,
+)
+from exercises.grader.judging.syntax import (
+    UNREADABLE,
+    attributes_of,
+    last_name,
+    lines_of,
+    methods_of,
+    parse,
+    spans,
+    takes_self,
+)
 
 MOST_TRIES = 4  # for one exception; each runs the failed check again
 MOST_FURTHER_SLIPS = 2  # that are repaired, too, to get past a line
@@ -39,6 +57,7 @@ _TOO_MANY_ARGUMENTS = re.compile(r"TypeError: (\w+)\.(\w+)\(\) takes .*positiona
 _FUNCTION_AS_VALUE = re.compile(
     r"('|of type )(builtin_function_or_method|method|function|type)\b|<bound method"
 )
+_ERROR_AS_VALUE = re.compile(r"'(\w+Error)'")
 _KEY_AS_VALUE = re.compile(r"'(str|int|tuple)' object (has no attribute|does not support item)|string indices")
 
 
@@ -130,6 +149,10 @@ def _suspects(source: str, failed: CheckResult) -> list[Slip]:
         slips += code.not_called()
     if _KEY_AS_VALUE.search(error):
         slips += code.loops_over_keys()
+    if CLASS_FOR_OBJECT.search(error):
+        slips += code.class_for_object()
+    if returned := _ERROR_AS_VALUE.search(error):
+        slips += code.returned_error(returned[1])
     return sorted(slips, key=lambda slip: abs(slip.number - number))
 
 
@@ -155,22 +178,22 @@ class _Code:
 
     def without_owner(self, name: str, number: int) -> Iterator[Slip]:
         """`PENDING` for `JobStatus.PENDING`, or `jobs` for `self.jobs`, if only one class has that name."""
-        owners = [owner for owner in self._classes if name in _attributes(owner)]
+        owners = [owner for owner in self._classes if name in attributes_of(owner)]
         uses = [use for use in _variables(self._tree, name) if use.lineno >= number]
         if len(owners) != 1 or not uses:
             return
         (owner,) = owners
         first_line = min(use.lineno for use in uses)
         uses = [use for use in uses if use.lineno == first_line]
-        is_method = any(method.name == name for method in _methods(owner))
+        is_method = any(method.name == name for method in methods_of(owner))
         if is_method and self._called.isdisjoint(uses):
             return  # in `return view`, a variable is missing that only shares the method's name
 
         if any(last_name(base).endswith("Enum") for base in owner.bases):
             yield self._replaced("member_without_its_enum", uses, f"{owner.name}.{name}")
-        for method in _methods(owner):
+        for method in methods_of(owner):
             is_local = any(target.lineno != first_line for target in _assignments(method, name))
-            if spans(method, first_line) and _takes_self(method) and not is_local:
+            if spans(method, first_line) and takes_self(method) and not is_local:
                 yield self._replaced("missing_self", uses, f"self.{name}")
 
     def set_without_self(self, class_name: str, name: str) -> Iterator[Slip]:
@@ -182,7 +205,7 @@ class _Code:
     def defined_without_self(self, class_name: str, name: str) -> Iterator[Slip]:
         """`def expire():` for `def expire(self):`."""
         for method in self._methods_named(class_name, name):
-            if not _takes_self(method) and not method.decorator_list:
+            if not takes_self(method) and not method.decorator_list:
                 opening = "(self, " if method.args.args else "(self"
                 text = self._lines[method.lineno - 1].replace("(", opening, 1)
                 yield Slip("method_without_self", method.lineno, text)
@@ -191,7 +214,7 @@ class _Code:
         """`self.time.now` for `self.time.now()`."""
         names = set(CALLED_WITHOUT_ARGUMENTS)
         for owner in self._classes:
-            names |= {method.name for method in _methods(owner) if _needs_only_self(method)}
+            names |= {method.name for method in methods_of(owner) if _needs_only_self(method)}
         for node in self._nodes:
             match node:
                 case ast.Attribute(_, name, ast.Load()) if name in names and node not in self._called:
@@ -211,6 +234,22 @@ class _Code:
                 ):
                     yield self._replaced(mistake_id, [iterable], f"{ast.unparse(mapping)}.{method}()")
 
+    def class_for_object(self) -> Iterator[Slip]:
+        """`RetryPolicy.max_attempts` for `self.policy.max_attempts`."""
+        names: dict[tuple[int, str], list[ast.expr]] = defaultdict(list)  # by their line, and what they mean
+        for use, meant in classes_for_objects(self._tree):
+            names[use.value.lineno, meant].append(use.value)
+        for (_, meant), in_one_line in names.items():
+            yield self._replaced("class_for_object", in_one_line, meant)
+
+    def returned_error(self, name: str) -> Iterator[Slip]:
+        """`return UnknownJobError(job_id)` for `raise UnknownJobError(job_id)`."""
+        for node in self._nodes:
+            match node:
+                case ast.Return(ast.Call(error)) if last_name(error) == name:
+                    text = self._lines[node.lineno - 1].replace("return", "raise", 1)
+                    yield Slip("returned_error", node.lineno, text)
+
     def _loops(self) -> Iterator[tuple[ast.expr, ast.expr | None]]:
         """Yield what each loop iterates over, and its variable if it has one."""
         for node in self._nodes:
@@ -227,7 +266,7 @@ class _Code:
     def _methods_named(self, class_name: str, name: str) -> Iterator[ast.FunctionDef]:
         for owner in self._classes:
             if owner.name == class_name:
-                yield from (method for method in _methods(owner) if method.name == name)
+                yield from (method for method in methods_of(owner) if method.name == name)
 
     def _replaced(self, mistake_id: str, nodes: Sequence[ast.expr], text: str) -> Slip:
         """Return the slip whose repair puts `text` in place of these expressions, which share a line."""
@@ -244,30 +283,8 @@ class _Code:
         return Slip(mistake_id, number, line.decode())
 
 
-def _methods(owner: ast.ClassDef) -> list[ast.FunctionDef]:
-    return [node for node in owner.body if isinstance(node, ast.FunctionDef)]
-
-
-def _takes_self(method: ast.FunctionDef) -> bool:
-    return any(parameter.arg == "self" for parameter in method.args.args)
-
-
 def _needs_only_self(method: ast.FunctionDef) -> bool:
     return len(method.args.args) - len(method.args.defaults) == 1
-
-
-def _attributes(owner: ast.ClassDef) -> set[str]:
-    """Return the names of a class's methods, fields and members, and of what it assigns to `self`."""
-    names = {method.name for method in _methods(owner)}
-    for statement in owner.body:
-        match statement:
-            case ast.Assign([target]) | ast.AnnAssign(target):
-                names.add(last_name(target))
-    for node in ast.walk(owner):
-        match node:
-            case ast.Attribute(ast.Name("self"), name, ast.Store()):
-                names.add(name)
-    return names
 
 
 def _variables(tree: ast.AST, name: str) -> list[ast.Name]:

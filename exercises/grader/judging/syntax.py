@@ -68,6 +68,30 @@ def last_name(node: ast.AST) -> str:
     return ""
 
 
+def methods_of(owner: ast.ClassDef) -> list[ast.FunctionDef]:
+    """Return the functions in a class's body."""
+    return [node for node in owner.body if isinstance(node, ast.FunctionDef)]
+
+
+def takes_self(method: ast.FunctionDef) -> bool:
+    """Return whether a function has the parameter `self`."""
+    return any(parameter.arg == "self" for parameter in method.args.args)
+
+
+def attributes_of(owner: ast.ClassDef) -> set[str]:
+    """Return the names of a class's methods, fields and members, and of what it assigns to `self`."""
+    names = {method.name for method in methods_of(owner)}
+    for statement in owner.body:
+        match statement:
+            case ast.Assign([target]) | ast.AnnAssign(target):
+                names.add(last_name(target))
+    for node in ast.walk(owner):
+        match node:
+            case ast.Attribute(ast.Name("self"), name, ast.Store()):
+                names.add(name)
+    return names
+
+
 def bare_code(source: str) -> str:
     """Return a text without its comments and docstrings; as it is, if Python cannot read it.
 

@@ -12,6 +12,7 @@ from textwrap import shorten
 from exercises import grader
 from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import (
+    CLASS_FOR_OBJECT,
     TOO_BUSY,
     CheckResult,
     CloserLook,
@@ -42,11 +43,18 @@ _ADVICE: dict[str, str] = {
     "nothing imported": "Does your job insert the rows, and commit?",
     "not committed": "What isn't committed is rolled back. Does your job insert the rows, and commit?",
 }
+# The same, by what the check got.
+_ADVICE_BY_OUTCOME = {
+    re.compile("the connection is closed$"): (
+        "Does your code close the connection? In psycopg, `with connection:` does. "
+        "For a transaction, write `with connection.transaction():`."
+    ),
+    CLASS_FOR_OBJECT: (
+        "Does your code use a class's name where it needs an object of that class? "
+        "Only an object has the values."
+    ),
+}
 _RETURNED_ERROR = "That line returns an error as an ordinary value. To refuse a call, write raise."
-_CLOSED_CONNECTION = (
-    "Does your code close the connection? In psycopg, `with connection:` does. "
-    "For a transaction, write `with connection.transaction():`."
-)
 _IDS_FROM_ZERO = "The ids begin at J1, and yours at J0. Add one to the number in each id."
 _ANYWHERE = "The fault can be in these lines, in a line that is missing, or in older code."
 _CHECK_AGAIN = "That says nothing about your code, so check again."
@@ -247,10 +255,11 @@ def _advice_on(check: CheckResult, exercise: Exercise) -> str:
         return _NO_INPUT
     if (check.expected, check.got) == ("job id 'J1'", "job id 'J0'"):
         return _IDS_FROM_ZERO
-    if check.got.endswith("the connection is closed"):
-        return _CLOSED_CONNECTION
     if check.has_returned and check.line and re.match(r"return \w+Error\b", check.line.text):
         return _RETURNED_ERROR
+    for pattern, advice in _ADVICE_BY_OUTCOME.items():
+        if pattern.search(check.got):
+            return advice
     kind, _, _circumstance = check.how.partition(", ")
     advice = _ADVICE.get(kind, "")
     if kind == How.NO_ANSWER and _uses_a_database(exercise):
