@@ -93,6 +93,13 @@ def test_a_known_mistake_of_an_earlier_task_is_not_offered():
     assert HINT_FOR_TASK_4 in report
 
 
+@pytest.mark.slow
+def test_an_edit_that_repeats_tokens_is_told_so_in_any_task():
+    report = check(after_task(3), changed(after_task(4), ('f"T{self.hand_outs}"', 'f"T{self.hand_outs // 2}"')))
+    assert "Task 3 has passed before" in report
+    assert "The same token was issued twice." in report
+
+
 IMPORT = """def import_sales(context, source, db):
     start = 0
     while page := source.read(start):

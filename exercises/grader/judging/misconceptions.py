@@ -102,7 +102,7 @@ class Misconception:
 
     The first form is the usual one. It passes the happy path, while the others may fail at once. The sentence
     and the hints must be true of every form. If they describe the code itself, that code must match the pattern
-    `code_has`, and not match `code_lacks`.
+    `code_has`, and not match `code_lacks`. If they explain one value, the key check must have got that: `got`.
     """
 
     id: str
@@ -113,7 +113,8 @@ class Misconception:
     scenario: str = ""  # the name of a story on the board that shows the same mistake, if there is one
     code_has: str = ""
     code_lacks: str = ""
-    also_in_tasks: tuple[int, ...] = ()  # tasks after that of `killed_by`, whose code can bring it in too
+    also_in_tasks: tuple[int, ...] = ()  # tasks beside that of `killed_by`, whose code can bring it in too
+    got: str = ""
 
     def fits(self, code: str) -> bool:
         """Return whether code, stripped of comments and docstrings, matches `code_has` and not `code_lacks`."""
@@ -163,6 +164,7 @@ def read_misconception(
         code_has=texts.get("code_has", ""),
         code_lacks=texts.get("code_lacks", ""),
         also_in_tasks=tuple(entry.get("also_in_tasks", ())),
+        got=entry.get("got", ""),
     )
 
 
