@@ -1,6 +1,7 @@
 """An edit breaks a check that passed before: the report shows the edit, and says only what it has seen."""
 
 import json
+import os
 import textwrap
 from pathlib import Path
 
@@ -239,6 +240,30 @@ def test_a_method_that_has_gone_missing_is_a_setback_and_no_task_to_begin():
     assert "-  def complete(" in report
     assert "first step" not in report
     assert "Task 1. " not in jobkit("hint")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "rest", ["", "# my class\n", "(", STARTER.partition("class JobQueue")[0]], ids=range(4)
+)
+def test_an_emptied_answer_is_told_how_to_go_back_and_nothing_about_a_task(rest):
+    for said in (check(after_task(1), rest), jobkit("hint")):
+        assert "press Go back" in said
+        assert str(FILE.first_passes()[1]) in said
+        assert EXERCISE.tasks[1].first_step[:20] not in said
+
+
+@pytest.mark.slow
+def test_an_emptied_answer_is_told_its_latest_copy_that_has_code():
+    assert "jobkit reset ex18" in check("")
+    assert "Go back" not in check("import time")
+
+    check(after_task(1))
+    latest = FILE.back_up(after_task(2).encode())
+    older = FILE.back_up(STARTER.encode())
+    os.utime(older, (0, 0))
+    FILE.back_up(b"")
+    assert str(latest) in check("")
 
 
 @pytest.mark.slow

@@ -282,12 +282,16 @@ class CloserLook:
         afterwards: What the answer's `view` says after the failing step, for each job that it's about.
         edit: The changes since the version that first passed the task `since_task`; 0 without such a version.
         setback_in: The learner's task, if the check has passed on that version, which is a *setback*; else 0.
+        loss: A sentence that says that the learner's code is gone from the file; else empty.
+        latest_copy: After a loss, the path of the latest version or backup that has code; empty without one.
     """
 
     afterwards: tuple[str, ...] = ()
     edit: Edit = field(default_factory=Edit)
     since_task: int = 0
     setback_in: int = 0
+    loss: str = ""
+    latest_copy: str = ""
 
     @property
     def finding(self) -> list[str]:
@@ -359,6 +363,11 @@ class Result:
     def setback_in(self) -> int:
         """The learner's task, if an edit has broken a check that passed before; else 0."""
         return self.closer_look.setback_in if self.closer_look else 0
+
+    @property
+    def is_emptied(self) -> bool:
+        """Whether the learner's code is gone from the file."""
+        return self.closer_look is not None and bool(self.closer_look.loss)
 
     @property
     def reported_check(self) -> CheckResult | None:

@@ -82,6 +82,7 @@ class Explanation:
         edit: The learner's changes.
         caveat: That those lines are no diagnosis.
         debugging: How to look into the failure, unless a repair has settled it.
+        without_the_page: How to follow `lead` in a terminal or a notebook, if it names a button of the page.
     """
 
     headline: str
@@ -98,6 +99,7 @@ class Explanation:
     caveat: str = ""
     debugging: str = ""
     hinted_task: Task | None = None
+    without_the_page: str = ""
 
     @property
     def task_hint(self) -> str:
@@ -108,6 +110,8 @@ class Explanation:
 
 def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
     """Explain a result's reported check. Without `hints`, as in a rehearsal, say only what went wrong."""
+    if result.closer_look and result.is_emptied:
+        return _way_back(result.closer_look, exercise)
     explanation = _what_went_wrong(check, result, exercise)
     if hints and own_queue_in_ex07.explains(check, exercise):
         return replace(explanation, lead=own_queue_in_ex07.LEAD, details=own_queue_in_ex07.CHANGES)
@@ -126,6 +130,19 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
     if advice or result.setback_in:
         return replace(explanation, lead=advice)
     return _without_a_diagnosis(explanation, check, result)
+
+
+def _way_back(look: CloserLook, exercise: Exercise) -> Explanation:
+    """Explain how to restore an answer that was emptied."""
+    if look.latest_copy:
+        otherwise = f"copy the code from {look.latest_copy}"
+    else:
+        otherwise = f"start again with: jobkit reset {exercise.as_argument}"
+    return Explanation(
+        look.loss,
+        lead="To restore an earlier version, press Go back below the editor on the exercise's page.",
+        without_the_page=f"Without the page, use your editor's Undo, or {otherwise}",
+    )
 
 
 def _task_to_hint_at(result: Result, exercise: Exercise) -> Task | None:
@@ -152,6 +169,9 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
     check = result.reported_check
     if check is None or (result.diagnosis and result.diagnosis.is_proved):
         return []
+    if result.is_emptied:
+        way_back = explain(check, result, exercise)
+        return [way_back.lead, way_back.without_the_page]
     if own_queue_in_ex07.explains(check, exercise):
         return [own_queue_in_ex07.LEAD, *own_queue_in_ex07.CHANGES]
     if check.how == How.STUB_LEFT and not result.setback_in:

@@ -42,6 +42,10 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     if check is None:
         return [Line("There is nothing to check here.")]
 
+    if result.is_emptied:
+        way_back = explain(check, result, exercise)
+        advice = [*wrapped(way_back.lead, "strong"), *wrapped(way_back.without_the_page)]
+        return [*wrapped(way_back.headline, "bad"), Line(), *advice]
     if check.how == How.STUB_LEFT and not result.setback_in:
         return [*wrapped(check.reason, "strong"), *own_line(check.line, result.path)]
     if check.verdict is Verdict.NOT_ATTEMPTED and not result.setback_in:
