@@ -181,8 +181,9 @@ def test_a_run_shows_the_tabs_failure_first_and_says_why_the_report_then_changes
         if result.verdict == "fail":
             may_go_on.wait(PATIENCE)
 
-    monkeypatch.setattr(revisions.Revision, "_note", pause_after_a_failure)
     page = Page(work, "ex18", task=4)
+    page.result()
+    monkeypatch.setattr(revisions.Revision, "_note", pause_after_a_failure)
     too_long = after_task(4).replace("(job.attempts - 1)", "job.attempts")
     page.edit("save", text=too_long.replace("= JobStatus.SUCCEEDED", "= JobStatus.DEAD"), replace="yes")
     until(lambda: 'data-failed="yes"' in page.post())
@@ -193,7 +194,16 @@ def test_a_run_shows_the_tabs_failure_first_and_says_why_the_report_then_changes
     )
     assert "✓" not in early
     assert "The first failure that you saw was in task 4. But task 1 doesn't pass" in page.result()
-    assert "The first failure" not in page.run(too_long)
+    assert "that you saw was in task" not in page.run(too_long)
+
+
+@pytest.mark.parametrize("name", ["ex01", "ex18"])
+def test_an_emptied_answer_gets_the_way_back_and_no_hint(work, name):
+    page = Page(work, name, task=1)
+    page.run(after_task(1) if name == "ex18" else right(name))
+    result = page.run("")
+    assert re.search(r"Your answer has no code\..* press Go back below the editor", result)
+    assert re.findall(r"Hint|The calls of|Line \d|write it", result) == []
 
 
 def test_a_still_page_gets_content_only_after_a_change(work):

@@ -103,14 +103,14 @@ class _CautiousWorkbench(Workbench):
             )
         super().check_part_one()
 
-    def revision(self, *, in_cell: bool = False, again: bool = False, first_task: int = 0) -> Revision | None:
+    def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
         if self.trouble and not again and not self.waits_for_part_one():
             text = self.file.read(self.exercise)
             if self._troubled_text in {None, text}:
                 self._troubled_text = text
                 raise ExerciseError(self.trouble)
         self.trouble = ""
-        return super().revision(in_cell=in_cell, again=again, first_task=first_task)
+        return super().revision(in_cell=in_cell, again=again)
 
 
 def _can_take(step: CourseStep) -> bool:

@@ -25,6 +25,7 @@ class Workbench:
 
     Attributes:
         part_one: For part two, the queue to copy. None for any other exercise.
+        task_in_view: The task whose checks run first: that of the tab that has asked last. 0 for none.
         editing: Held during one request of an editor.
     """
 
@@ -34,6 +35,7 @@ class Workbench:
         self.file = AnswerFile.of(exercise, folder)
         self.part = part_of(exercise)
         self.part_one = Original(own_queue(), self.file.beside(own_queue())) if self.part.is_a_copy else None
+        self.task_in_view = 0
         self.plays = Plays()
         self.editing = threading.Lock()
         self._start = start
@@ -94,11 +96,10 @@ class Workbench:
         if PAY_ONCE in self.part.steps:
             answer.save(pay_once.with_stub(answer.text), answer.version)
 
-    def revision(self, *, in_cell: bool = False, again: bool = False, first_task: int = 0) -> Revision | None:
+    def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
         """Return the revision of what is in the file now; None if there is nothing to run.
 
         `again` stands for a press of Run: even an unchanged file is checked, and the result counts as work.
-        If the file has to be checked, the checks of `first_task` run first.
 
         Raises:
             ExerciseError: The file can't be read.
@@ -117,7 +118,7 @@ class Workbench:
                     content,
                     in_cell=in_cell,
                     is_a_look=not again,
-                    first_task=first_task,
+                    first_task=self.task_in_view,
                     start=self._start,
                 )
             return self._latest[in_cell]

@@ -307,7 +307,8 @@ def _advice_after_a_failure(situation: Situation) -> str:
         return Markup("That holds, but a check below doesn't pass yet.")
 
     is_open = result.open_task == status.task.number
-    if result.is_unloadable or result.setback_in or (is_open and not status.is_to_write):
+    is_broken = result.is_unloadable or result.is_emptied or result.setback_in
+    if is_broken or (is_open and not status.is_to_write):
         return "The checks below say more."
     if is_open:
         return Markup("Read the rule, write it, and {}.").format(how_to_run(in_cell=situation.in_cell))

@@ -93,6 +93,8 @@ class Report:
         """What happened in this run."""
         if not self.has_caption:
             return ""
+        if self.result.is_emptied:
+            return self.explanation.headline
         if self.stub:
             return f"Your {self.stub.function} is still to write"
         return self.figure.headline if self.figure and self.figure.headline else what_happened(self.check)
@@ -106,7 +108,7 @@ class Report:
     @property
     def goal(self) -> str:
         """The check's rule, with its label."""
-        if self.status.state is TaskState.UNLOADABLE or self.status.is_to_write:
+        if self.status.state is TaskState.UNLOADABLE or self.status.is_to_write or self.result.is_emptied:
             return ""
         label = "Goal" if self.status.findings.exercise.kind == "tests" else "In the check"
         return f"{label}: {self.check.promise}"
@@ -173,7 +175,7 @@ class Report:
     @property
     def calls(self) -> list[tuple[str, bool]]:
         """The check's steps, each with whether it's the failing one. A race or a figure draws them instead."""
-        if self.check.schedule or (self.figure and self.figure.shows_calls):
+        if self.check.schedule or self.result.is_emptied or (self.figure and self.figure.shows_calls):
             return []
         failing = len(self.check.trace) - 1 if self.check.here is None else self.check.here
         return [(step, index == failing) for index, step in enumerate(self.check.trace)]
@@ -206,6 +208,8 @@ class Report:
     def hints(self) -> list[Hint]:
         """The hints for the diagnosis, or else a task's first step."""
         result = self.result
+        if result.is_emptied:
+            return []
         task = self.explanation.hinted_task
         # A learner who stays on a passed task's page to try something hasn't read the next task.
         is_task_unread = task is not None and task.number > self.status.task.number

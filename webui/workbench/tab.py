@@ -62,9 +62,9 @@ class Tab:
         stub_problem = self.form.get("stub_problem", "")
         if move == "add-pay" and self.bench.file.path.exists():
             stub_problem = self._add_pay()
-        first_task = int(self.step) if self.step.isdecimal() and self.bench.exercise.task_by_task else 0
-        again = move in {"start", "check"}
-        revision = self.bench.revision(in_cell=self.in_cell, again=again, first_task=first_task)
+        has_own_checks = self.step.isdecimal() and self.bench.exercise.task_by_task
+        self.bench.task_in_view = int(self.step) if has_own_checks else 0
+        revision = self.bench.revision(in_cell=self.in_cell, again=move in {"start", "check"})
         if revision is None:
             return self._without_an_answer(self.form.get("problem", ""))
 

@@ -141,7 +141,7 @@ def _way_back(look: CloserLook, exercise: Exercise) -> Explanation:
     return Explanation(
         look.loss,
         lead="To restore an earlier version, press Go back below the editor on the exercise's page.",
-        without_the_page=f"Without the page, use your editor's Undo, or {otherwise}",
+        without_the_page=f"Otherwise, use your editor's Undo, or {otherwise}",
     )
 
 

@@ -44,7 +44,7 @@ class Request(NamedTuple):
 
 
 class Turn(NamedTuple):
-    """A letter of the cycle, and the band that a poll has served in its turn; empty if the letter is skipped."""
+    """A letter of the cycle, and the band that was served in its turn; empty if the letter was skipped."""
 
     letter: str
     served: str = ""
