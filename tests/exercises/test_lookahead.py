@@ -1,5 +1,6 @@
 """Running the checks of the learner's task first changes when a failure is found, and no result."""
 
+from concurrent.futures import CancelledError
 from dataclasses import replace
 from pathlib import Path
 
@@ -80,6 +81,24 @@ def test_an_early_pass_does_not_count_if_its_check_has_to_wait(run):
 def test_an_early_check_uses_the_time_limit_once_and_in_its_turn(run, first_task, seconds, verdicts):
     assert EX18.limits.total_seconds == 40
     assert run(first_task, dict(zip(["1a", "2a", "3a"], seconds, strict=True)))[1] == verdicts.split()
+
+
+def test_a_caller_can_end_the_second_tries_after_any_pass(monkeypatch):
+    begun = []
+    monkeypatch.setattr(AnswerSession, "begin_check", lambda _session, name: begun.append(name))
+
+    def end_at_a_pass(result):
+        if result.verdict is Verdict.PASS:
+            raise CancelledError
+
+    failing = Check(
+        "first", "It works.", 1, 1, (), "", lambda case: case.broken("a pass", "a failure", "wrong")
+    )
+    waiting = [Check(name, "It works.", 2, 1, ("first",), "", lambda _: None) for name in ("second", "third")]
+    exercise = replace(EX18, checks=(failing, *waiting), independent=("second", "third"), misconceptions=())
+    with pytest.raises(CancelledError):
+        runner.run(exercise, b"", PATH, copies=False, on_result=end_at_a_pass)
+    assert begun == ["first", "second"]
 
 
 def test_a_call_that_is_stopped_early_does_not_shorten_the_earlier_tasks_calls_in_a_browser(monkeypatch):
