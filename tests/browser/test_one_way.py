@@ -103,6 +103,8 @@ def test_run_is_the_filled_button_until_there_is_a_way_on(new_context, tmp_path)
         paste(page, answer_for("ex01", "1"))
         page.wait_for_selector("#next-step")
         until(lambda: filled() == ["next-step"])
+        page.type("#editor .cm-content", "# An edit")
+        until(lambda: filled() == ["run"])
 
 
 def test_an_open_page_of_part_two_offers_a_new_copy_once_part_one_has_changed(new_context, tmp_path):

@@ -50,6 +50,22 @@ def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own
     expect(page.get_by_role("button", name="Freeze A")).to_be_visible()
 
 
+def test_a_slow_board_is_not_called_unreachable_until_a_request_fails(page, own_site, complaints):
+    held = []
+    page.goto(f"{own_site}/build")
+    with page.expect_request("**/build/moves*"):
+        page.route("**/build/moves*", lambda route: held.append(route))  # noqa: PLW0108
+    expect(page.get_by_text("Waiting for the board")).to_be_visible()
+
+    held[0].abort()
+    expect(page.get_by_text("The board doesn't respond")).to_be_visible()
+    page.unroute_all(behavior="ignoreErrors")
+    for route in held[1:]:
+        route.continue_()
+    expect(page.locator("#lost")).to_be_hidden()
+    complaints.clear()
+
+
 @pytest.mark.pages("workbench/elsewhere.html")
 def test_a_shared_board_leads_to_the_tasks_text(page):
     page.goto("/build")

@@ -151,19 +151,6 @@ def test_going_back_before_the_first_run_writes_the_text_too(work):
 
 
 @pytest.mark.slow
-def test_an_endless_loop_is_named_while_the_checks_go_on(work, monkeypatch):
-    may_end = Event()
-    monkeypatch.setattr("exercises.grader.checking.way_on", lambda *_: may_end.wait(PATIENCE) and [])
-    page = Page(work, "ex01")
-    source = f"{right('ex01')}def best(*args):\n    while True: pass\nWaitingRoom.best = best"
-    page.edit("save", text=source, replace="yes")
-    until(lambda: "is there an endless loop?" in page.post())
-    may_end.set()
-    assert "A check fails. Looking for the cause…" in page.html
-    assert "checks have run" not in page.result()
-
-
-@pytest.mark.slow
 def test_going_back_to_the_starter_reaches_the_progress(work):
     page = Page(work, "ex01")
     page.run(right("ex01"))

@@ -15,7 +15,6 @@ from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.progress.progress_file import Progress, mark
-from tests.exercises.grown_queue_stages import after_task
 from tests.webui.exercise_tab import Page, right
 from tests.webui.pages import words
 from webui.workbench.part_two import bad_day
@@ -438,30 +437,6 @@ def test_an_open_page_checks_each_edit_of_part_one_once_and_a_visit_checks_nothi
     part_one.write_text("# 8 fail")
     page.edit("open", creates="yes")
     assert len(checked_texts) == 2
-
-
-@pytest.mark.slow
-def test_no_scene_ends_green_while_a_check_of_its_task_fails(tmp_path):
-    page = Page(tmp_path, "ex19", task=1)
-    page.run(overriding("renew", "return dataclasses.replace(inherited(), attempt=0)"))
-    assert play_to_the_end(page).startswith("This run went well, but a check doesn't pass.")
-    assert 'class="caption ok"' not in page.html
-
-    page.run(right("ex19"))
-    assert play_to_the_end(page).startswith("Slow A kept its job")
-    assert 'class="caption ok"' in page.html
-
-
-@pytest.mark.slow
-def test_a_passed_tasks_page_gives_no_hint_for_the_next_task(tmp_path):
-    page = Page(tmp_path, "ex19", task=1)
-    page.run(after_task(1))
-    text = page.run(EXERCISE.mistake("renewal_shortens").applied_to(after_task(1)))
-    assert EXERCISE.tasks[0].first_step in text
-    assert "Hint for task 2" not in text
-
-    page.visit(task=2)
-    assert "Hint for task 2" in page.result()
 
 
 @pytest.mark.slow

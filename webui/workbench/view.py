@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from markupsafe import Markup
 
@@ -234,23 +234,28 @@ class View:
             return ["workbench/pay_verdict.html"]
         if situation.step != FINALE:
             return ["workbench/checks.html"]
-        outcomes = (
-            ["workbench/part_two/outcomes.html"] if isinstance(situation.playback.frame, GrownFrame) else []
-        )
-        return outcomes if situation.status.passes else [*outcomes, "workbench/checks.html"]
+
+        templates = []
+        if isinstance(situation.playback.frame, GrownFrame):  # the day has been recorded
+            templates.append("workbench/part_two/outcomes.html")
+        if not situation.status.passes:
+            templates.append("workbench/checks.html")
+        return templates
 
     @property
     def verdict(self) -> str:
         """Where the task stands, in words. After a failure in an earlier task, the template links to that."""
         status = self.situation.status
-        all_pass = "" if status.following else self.situation.part.all_pass
+        passes = f"Task {status.task.number} passes"
+        if not status.following:
+            passes = self.situation.part.all_pass or passes
         return {
             TaskState.CHECKING: "Checking…",
             TaskState.DIAGNOSING: "A check fails. Looking for the cause…",
             TaskState.UNLOADABLE: Markup("Your file can't be checked"),
             TaskState.FAILING: f"{len(status.passed_checks)} of {len(status.own_checks)} checks pass",
             TaskState.UNDECIDED: f"Task {status.task.number} is undecided",
-            TaskState.PASSED: f"✓ {all_pass or f'Task {status.task.number} passes'}",
+            TaskState.PASSED: f"✓ {passes}",
         }.get(status.state, "")
 
     @property
@@ -268,7 +273,7 @@ class View:
 
     @property
     def outcome_hue(self) -> str:
-        """The colour of the caption on a page without a scene."""
+        """The color of the caption on a page without a scene."""
         if self.situation.status.state is TaskState.PASSED:
             return "ok"
         if self.situation.problem or (self.report and self.report.is_a_mistake):
@@ -300,8 +305,8 @@ class View:
         return note
 
     @property
-    def closing(self) -> str:
-        """What follows the last task's pass: "why", "pay once" or nothing."""
+    def closing(self) -> Literal["why", "pay once", ""]:
+        """What follows the last task's pass: why the answer works, or what is still paid twice."""
         situation = self.situation
         if situation.status.state is not TaskState.PASSED or situation.status.following:
             return ""
@@ -323,10 +328,9 @@ class View:
         open_words = "still to do" if status.is_to_write else "not judged yet"
         if status.state is TaskState.UNDECIDED:
             open_words = "undecided"
+        failing_words = "failing, perhaps for one reason" if len(failing) > 1 else "failing"
         groups = [
-            CheckGroup(
-                "failing", "✕", "failing, perhaps for one reason" if failing[1:] else "failing", failing
-            ),
+            CheckGroup("failing", "✕", failing_words, failing),
             CheckGroup("open", "○", open_words, [check for check in others if check not in failing]),
             CheckGroup("passing", "✓", "passing", passing),
         ]
@@ -395,7 +399,7 @@ class View:
 
 def _ticked(tab: StepTab, words: str, *, is_earlier: bool) -> StepTab:
     if is_earlier:
-        return tab._replace(
-            sign=f"✓ {tab.sign}", title=f"{tab.title}, passed in an earlier version", mark="earlier"
-        )
-    return tab._replace(sign=f"✓ {tab.sign}", title=f"{tab.title}, {words}", mark="ok")
+        words = "passed in an earlier version"
+    return tab._replace(
+        sign=f"✓ {tab.sign}", title=f"{tab.title}, {words}", mark="earlier" if is_earlier else "ok"
+    )
