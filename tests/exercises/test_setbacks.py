@@ -131,6 +131,23 @@ def test_a_checkpoint_before_the_commit_gets_its_cause_and_its_deciding_steps():
     assert "Hint 1 of 3" in report
 
 
+PAY = "SEEN = set()\ndef pay(bank, lease):\n    bank.pay(lease)\n"
+
+
+@pytest.mark.parametrize(
+    ("edited", "is_an_attempt"),
+    [
+        (after_task(3) + PAY, False),
+        (after_task(3).replace("job.last_error = error", "job.last_error = error; delay = 0") + PAY, True),
+        (after_task(3) + "DELAY = 0\n", True),
+    ],
+    ids=["only pay", "pay and the queue", "another edit"],
+)
+def test_writing_pay_is_no_attempt_at_the_next_task(edited, is_an_attempt):
+    with_a_typo = f"{after_task(3)}def pay(:"
+    assert ("A failed job doesn't wait" in check(after_task(3), with_a_typo, edited)) == is_an_attempt
+
+
 @pytest.mark.slow
 def test_the_fields_of_json_stay():
     fields = json.loads(check(after_task(3), changed(after_task(4), MAX_FOR_MIN), options=["--json"]))

@@ -209,7 +209,14 @@ def test_where_a_page_leads(given, link):
         (situation("ex18 play"), free_play(presses=1, is_replaying=True), "Replay, Start over", "Replaying"),
         (situation("ex18 play"), free_play(is_over=True), "*Start over", ""),
         (situation("ex19 1", ended=0, file=FileState.MISSING), Playback(), "*Copy my queue", ""),
-        (situation("ex19 1", ended=0, file=FileState.CHECKS_PART_ONE), Playback(), "*Go to part one", ""),
+        (situation("ex19 1", ended=0, file=FileState.WAITS_FOR_PART_ONE), Playback(), "*Go to part one", ""),
+        (situation("ex19 1", ended=0, file=FileState.CHECKS_PART_ONE), Playback(), "", ""),
+        (
+            situation("ex19 1", ended=0, file=FileState.CHECKS_PART_ONE, problem="Python hung."),
+            Playback(),
+            "*Go to part one",
+            "",
+        ),
         (situation("ex19 2", 2), scene("held"), "Freeze A", "The checks below say more."),
         (situation("ex19 day", 6), scene("held"), "Replay", "The checks below say more."),
         (situation("ex19 day"), scene("held"), "Replay", ""),
@@ -309,6 +316,7 @@ def test_an_early_failure_gives_way_to_one_in_an_earlier_task():
 )
 def test_a_report_says_why_it_is_about_another_check_than_the_first(first_shown, said):
     assert view_of(situation("ex18 4", 2), first_shown=first_shown).report.why_another_check == said
+    assert view_of(situation("ex18 4", 1, UNLOADABLE), first_shown=first_shown).report.why_another_check == ""
 
 
 @pytest.mark.parametrize(
@@ -317,7 +325,7 @@ def test_a_report_says_why_it_is_about_another_check_than_the_first(first_shown,
         (situation("ex14 3", ended=0), "0 of 12 checks have run."),
         (situation("ex14 3", ended=2, early=3), "5 of 12 checks have run."),
         (situation("ex14 3", ended=10, early=3), "12 of 12 checks have run."),
-        (situation("ex14 1", ended=6), "Checking the later tasks: 6 of 12 checks have run."),
+        (situation("ex14 1", ended=6), "Checking the later tasks…"),
         (
             situation("ex14 1", 1, {"verdict": Verdict.STOPPED}, ended=1),
             "1 of 12 checks have run. One was stopped",

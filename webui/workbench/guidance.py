@@ -186,7 +186,8 @@ def controls(situation: Situation) -> Controls:
     """Return the caption's buttons."""
     playback = situation.playback
     if situation.waits_for_part_one:
-        return Controls(next_link(situation))
+        is_checking = situation.file is FileState.CHECKS_PART_ONE and not situation.problem
+        return Controls(None if is_checking else next_link(situation))
     if not situation.has_file:
         button_id, words = situation.part.start_button
         return Controls(presses=(Press(button_id, "start", words, is_main=True),))

@@ -56,9 +56,10 @@ class Report:
 
     @property
     def why_another_check(self) -> str:
-        """Why the report isn't about the check that the tab has shown first."""
+        """Why the report isn't about the check that the tab has shown first. A broken file fails any check."""
         tasks = {check.name: check.task for check in self.status.findings.exercise.checks}
-        if self.first_shown == self.check.name or self.first_shown not in tasks:
+        is_about_the_file = self.status.state is TaskState.UNLOADABLE or self.result.is_emptied
+        if self.first_shown == self.check.name or self.first_shown not in tasks or is_about_the_file:
             return ""
         if self.check.task < tasks[self.first_shown]:
             earlier = f"But task {self.check.task} doesn't pass either, so start there."

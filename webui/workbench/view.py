@@ -297,9 +297,9 @@ class View:
         findings = status.findings
         if self.revision is None or findings.checked:
             return ""
+        if status.passes:  # a count would stand still at its end, while the later tasks' failures are explained
+            return "Checking the later tasks…" if status.following else ""
         note = f"{len(findings.all_results)} of {len(findings.exercise.checks)} checks have run."
-        if status.passes:
-            return f"Checking the later tasks: {note}" if status.following else ""
         if findings.has_stopped_a_call:
             return f"{note} One was stopped at a limit: is there an endless loop?"
         return note

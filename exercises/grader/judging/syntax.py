@@ -68,6 +68,15 @@ def last_name(node: ast.AST) -> str:
     return ""
 
 
+def definitions_in(source: str) -> dict[str, str]:
+    """Return the code of each top-level class and function, by name; nothing if Python can't read the text."""
+    try:
+        nodes = parse(source).body
+        return {node.name: ast.dump(node) for node in nodes if isinstance(node, (ast.ClassDef, *FUNCTIONS))}
+    except UNREADABLE:
+        return {}
+
+
 def methods_of(owner: ast.ClassDef) -> list[ast.FunctionDef]:
     """Return the functions in a class's body."""
     return [node for node in owner.body if isinstance(node, ast.FunctionDef)]
