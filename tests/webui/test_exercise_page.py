@@ -190,7 +190,18 @@ def test_an_emptied_answer_gets_the_way_back_and_no_hint(work, name):
     page.run(after_task(1) if name == "ex18" else right(name))
     result = page.run("")
     assert re.search(r"Your answer has no code\..* press Go back below the editor", result)
+    assert "Your file can't be checked" in result
     assert re.findall(r"Hint|The calls of|Line \d|write it", result) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("step", "is_an_attempt"), [(3, False), ("pay", False), (4, True)])
+def test_only_an_edit_on_a_tasks_own_page_is_an_attempt_at_it(work, step, is_an_attempt):
+    page = Page(work, "ex18", task=step)
+    page.run(after_task(3))
+    page.run(after_task(3).replace("hand_outs", "tokens_made"))
+    page.visit(task=4)
+    assert ("A failed job doesn't wait" in page.result()) == is_an_attempt
 
 
 def test_a_still_page_gets_content_only_after_a_change(work):

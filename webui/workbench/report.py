@@ -58,7 +58,7 @@ class Report:
     def why_another_check(self) -> str:
         """Why the report isn't about the check that the tab has shown first. A broken file fails any check."""
         tasks = {check.name: check.task for check in self.status.findings.exercise.checks}
-        is_about_the_file = self.status.state is TaskState.UNLOADABLE or self.result.is_emptied
+        is_about_the_file = self.status.state is TaskState.UNLOADABLE
         if self.first_shown == self.check.name or self.first_shown not in tasks or is_about_the_file:
             return ""
         if self.check.task < tasks[self.first_shown]:
@@ -109,7 +109,7 @@ class Report:
     @property
     def goal(self) -> str:
         """The check's rule, with its label."""
-        if self.status.state is TaskState.UNLOADABLE or self.status.is_to_write or self.result.is_emptied:
+        if self.status.state is TaskState.UNLOADABLE or self.status.is_to_write:
             return ""
         label = "Goal" if self.status.findings.exercise.kind == "tests" else "In the check"
         return f"{label}: {self.check.promise}"

@@ -98,7 +98,7 @@ class TaskStatus:
             return TaskState.UNDECIDED if is_undecided else TaskState.PASSED
         if checked is None:
             return TaskState.DIAGNOSING if self.failed else TaskState.CHECKING
-        if checked.result.is_unloadable:
+        if checked.result.is_unloadable or checked.result.is_emptied:
             return TaskState.UNLOADABLE
         if self.failed and (self.failed.task < self.task.number or self.is_earlier):
             return TaskState.SETBACK if checked.result.setback_in else TaskState.BLOCKED

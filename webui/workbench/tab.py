@@ -62,8 +62,7 @@ class Tab:
         stub_problem = self.form.get("stub_problem", "")
         if move == "add-pay" and self.bench.file.path.exists():
             stub_problem = self._add_pay()
-        has_own_checks = self.step.isdecimal() and self.bench.exercise.task_by_task
-        self.bench.task_in_view = int(self.step) if has_own_checks else 0
+        self.bench.task_in_view = self._task_number() if self.bench.exercise.task_by_task else 0
         revision = self.bench.revision(in_cell=self.in_cell, again=move in {"start", "check"})
         if revision is None:
             return self._without_an_answer(self.form.get("problem", ""))
@@ -195,14 +194,17 @@ class Tab:
             return name
         return status.failed.name if status.failed and not status.findings.checked else ""
 
-    def _shown_task(self, checked: Checked | None) -> Task:
+    def _task_number(self) -> int:
         """Return the step's task, or the last one that an extra step needs."""
+        last = self.bench.exercise.tasks[-1].number
+        return {PAY_ONCE: PAY_ONCE_FOLLOWS, FREE_PLAY: 1, FINALE: last}.get(self.step) or int(self.step)
+
+    def _shown_task(self, checked: Checked | None) -> Task:
         exercise = self.bench.exercise
-        last = exercise.tasks[-1].number
-        number = {PAY_ONCE: PAY_ONCE_FOLLOWS, FREE_PLAY: 1, FINALE: last}.get(self.step) or int(self.step)
+        number = self._task_number()
         if checked and not exercise.task_by_task:  # the whole text is on one page, which follows the report
             reported = checked.result.reported_check
-            number = reported.task if reported else last
+            number = reported.task if reported else exercise.tasks[-1].number
         return next(task for task in exercise.tasks if task.number == number)
 
     def _text(self, task: Task, revision: Revision | None, checked: Checked | None) -> StepText:
