@@ -453,7 +453,8 @@ def test_the_whole_course_is_done_with_its_lessons(new_context, lite_top):
     [
         ("", [1, 2], "Finish lesson and open task 3 →", "build.html?task=3"),
         ("first", [1], "Finish lesson and open task 2 →", "build.html?task=2"),
-        ("first", [1, 2, 3], "Finish lesson and open lesson 04 →", "lessons/04_backoff_and_jitter.html"),
+        ("first", [1, 2, 3], "Finish lesson and open “Pay once” →", "build.html?task=pay"),
+        ("first", [1, 2, 3, "pay"], "Finish lesson and open lesson 04 →", "lessons/04_backoff_and_jitter.html"),
         ("safe", [], "Finish lesson and open lesson 04 →", "lessons/04_backoff_and_jitter.html"),
     ],
 )
