@@ -107,7 +107,8 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
 def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, answer):
     answer.write_text(after_task(3))
     tab.goto(with_key(f"{board}build?task=3"))
-    tab.get_by_role("link", name="Next task").click()
+    tab.locator("#next-step").wait_for()
+    tab.click("#step-4")
     answer.write_text(after_task(4).replace("at + min(", "at + max("))
 
     expect(tab.locator("#verdict")).to_have_text("A check of task 2 fails now")
