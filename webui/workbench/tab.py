@@ -128,7 +128,7 @@ class Tab:
         return playback
 
     def _pressed(self) -> int:
-        """Return how many buttons the learner has pressed. Whoever comes back to "Pay once" has pressed all."""
+        """Return how many buttons the learner has pressed. On a return to "Pay once", that is all."""
         is_back = self.step == PAY_ONCE and self.bench.progress().of(self.bench.exercise.id).has_paid_once
         return number_in(self.form, "pressed", _ALL_BUTTONS if is_back else 0)
 
