@@ -122,6 +122,9 @@ def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: i
         assert grade(exercise, text).diagnosis.misconception == name, "with that written, it's a slip"
         text = text.partition("    mail.send")[0]
         text = re.sub(r"context\.(lease\.checkpoint|cancelled)", "False", text)
+    if (exercise.short, task) == ("ex18", 4):  # this one still computes the backoff
+        assert grade(exercise, text).diagnosis.misconception == name, "with that written, it's a slip"
+        text = re.sub(r"backoff = self\.policy.*", "pass", text)
     result = grade(exercise, text)
     reported = report_text(result, exercise)
     assert result.diagnosis is None

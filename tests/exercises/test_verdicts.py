@@ -151,7 +151,7 @@ def test_each_report_begins_with_the_promise_and_tells_its_story_in_order(exerci
         if "a hidden script" not in written.report:
             parts += ["  expected   ", "; got "]
             # A test that nobody wrote has no line, and neither has the spread of many waits.
-            has_line = exercise.kind == "code" and how not in {"all alike", "bunched"}
+            has_line = exercise.kind == "code" and how not in {"all alike", "bunched", "too close"}
             parts += ["  your line  "] if has_line else []
         places = [written.report.index(part) for part in parts]
         assert places == sorted(places)
@@ -165,7 +165,7 @@ def test_words_are_written_once() -> None:
         sentences = [wrong.sentence for wrong in exercise.misconceptions]
         assert len({*sentences}) == len(sentences)
         for entry in tomllib.loads(exercise.text("mutants.toml"))["mutant"]:
-            if "words" not in entry and "title" in entry:  # without a title, it changes an inherited entry
+            if "words" not in entry and {"title", "hints"} <= entry.keys():  # else it changes an inherited one
                 words = (entry["title"], entry["sentence"], tuple(entry["hints"]))
                 assert home.setdefault(words, exercise.id) == exercise.id, words
 
