@@ -37,10 +37,10 @@ ROOT = Path(__file__).parents[2]
 
 
 def test_the_package_tells_jupyter_about_it() -> None:
-    """The entry point of the package is the function that says how to start the board."""
+    """The entry point of the package says how to start the board."""
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     module, function = project["entry-points"]["jupyter_serverproxy_servers"][NAME].split(":")
-    assert getattr(import_module(module), function) is server
+    assert getattr(import_module(module), function)() == server()
     assert any(name.startswith("jupyter-server-proxy") for name in project["optional-dependencies"]["jupyter"])
 
 
