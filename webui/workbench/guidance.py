@@ -214,7 +214,9 @@ def _between_presses(situation: Situation) -> Controls:
         again = () if first_button is None else (_press(playback, first_button, is_main=False),)
         return Controls(next_link(situation), again)
     leads_on = playback.has_held and not situation.has_won  # the last screen has the link itself
-    return Controls(next_link(situation) if leads_on else None, () if first_button is None else (_REPLAY,))
+    link = next_link(situation) if leads_on else None
+    replay = () if first_button is None else (_REPLAY,)
+    return Controls(link, replay)
 
 
 def _press(playback: Playback, position: int, *, is_main: bool) -> Press:

@@ -112,10 +112,10 @@ class Tab:
 
         pressed = self._pressed() if part.replays_presses(self.step) else None
         frames = None
-        if revision:
-            frames = (
-                part.frames(revision, revision.answer, self.step) if revision.answer else [UNREADABLE_FRAME]
-            )
+        if revision and revision.answer:
+            frames = part.frames(revision, revision.answer, self.step)
+        elif revision:
+            frames = [UNREADABLE_FRAME]
         if not revision or not frames:
             return Playback([part.waiting_frame(self.step)], pressed=pressed)
 
