@@ -92,7 +92,7 @@ def test_questions_are_shown_and_never_run(monkeypatch: pytest.MonkeyPatch) -> N
 
 
 def every_question():
-    for path in sorted(FEEDBACK.glob("*.toml")):
+    for path in sorted([*FEEDBACK.glob("*.toml"), *FEEDBACK.glob("released/*.toml")]):
         for section, words in tomllib.loads(path.read_text(encoding="utf-8")).items():
             yield path, f"{path.stem.partition('_')[0]}/{section}", words
 
@@ -105,7 +105,13 @@ def test_every_wrong_answer_has_its_words() -> None:
         assert set(words["why"]) == set(options) - {answer}, name
         assert len(words.get("because", "").split()) <= 60, f"{name} explains too much at once"
         notebook = (FEEDBACK.parent / f"{path.stem}.ipynb").read_text(encoding="utf-8")
-        assert (f"{name}\\" in notebook) != words.get("released", False), f"{name} is asked nowhere"
+        assert (f"{name}\\" in notebook) == (path.parent == FEEDBACK), f"{name} is in the wrong folder"
+
+
+def test_no_question_has_the_name_of_a_retired_one() -> None:
+    """An older copy would get the new question, and its experiment another answer."""
+    names = [name for _, name, _ in every_question()]
+    assert len(names) == len(set(names))
 
 
 def test_a_quiz_does_not_give_itself_away() -> None:
