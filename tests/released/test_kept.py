@@ -85,11 +85,15 @@ def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch
     assert "in the lesson as written" not in said
 
 
-@pytest.mark.parametrize("name", [*WITH_A_PUZZLE, "07_priorities_and_fairness"])
-def test_a_copy_from_before_the_puzzles_is_not_taken_for_an_edited_lesson(name):
-    cells = lessons("10c8dc71")[name]
-    reveals = [place for place, cell in enumerate(cells) if "lesson.reveal(" in cell]
-    assert {is_changed(cells[: place + 1]) for place in reveals} == {False}
+@pytest.mark.parametrize("release", ["10c8dc71", "b2507f08"])
+def test_a_copy_is_not_taken_for_an_edited_lesson(release):
+    is_edited = {}
+    for name, cells in lessons(release).items():
+        for place, cell in enumerate(cells):
+            if "lesson.predict(" in cell or "lesson.reveal(" in cell:
+                is_edited[name, place] = is_changed(cells[: place + 1])
+    assert is_edited
+    assert [question for question in is_edited if is_edited[question]] == []
 
 
 def test_an_old_prediction_is_judged_and_a_question_that_is_gone_says_so():

@@ -28,7 +28,7 @@ _LOCK = "pyodide-lock.json"
 _KERNEL_NEEDS = ("micropip", "packaging", "ipython", "jedi")
 WIDGETS_EXTENSION = "jupyterlab_widgets==3.0.17"
 _WIDGETS = ("ipywidgets==8.1.9", "comm==0.2.3", WIDGETS_EXTENSION)
-_SIMPY = "simpy==4.1.2"
+_SIMPY = "simpy==4.1.2"  # older copies of lesson 10 import it
 _FOR_EXERCISES = ("click", "markdown-it-py", "mdurl")
 
 _OWN_DEPENDENCIES = {

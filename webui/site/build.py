@@ -3,11 +3,9 @@
 import tempfile
 from collections.abc import Callable
 from dataclasses import replace
-from importlib.util import find_spec
 from pathlib import Path
 
 from exercises.course import IDEAS
-from jobqueue.installation import install_command
 from webui.jupyter import lite
 from webui.jupyter.lite_tools import LiteFailedError
 from webui.reading.manual import manual_folder
@@ -32,8 +30,6 @@ def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
     former = _former_site(out)
     if manual_folder() is None:
         raise SiteError("This installation has no manual (README.md and docs/). Run the command in a clone.")
-    if find_spec("simpy") is None:  # a late lesson would fail, minutes from now
-        raise SiteError(f"The site runs the lessons, and they need an extra: {install_command('jupyter')}")
 
     out.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix=f".{out.name}-", dir=out.parent) as scratch:
