@@ -634,6 +634,13 @@ def test_a_story_opens_on_its_premise_and_then_plays_from_its_start(page, site):
 
 
 @pytest.mark.weekly
+def test_beside_a_premise_stands_its_own_time(page, site):
+    visit(page, f"{site}/scenarios/lost_acknowledgement?bare=1")
+    expect(page.locator("#scene-0 .received")).to_contain_text("at 1.5 s")
+    expect(page.locator("#narrator .when")).to_have_text("1.5 s")
+
+
+@pytest.mark.weekly
 def test_a_click_into_the_premise_opens_a_card_about_that_moment(page, site):
     page.goto(f"{site}/scenarios/zombie")
     page.locator("#scene-0 [data-worker='A']").click()

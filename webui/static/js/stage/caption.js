@@ -91,16 +91,16 @@ export class Caption {
   draw(stage) {
     const { words } = this,
       hue = words.about?.length && stage.scenes.at(words.twin ? -1 : 0).hueOf(words.about[0], stage.view);
-    this.write(words, words.crack && !words.isPast ? "dead" : hue === "ok" && words.dims ? "wait" : hue);
+    this.write({ ...words, now: stage.picture.now }, words.crack && !words.isPast ? "dead" : hue === "ok" && words.dims ? "wait" : hue);
   }
 
-  write({ claim, sentence, options, of, isPast }, hue) {
+  write({ claim, sentence, options, of, isPast, now = this.player.now }, hue) {
     const { player, root } = this,
       option = (text, index) => h("button.tile", { type: "button", "data-option": index }, h("kbd", index + 1), text);
     root.className = ["caption", hue, isPast && "past", !claim && "unclaimed"].filter(Boolean).join(" ");
     patch(
       root,
-      h(".when", h("b", `${(player.now / 1000).toFixed(player.moment ? digitsOf(player) : 1)}\u00a0s`), of && h("small", of)),
+      h(".when", h("b", `${(now / 1000).toFixed(player.moment ? digitsOf(player) : 1)}\u00a0s`), of && h("small", of)),
       h(
         ".sentence",
         claim && [h("b.claim", together(claim)), " "],

@@ -210,7 +210,7 @@ function updateTinker() {
 
 function speak() {
   const { claim = "", sentence = "" } = caption.words,
-    words = `${seconds(player.now)}: ${claim} ${sentence}`;
+    words = `${seconds(stage.picture.now)}: ${claim} ${sentence}`;
   if (find("#spoken").textContent !== words) find("#spoken").textContent = words;
 }
 
