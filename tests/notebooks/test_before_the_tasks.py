@@ -39,6 +39,10 @@ RULES = {
         "redrive": ["J1 PENDING from 15000 ms, with 0 attempts"],
     },
     "07_priorities_and_fairness": {"order": ["login code", "overdue", "receipt", "news"]},
+    "08_durability_and_idempotency": {
+        "shelf": ["In the store: {'status': 'PENDING', 'attempts': 0}"],
+        "restart": ["A has T1, and B has T1. The zombie's token is accepted."],
+    },
     "08b_is_your_job_safe": {
         "checkpoint": [
             "A saves page 1",

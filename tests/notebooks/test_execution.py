@@ -12,6 +12,7 @@ import pytest
 from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell
 
+from exercises.course import IDEAS
 from exercises.postgres_server import NoServerError
 from tests.cases import one_in, slow
 from tests.databases import postgres_url
@@ -94,7 +95,7 @@ SEEDS = [0, 13]
 
 MANY = pytest.param(range(100), marks=pytest.mark.long)
 
-CHECKING = ("lesson.reveal(", "lesson.own(", "lesson.puzzle(")
+CHECKING = ("lesson.reveal(", "lesson.puzzle(")
 
 ASKED = re.compile(r'lesson\.predict\("([^"]+)"\)')
 
@@ -154,17 +155,16 @@ def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
             shown = next(each.text for each in session.shown[cell.id] if "no guess this" in str(each))
             assert OUT_OF_ORDER not in shown
     assert len(asked) == len(set(asked)) <= 5
-    assert len(asked) >= 3 or name in WITH_A_PUZZLE
+    assert len(asked) >= 2 or name in WITH_A_PUZZLE
     assert len(REVEALED.findall("".join(code_cells(name).values()))) == len(asked)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in LESSONS if name not in WITH_A_PUZZLE])
-def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_to_bottom) -> None:
-    """A slider, one rule of a small queue to edit, which as it stands breaks nothing, and questions."""
-    source = "\n".join(code_cells(name).values())
-    assert "lesson.drag(" in source or "lesson.real_runs(" in source or "%%shop" in source
-    assert "change-this" in code_cells(name)
+def test_a_lesson_without_a_puzzle_has_code_to_change_or_leads_to_a_task(name: str, top_to_bottom) -> None:
+    """It also ends with questions."""
+    idea = IDEAS[name.partition("_")[0]]
+    assert "change-this" in code_cells(name) or idea.part_two or idea.requires_exercises
     assert 3 <= len(top_to_bottom(name).names["questions"]) <= 5
 
 

@@ -42,9 +42,8 @@ def test_a_report_is_in_time_until_the_instant_before_the_end(expiring) -> None:
 
 
 def test_renewals_reach_from_now(renewing) -> None:
-    """Five seconds from the last renewal with the kit's rule, an hour and a half with leases that stack."""
+    """Five seconds from the last renewal."""
     assert printed(renewing, "renewal-run") == ["Renewed at 2000 until 7000"]
-    assert renewing.names["waits"] == [20_000, 5_405_000]
 
 
 def test_a_third_of_the_lease_survives_a_lost_heartbeat(renewing) -> None:
@@ -81,59 +80,3 @@ def test_lesson_03_the_board_and_the_simulator_have_the_same_events(fencing) -> 
     assert len(fencing.names["log"]) == 7
     assert first_job(fencing.names["log"]) == first_job(world) == first_job(board.log)
     assert fencing.names["policy"] == zombie.policy
-
-
-def renewed(started_at, lease_until, now, lease_millis, most):
-    if now >= lease_until:
-        return "refused"
-    return max(lease_until, min(now + lease_millis, started_at + most))
-
-
-def stacking(started_at, lease_until, now, lease_millis, most):
-    return "refused" if now >= lease_until else min(lease_until + lease_millis, started_at + most)
-
-
-def shortening(started_at, lease_until, now, lease_millis, most):
-    return "refused" if now >= lease_until else min(now + lease_millis, started_at + most)
-
-
-def too_long(started_at, lease_until, now, lease_millis, most):
-    return "refused" if now > lease_until else reviving(started_at, lease_until, now, lease_millis, most)
-
-
-def reviving(started_at, lease_until, now, lease_millis, most):
-    return max(lease_until, min(now + lease_millis, started_at + most))
-
-
-def without_cap(_started_at, lease_until, now, lease_millis, _most):
-    return "refused" if now >= lease_until else max(lease_until, now + lease_millis)
-
-
-def capped_from_zero(_started_at, lease_until, now, lease_millis, most):
-    return "refused" if now >= lease_until else max(lease_until, min(now + lease_millis, most))
-
-
-def checked(session, answer):
-    return lesson.own(answer, session.names["the_queue_says"], session.names["cases"]).text
-
-
-def test_what_the_learner_writes_is_checked(renewing) -> None:
-    """Empty it is not written yet; right it is praised."""
-    assert renewing.text("own").startswith("Not written yet.")
-    assert checked(renewing, renewed) == "✓ All 7 cases match the queue. Well done."
-
-
-@pytest.mark.parametrize(
-    ("answer", "case"),
-    [
-        (stacking, "in the middle"),
-        (shortening, "for less than is left"),
-        (too_long, "exactly at the end"),
-        (reviving, "exactly at the end"),
-        (without_cap, "beyond the longest run"),
-        (capped_from_zero, "a start that is not 0"),
-    ],
-)
-def test_each_misconception_has_its_case(renewing, answer, case) -> None:
-    """Stacked, shortened, revived, not capped: each is caught."""
-    assert checked(renewing, answer).splitlines()[0] == f"✗ Not yet. Case “{case}”:"

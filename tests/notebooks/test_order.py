@@ -44,7 +44,7 @@ def test_a_skipped_task_or_a_repeated_look_is_no_wrong_order_and_a_skipped_step_
 @pytest.mark.parametrize(
     ("name", "section", "old", "new", "is_wrong"),
     [
-        ("07_priorities_and_fairness", ["few", "lent", "lent-run"], "9", "8", False),
+        ("07_priorities_and_fairness", ["cycle", "third-low", "third-low-run"], "24", "23", False),
         # Its function has a queue of its own.
         ("07_priorities_and_fairness", ["flood", "serve", "starved-run"], "(30)", "(20)", False),
         ("04_backoff_and_jitter", ["work", "until-through"], "500", "600", True),  # its job has moved on

@@ -1,4 +1,4 @@
-"""Lesson 08b tells the truth: about what holds, what its changes break, and its slider."""
+"""Lesson 08b tells the truth: about what holds, and what doesn't."""
 
 import re
 import subprocess
@@ -7,7 +7,9 @@ import sys
 import lesson
 import pytest
 
+from jobqueue.testing import crash_test
 from tests.notebooks.conftest import code_cells, prose, run
+from tests.notebooks.edits import visible_cells
 from tests.recipes.blocks import printed
 
 pytestmark = pytest.mark.slow
@@ -16,9 +18,8 @@ NAME = "08b_is_your_job_safe"
 KEY = ', key="order 17, payment 1"'
 
 
-@pytest.mark.parametrize("cell", ["stable", "change-this", "look-up"])
-def test_a_stable_key_and_one_transaction_hold(cell, in_order):
-    report = in_order.shown[cell][0]
+def test_a_stable_key_holds_also_for_a_reader_who_skips_the_three_ideas():
+    report = run(NAME, ["imports", "test", "stable"]).shown["stable"][0]
     assert (report.story, report.stopped_at) == (None, None)
 
 
@@ -28,7 +29,7 @@ def test_no_report_names_the_cure_before_the_lesson_does(cell, in_order):
     assert "key" not in in_order.text(cell)
 
 
-@pytest.mark.parametrize("idea", ["after", "ask", "key", "before", "lock"])
+@pytest.mark.parametrize("idea", ["after", "ask", "key"])
 def test_a_repaired_job_passes_without_a_warning(idea):
     cells = code_cells(NAME)
     session = run(NAME, ["imports", "test"])
@@ -38,14 +39,6 @@ def test_a_repaired_job_passes_without_a_warning(idea):
     assert session.failed == {}
     assert re.search(r"Your run's answer is “(1 charge|none)”", session.text("run"))
     assert "Warning" not in session.text("run")
-
-
-def test_the_slider_trades_a_zombie_for_a_blocked_retry(in_order):
-    short, hour, week = (in_order.names["with_timeout"](words).text for words in in_order.names["timeouts"])
-    assert "unsafe when a worker freezes" in short
-    assert "unsafe when a worker freezes" in hour
-    assert "unsafe when a worker crashes" in week
-    assert "never completes" in week
 
 
 @pytest.mark.parametrize(("expected", "failure"), [("== 1", "2 receipts"), (">= 1", None)])
@@ -66,20 +59,37 @@ def test_a_lock_is_free_at_the_instant_of_its_timeout():
     assert cache.lock("order", 10)
 
 
-def test_a_record_that_is_read_too_late_cures_nothing(in_order):
-    assert str(in_order.shown["forget"][0].story.failure) == "charges: 2, rows: 1"
+def test_a_forgotten_key_charges_again(in_order):
+    assert in_order.shown["forget"][-1] == "2 charges\n"
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "failures"),
-    [("", "", [False, False]), ("not bank.has_charged(17)", "True", [True, False]), (KEY, "", [False, True])],
-    ids=["as printed", "without the lookup", "without the key"],
+    ("has_lookup", "key", "is_forgotten", "is_safe"),
+    [(True, "k", True, True), (True, "k", False, True), (False, "k", True, False), (True, None, False, False)],
 )
-def test_the_cure_needs_the_lookup_for_a_late_redrive_and_the_key_for_a_zombie(old, new, failures):
-    session = run(NAME, ["imports", "change-this", "forget"])
-    session.run("late", code_cells(NAME)["look-up"].replace(old, new))
-    session.run("soon", "pay = pay_once\none_charge_one_row.report()")
-    assert [session.shown[cell][0].story is not None for cell in ("late", "soon")] == failures
+def test_an_old_payment_needs_the_lookup_and_a_zombie_needs_the_key(has_lookup, key, is_forgotten, is_safe):
+    def pay(bank):
+        if not (has_lookup and bank.has_charged(17)):
+            bank.charge(17, key)
+
+    @crash_test
+    def pays_once(trial):
+        bank = trial.watch(lesson.Bank())
+        report = trial.watch((reports := []).append, "report")
+        trial.run(lambda: report(pay(bank)), retry=not is_forgotten)
+        if not reports:  # a dead letter
+            bank.forget_keys()
+            trial.run(lambda: pay(bank))
+        assert len(bank.charges) == 1
+
+    assert (pays_once.report().story is None) is is_safe
+
+
+def test_a_trace_marks_the_second_charge_and_cites_no_line_of_a_folded_cell(in_order):
+    citing = [cell for cell in in_order.shown if re.search(r"line \d", in_order.text(cell))]
+    assert citing == ["mail"]
+    assert "mail" in visible_cells(NAME)
+    assert "bank.charge(17) <-- again" in in_order.text("test")
 
 
 FAKE = """

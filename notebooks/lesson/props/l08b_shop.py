@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from lesson.display import Shown
 
 if TYPE_CHECKING:
-    from jobqueue.testing import Report, Trial
+    from jobqueue.testing import Report, Story, Trial
 
 
 class Bank:
@@ -84,9 +84,10 @@ def shop_database(trial: "Trial") -> Callable[[], Any]:
 
 
 def without_advice(report: "Report") -> "Report":
-    """Return a copy of a crash test's report without its advice.
+    """Return a copy of a crash test's report without its advice and its line numbers.
 
-    After a failure, that would give the lesson's cure away. After a pass, it's about the lesson's own fakes.
+    After a failure, the advice would give the lesson's fix away. After a pass, it's about the lesson's own
+    fakes. The line numbers can be those of a folded cell.
     """
     from jobqueue.testing import Report  # noqa: PLC0415 - every lesson imports this module
 
@@ -94,8 +95,13 @@ def without_advice(report: "Report") -> "Report":
         def _paragraphs_after_failure(self, story: Any) -> list[str]:  # noqa: ARG002 - as in `Report`
             return []
 
-    report = replace(report, doubts=())
+    story = _without_line_numbers(report.story) if report.story else None
+    report = replace(report, doubts=(), story=story, plain=_without_line_numbers(report.plain))
     return StoryOnly(**{field.name: getattr(report, field.name) for field in fields(report)})
+
+
+def _without_line_numbers(story: "Story") -> "Story":
+    return replace(story, lines=[replace(line, where="") for line in story.lines])
 
 
 def verdict(report: "Report") -> Shown:
