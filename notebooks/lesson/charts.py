@@ -90,25 +90,3 @@ def _as_text(title: str, rows: Mapping[str, Sequence[int]], words: Callable[[int
     width = max(map(len, rows), default=0)
     lines = [f"{name:<{width}}  {' '.join(map(words, row))}".rstrip() for name, row in rows.items()]
     return "\n".join([title, *lines, says]).rstrip("\n")
-
-
-def tiles(*intervals: tuple[str, int, int], words: Callable[[int], str] = str) -> Shown:
-    """Draw half-open intervals on one axis, with a filled dot at each start and a hollow one at each end.
-
-    Args:
-        intervals: a name, the first instant, and the end, which does not belong to it any more.
-        words: how an instant is written, such as `lesson.seconds`.
-    """
-    first = min(begin for _, begin, _ in intervals)
-    last = max(end for _, _, end in intervals)
-    length = (last - first) or 1  # all intervals can be empty
-    parts = []
-    sentences = []
-    for name, begin, end in intervals:
-        left = (begin - first) / length  # as shares of the axis
-        right = (end - first) / length
-        parts.append(legend({name: "plain"}))
-        parts.append(plot.axis([plot.interval(left, right)]))
-        parts.append(plot.axis([plot.label(words(begin), left), plot.label(words(end), right)]))
-        sentences.append(f"{name}: from {words(begin)}, up to but not including {words(end)}")
-    return Shown(chart_card("Up to, but not including, the end", parts), "\n".join(sentences))

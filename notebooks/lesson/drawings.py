@@ -1,4 +1,4 @@
-"""Box diagrams for lessons: a queue's parts, a band cycle's rounds, and a crash between a worker's steps.
+"""Box diagrams for lessons: a band cycle's rounds, and a crash between a worker's steps.
 
 They use the board's colours: a box's body says its state, and its cap says who it is. Numbers are pixels from
 the top left; `shapes.py` has the shapes and their looks.
@@ -9,7 +9,7 @@ from math import ceil
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
-from lesson.shapes import arrow, box, centred, drawing, text
+from lesson.shapes import box, centred, drawing, text
 
 # The distances from one box to the next, in `rounds` and in `crashes`.
 _SLOT_SPACING = 60
@@ -17,36 +17,6 @@ _ROUND_SPACING = 56
 _STEP_SPACING = 104
 _RETRY_STEP_SPACING = 92
 _ORDER_SPACING = 112
-
-
-def parts() -> Shown:
-    """Draw the parts of a system with a job queue, and the calls between them."""
-    jobs = [
-        box(job, x=256 + 58 * index, y=72, width=50, height=44, look="dr-ready")
-        for index, job in enumerate(["J3", "J2", "J1"])
-    ]
-    shapes = [
-        box("Producer", x=16, y=66, width=120, height=56, look="dr-plain"),
-        centred("your web app", x=76, y=142, look="dr-quiet"),
-        arrow("submit", from_x=140, to_x=226, y=94),
-        box(x=230, y=24, width=220, height=140, look="dr-plain"),
-        centred("Queue", x=340, y=48, look="dr-bold"),
-        *jobs,
-        centred("in memory or in a database", x=340, y=146, look="dr-quiet"),
-        arrow("poll", from_x=586, to_x=454, y=56),
-        arrow("job and lease", from_x=454, to_x=586, y=98),
-        arrow("complete or fail", from_x=586, to_x=454, y=140),
-        box("Worker A", x=590, y=40, width=110, height=50, look="dr-run"),
-        box("Worker B", x=590, y=100, width=110, height=50, look="dr-run"),
-        arrow("effect", from_x=704, to_x=776, y=94),
-        box("Receiver", x=780, y=66, width=124, height=56, look="dr-plain"),
-        centred("mail server, bank", x=842, y=142, look="dr-quiet"),
-    ]
-    words = (
-        "A producer submits jobs to the queue. Workers poll it, get a job with a lease, and report. "
-        "Their work has an effect on a receiver, such as a mail server or a bank."
-    )
-    return drawing(shapes, words, height=188)
 
 
 def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:

@@ -7,6 +7,7 @@ The kit's own `GuaranteeChecker` judges the queue's events, and its jobs after e
 
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import fields
+from operator import methodcaller
 from typing import Any
 
 from jobqueue import RetryPolicy
@@ -16,6 +17,7 @@ from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.timeline import timeline, waits_of
 from jobqueue.simulation.units import seconds
 from lesson.display import Shown, message_card
+from lesson.puzzles import guard
 from lesson.tiny_queue import TinyJob, TinyQueue
 from lesson.views import drawn
 
@@ -51,10 +53,9 @@ def play(
     for now, method, *arguments in calls:
         logged_before = len(queue.log)
         try:
-            getattr(queue, method)(now, *arguments)
-        except Exception as error:  # an edited rule can raise anything; a sentence helps more than a traceback
-            stop = f"✗ At {seconds(now)} the queue stops with {type(error).__name__}: {error}."
-            return message_card([stop, _advice(error)], right=False)
+            guard.call(methodcaller(method, now, *arguments), queue)
+        except guard.Stop as stop:
+            return message_card(_why_stopped(stop, now), right=False)
         for event in queue.log.since(logged_before):
             checker.see(event)
         checker.look(now, {job.id: job.status for job in queue.jobs})
@@ -102,7 +103,15 @@ def _broken_lines(violations: Iterable[Violation]) -> list[str]:
     return lines
 
 
-def _advice(error: Exception) -> str:
+def _why_stopped(stop: guard.Stop, now: int) -> list[str]:
+    """Return the lines about a learner's rule that has raised an error, or would never have returned."""
+    error = stop.__cause__
+    if error is None:
+        return [f"✗ At {seconds(now)} the queue stops.", str(stop)]
+    return [f"✗ At {seconds(now)} the queue stops with {type(error).__name__}: {error}.", _advice(error)]
+
+
+def _advice(error: BaseException) -> str:
     """Return advice for an exception that the learner's rule raised."""
     if isinstance(error, AttributeError) and isinstance(error.obj, TinyJob):
         names = ["id", "token", *(field.name for field in fields(TinyJob))]

@@ -6,6 +6,8 @@ from xml.etree import ElementTree as ET
 import lesson  # type: ignore[import-not-found]
 import pytest
 
+from tests.notebooks.conftest import Session
+
 CASES = {"nothing left": (5, 5), "some left": (9, 5), "a list": ([4], 1)}
 
 
@@ -155,3 +157,20 @@ def test_a_rule_that_makes_no_sense_is_a_sentence(rule: str, nonsense, said: str
     changed = type("Mine", (lesson.TinyQueue,), {rule: nonsense})
     first, _ = lesson.play(changed, NIGHT).text.splitlines()
     assert re.fullmatch(rf"✗ At \d+\.\d s the queue stops with .*{said}.*", first)
+
+
+@pytest.mark.parametrize(
+    ("body", "words"), [("while True: pass", "an endless loop"), ("time.sleep(3600)", "a real sleep")]
+)
+@pytest.mark.parametrize(
+    "call",
+    [
+        "lesson.own(mine, max, {'any': (1, 2)})",
+        "lesson.play(type('Mine', (lesson.TinyQueue,), {'rank': mine}), [(0, 'submit'), (0, 'poll', 'A', 9)])",
+    ],
+)
+def test_an_endless_loop_or_a_sleep_is_stopped_with_its_line(call, body, words):
+    session = Session()
+    session.run("cell", f"import time, lesson\ndef mine(*_):\n    {body}\n{call}")
+    assert f"Line 3, “{body}”" in session.text("cell")
+    assert words in session.text("cell")

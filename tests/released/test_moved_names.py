@@ -48,6 +48,9 @@ FIRST_IMPORTS = (
     "from jobqueue.stores.rows import Kept",
     "from jobqueue.handlers import HandlerThreads",
     "import lesson; from lesson_shown import card",
+    "import lesson; from lesson_timeline import got, timeline; from lesson_tiny import own",
+    "from lesson.views import Fact, same; from lesson.props.l08b_shop import shop_database",
+    "from lesson.own_function import own; from lesson.props.l11_night import Night",
 )
 
 

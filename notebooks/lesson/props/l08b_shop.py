@@ -1,18 +1,15 @@
-"""The fake shop of lesson 08b: a bank, a cache with locks, and a database.
+"""The fake shop of lesson 08b: a bank, and a cache.
 
 The lesson runs a job under the crash test (`jobqueue.testing`), which repeats a test with crashes injected.
-Each repetition gets a `Trial`, with a temporary folder. `trial.connect` lets the crash test see a database's
-statements. The result is a `Report`.
+The result is a `Report`.
 """
 
 from collections.abc import Callable
 from dataclasses import fields, replace
 from typing import TYPE_CHECKING, Any
 
-from lesson.display import Shown
-
 if TYPE_CHECKING:
-    from jobqueue.testing import Report, Story, Trial
+    from jobqueue.testing import Report, Story
 
 
 class Bank:
@@ -69,20 +66,6 @@ class Cache:
         self._locked_until.pop(name, None)
 
 
-def shop_database(trial: "Trial") -> Callable[[], Any]:
-    """Make a database with the tables `paid` and `ledger`, and return the function that connects to it."""
-    import sqlite3  # noqa: PLC0415 - every lesson imports this module, and a browser's Python has no sqlite3
-
-    def open_file() -> sqlite3.Connection:
-        connection = sqlite3.connect(trial.folder / "shop.db")
-        connection.execute("PRAGMA synchronous = OFF")  # the file only has to last for one run
-        return connection
-
-    connect = trial.connect(open_file)
-    connect().executescript("CREATE TABLE paid (id PRIMARY KEY); CREATE TABLE ledger (amount)")
-    return connect
-
-
 def without_advice(report: "Report") -> "Report":
     """Return a copy of a crash test's report without its advice and its line numbers.
 
@@ -102,8 +85,3 @@ def without_advice(report: "Report") -> "Report":
 
 def _without_line_numbers(story: "Story") -> "Story":
     return replace(story, lines=[replace(line, where="") for line in story.lines])
-
-
-def verdict(report: "Report") -> Shown:
-    """Wrap a crash test's report as a `Shown`, so that a slider can display it."""
-    return Shown(report._repr_html_(), str(report))

@@ -4,7 +4,6 @@ Each session is a connection with a name, such as "A", and is opened on first us
 makes the table, inspects it and ends the others. Results are short texts, as the lesson shows them.
 """
 
-import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import Any
@@ -18,11 +17,6 @@ _LOCK_TIMEOUT_MILLIS = 300
 _ROWS_WITH_LOCKS = """SELECT number, status, coalesce(worker, ''), pid
 FROM jobs LEFT JOIN pg_stat_activity ON backend_xid = jobs.xmax ORDER BY number"""
 """SQL for each row and the session that locks it: `xmax` is the transaction that locked or changed the row."""
-
-_CLAIM = """UPDATE crowd SET taken = true
-WHERE number = (SELECT number FROM crowd WHERE NOT taken ORDER BY number LIMIT 1 {locking})
-RETURNING pg_sleep(0.005)::text || number"""
-"""SQL that claims a row and holds its lock for 5 ms. `pg_sleep` as text is empty: the number remains."""
 
 
 class Server:
@@ -83,38 +77,6 @@ class Server:
         return [
             [str(number), status, worker, sessions_by_pid.get(pid, "")] for number, status, worker, pid in rows
         ]
-
-    def pages_read(self, select: str) -> int:
-        """Vacuum `jobs`, and return how many pages a SELECT then reads."""
-        admin = self._connection(_ADMIN)
-        # Autovacuum can hold the table's lock, and takes a second to yield.
-        admin.execute("SET lock_timeout = '10s'")
-        admin.execute("VACUUM (ANALYZE, TRUNCATE false) jobs")
-        (explained,) = admin.execute(f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {select}").fetchone()
-        plan = explained[0]["Plan"]
-        return int(plan["Shared Hit Blocks"] + plan["Shared Read Blocks"])
-
-    def claims_per_second(self, workers: int, *, skip_locked: bool) -> int:
-        """Let workers claim rows of a new table for a second, each in a thread and a session of its own."""
-        admin = self._connection(_ADMIN)
-        admin.execute("DROP TABLE IF EXISTS crowd")
-        admin.execute("CREATE TABLE crowd AS SELECT generate_series(1, 50000) AS number, false AS taken")
-        admin.execute("CREATE INDEX ON crowd (number) WHERE NOT taken")
-        claim = _CLAIM.format(locking="FOR UPDATE SKIP LOCKED" if skip_locked else "FOR UPDATE")
-        sessions = [f"worker {number}" for number in range(workers)]
-        for session in sessions:  # connecting mustn't count towards the second
-            self._connection(session)
-        deadline = time.monotonic() + 1
-
-        def count_claims(session: str) -> int:
-            claimed = 0
-            while time.monotonic() < deadline:
-                if self.run(session, claim).isdigit():
-                    claimed += 1
-            return claimed
-
-        with ThreadPoolExecutor(workers) as threads:
-            return sum(threads.map(count_claims, sessions))
 
     def major_version(self) -> str:
         """Return the server's version, such as "16"."""

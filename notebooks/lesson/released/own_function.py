@@ -6,13 +6,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from lesson.display import Shown, message_card
+from lesson.puzzles import guard
 
 
 @dataclass(frozen=True, slots=True)
-class _Raised:
-    """Takes the place of a result if the learner's function raised an exception."""
+class _Stopped:
+    """Takes the place of a result if the learner's function didn't return."""
 
-    error: Exception
+    stop: guard.Stop
 
 
 def own(answer: Callable[..., Any], key: Callable[..., Any], cases: Mapping[str, tuple[Any, ...]]) -> Shown:
@@ -47,12 +48,14 @@ def own(answer: Callable[..., Any], key: Callable[..., Any], cases: Mapping[str,
 def _call(answer: Callable[..., Any], arguments: tuple[Any, ...]) -> object:
     """Call the learner's function on a copy of the arguments, since it may change them."""
     try:
-        return answer(*deepcopy(arguments))
-    except Exception as error:  # whatever goes wrong in there is the learner's to see, and in a sentence
-        return _Raised(error)
+        return guard.call(answer, *deepcopy(arguments))
+    except guard.Stop as stop:
+        return _Stopped(stop)
 
 
 def _describe(result: object) -> str:
-    if isinstance(result, _Raised):
-        return f"stops with {type(result.error).__name__}: {result.error}"
-    return f"gives {result!r}"
+    if not isinstance(result, _Stopped):
+        return f"gives {result!r}"
+    if error := result.stop.__cause__:
+        return f"stops with {type(error).__name__}: {error}"
+    return f"doesn't return. {str(result.stop).rstrip('.')}"

@@ -1,0 +1,96 @@
+"""What only learners' copies of older lessons use. No reader of today's lessons needs this folder.
+
+    keyed_questions.py  the questions of release 056418b
+    own_function.py     `own`: checks a function that a learner writes in a cell
+    logs.py             `facts`, `same` and others that read a log
+    pictures.py         `parts`, `tiles` and other pictures
+    l08b_ledger.py      a database for the crash test
+    l09_speed.py        claims per second, and bloat
+    l11_night.py        a queue that runs through a night, and its numbers
+
+`import lesson` calls `add_old_names`, so the modules and classes that learners read stay free of old names.
+`tests/released/` runs the old lessons.
+"""
+
+from jobqueue import JobQueue
+from jobqueue.released import keep_old_names
+from lesson.display import Shown
+from lesson.props.l09_sessions import Sessions
+from lesson.questions import Box, Quiz
+from lesson.released.keyed_questions import KeyedBox, KeyedQuiz, compare
+from lesson.released.l08b_ledger import shop_database, verdict
+from lesson.released.l09_speed import CLAIMS, claims_per_second, pages, recorded_claims
+from lesson.released.l11_night import night
+from lesson.released.logs import Fact, done_by, facts, got, same
+from lesson.released.own_function import own
+from lesson.released.pictures import parts, slow_report, story_link, tiles, two_requests
+
+__all__ = [
+    "CLAIMS",
+    "Fact",
+    "add_old_names",
+    "compare",
+    "done_by",
+    "facts",
+    "got",
+    "night",
+    "own",
+    "parts",
+    "recorded_claims",
+    "same",
+    "shop_database",
+    "slow_report",
+    "story_link",
+    "tiles",
+    "two_requests",
+    "verdict",
+]
+
+_OLD_HOMES = (
+    "charts",
+    "drawings",
+    "references",
+    "views",
+    "props.l00_pictures",
+    "props.l08b_shop",
+    "props.l09_recording",
+)
+"""The modules that had some of these names."""
+_MOVED_WHOLE = {
+    "lesson.keyed_questions": "lesson.released.keyed_questions",
+    "lesson.own_function": "lesson.released.own_function",
+    "lesson.props.l11_night": "lesson.released.l11_night",
+}
+_OLD_STYLE_CLASSES: dict[type[Box], type[Box]] = {Box: KeyedBox, Quiz: KeyedQuiz}
+
+
+def add_old_names() -> None:
+    """Give modules and classes the names that the old lessons use."""
+    keep_old_names({f"lesson.{home}": "lesson.released" for home in _OLD_HOMES}, moved_whole=_MOVED_WHOLE)
+    _add_attribute(Sessions, "pages", pages)
+    _add_attribute(Sessions, "claims_per_second", claims_per_second)
+    # The lessons of 056418b call `Box("Who is next?", key=...)`, in place of `Box("03/lease_end")`.
+    _add_attribute(Box, "__new__", staticmethod(_new_box))
+    # They call `box.reply()`, which is `box.heard()` today.
+    _add_attribute(Box, "reply", _reply)
+    # They show how leases expire with `lesson.code(JobQueue._settle)`, which is `sweep` today.
+    _add_attribute(JobQueue, "_settle", JobQueue.sweep)
+
+
+def _add_attribute(owner: type, name: str, value: object) -> None:
+    """Set an attribute on a class, but never replace one that the class defines itself."""
+    if name not in vars(owner):
+        setattr(owner, name, value)
+
+
+def _new_box(cls: type[Box], *args: object, **kwargs: object) -> Box:
+    """Create the object for a call of `Box` or `Quiz`: an old-style one if the call has an old lesson's form.
+
+    Python then calls `__init__` of the class that was chosen here, with the same arguments.
+    """
+    is_old_call = len(args) + len(kwargs) > 1  # a current lesson passes only the question's name
+    return object.__new__(_OLD_STYLE_CLASSES.get(cls, cls) if is_old_call else cls)
+
+
+def _reply(box: Box) -> Shown:
+    return box.heard()

@@ -1,0 +1,28 @@
+"""The database and the slider of older copies of lesson 08b."""
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from lesson.display import Shown
+
+if TYPE_CHECKING:
+    from jobqueue.testing import Report, Trial
+
+
+def shop_database(trial: "Trial") -> Callable[[], Any]:
+    """Make a database with the tables `paid` and `ledger`, and return the function that connects to it."""
+    import sqlite3  # noqa: PLC0415 - every lesson imports this module, and a browser's Python has no sqlite3
+
+    def open_file() -> sqlite3.Connection:
+        connection = sqlite3.connect(trial.folder / "shop.db")
+        connection.execute("PRAGMA synchronous = OFF")  # the file only has to last for one run
+        return connection
+
+    connect = trial.connect(open_file)
+    connect().executescript("CREATE TABLE paid (id PRIMARY KEY); CREATE TABLE ledger (amount)")
+    return connect
+
+
+def verdict(report: "Report") -> Shown:
+    """Wrap a crash test's report as a `Shown`, so that a slider can display it."""
+    return Shown(report._repr_html_(), str(report))
