@@ -30,14 +30,14 @@ class Race:
         self.found = ""
         with patched():
             outcomes, self.tried = _try_all_schedules(self._calls)
-            self._got_nothing = all(map(got_nothing, outcomes))
+            self.got_nothing = all(map(got_nothing, outcomes))
             if wrong := _first_wrong(outcomes):
                 self._failing = self._calls.runner.run(wrong.schedule, watch=True)  # again, to note its lines
                 self.found = describe_results(wrong)
 
     def shown(self) -> Shown:
         """Show the shortest failing interleaving with a column per thread, or else how many were tried."""
-        if self._failing is None and self._got_nothing:
+        if self._failing is None and self.got_nothing:
             return message_card([f"No thread hangs in {self.tried} schedules. {_NOTHING_TO_RACE_FOR}"])
         if self._failing is None:
             words = f"✓ No race in {self.tried} schedules. Each ended as if the calls had run one by one."

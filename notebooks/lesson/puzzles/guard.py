@@ -1,4 +1,4 @@
-"""Calls a learner's function, and turns an error, an endless loop or a real sleep into one sentence.
+"""Calls a learner's function, and turns an error, an endless loop or a real wait into one sentence.
 
 It counts lines with `sys.settrace`, so it needs no thread, works in a browser, and judges alike at any speed.
 """
@@ -11,12 +11,15 @@ import sys
 import time
 import traceback
 import weakref
+from _thread import LockType
 from collections.abc import Callable, Iterable
 from difflib import get_close_matches
 from types import FrameType
 from typing import Any
 
-from jobqueue import ManualClock
+from jobqueue import JobQueueError, Lease, ManualClock
+
+WAITS_FOREVER = "waits forever: your code has taken the lock before, and hasn't released it."
 
 _MOST_LINES = 5000
 """How many lines one call can run while its clock stands still."""
@@ -40,7 +43,7 @@ def call(
     tracer = sys.gettrace()
     profiler = sys.getprofile()
     sys.settrace(guard.trace)
-    sys.setprofile(_refuse_sleep)
+    sys.setprofile(_refuse_waits)
     try:
         result = function(*args)
     except (Exception, SystemExit) as error:
@@ -129,6 +132,20 @@ class _Guard:
             frame.f_trace = self.trace
 
 
+def _refuse_waits(frame: FrameType, event: str, function: object) -> None:
+    """Stop a sleep, or a wait for a lock: no other thread runs the learner's code, so none can release it."""
+    lock = getattr(function, "__self__", None) if event == "c_call" else None
+    is_held = isinstance(lock, LockType) and lock.locked()
+    if is_held and _is_learners(frame) and _is_blocking_acquire(frame, function):
+        raise Stop(f"{_place(frame, frame.f_lineno)}: this {WAITS_FOREVER}")
+    _refuse_sleep(frame, event, function)
+
+
+def _is_blocking_acquire(frame: FrameType, function: object) -> bool:
+    # A profile function doesn't get the call's arguments, so this reads them from the line.
+    return getattr(function, "__name__", "") == "acquire" and "acquire()" in _place(frame, frame.f_lineno)
+
+
 def _refuse_sleep(frame: FrameType, event: str, function: object) -> None:
     # A browser's Python replaces the built-in `sleep` with a function that is written in Python.
     if event == "call" and frame.f_back and frame.f_code is getattr(time.sleep, "__code__", None):
@@ -165,7 +182,24 @@ def _describe(error: BaseException) -> str:
     frame, line = places[-1]
     if isinstance(error, NameError) and "sleep(" in _place(frame, line):  # an import wouldn't help
         return _about_sleep(frame, line)
+    if isinstance(error, JobQueueError) and (name := _leftover(frame, line)):
+        return (
+            f"{_place(frame, line)}: the queue rejected this call. It uses {name}, which is left over from "
+            "another cell and doesn't change from job to job. Use your current lease instead."
+        )
     return f"{_place(frame, line)}: {words}{_suggestion(error, frame)}"
+
+
+def _leftover(frame: FrameType, line: int) -> str | None:
+    """Return a variable of this line that holds an id, a token or a lease from another cell, if it has one."""
+    file = frame.f_code.co_filename
+    cell = "".join(linecache.getlines(file))
+    for name in re.findall(r"(?<![.\w])\w+", linecache.getline(file, line)):
+        is_global = name in frame.f_code.co_names and name not in frame.f_locals
+        is_from_this_cell = re.search(rf"^{name} *=", cell, re.MULTILINE)
+        if is_global and not is_from_this_cell and isinstance(frame.f_globals.get(name), str | Lease):
+            return name
+    return None
 
 
 def _suggestion(error: BaseException, frame: FrameType) -> str:

@@ -39,25 +39,31 @@ def _visit(page: Callable[..., object], visitor: str) -> Round:
     if answer is None and not faults:
         faults.append(f'Your page returns nothing, so {visitor} sees no answer. Keep return "Thank you!".')
 
+    made_in_page = len(reports)
     work = []
     while lease := queue.poll("A", 2 * _REPORT_MILLIS, types=["report"]):
         work.append(Bar("run", clock.now(), clock.now() + _REPORT_MILLIS, "makes a report"))
         make_report(lease.payload)
         queue.complete(lease.job_id, lease.token)
+    by_worker = reports[made_in_page:]
     faults += _wrong_deliveries(queue, reports, visitor)
 
     in_page = [Bar("run", 0, waited, "loading")] if waited else []
     site = Lane("person", f"{visitor}'s page", "", in_page, EndLabel("ok", "answered"))
     worker = Lane("report", "The worker", "", work, EndLabel("wait", "idle"))
-    delivered = f"{counted(reports.count(visitor), 'report')} for {visitor}"
     lanes = [
         with_outcome(site, f"waited {duration(waited)}" if waited else "no wait", is_right=not waited),
-        with_outcome(
-            worker, delivered if work else "made no report", is_right=bool(work) and reports == [visitor]
-        ),
+        with_outcome(worker, _made(by_worker), is_right=by_worker == [visitor]),
     ]
     success = "The page answered at once, and the worker made the report."
     return Round(f"{visitor} asks for a report", faults, success, draw(lanes, "Who does the slow work?"))
+
+
+def _made(reports: list[str]) -> str:
+    if not reports:
+        return "made no report"
+    names = " and ".join(dict.fromkeys(str(name or "nobody") for name in reports))
+    return f"{counted(len(reports), 'report')} for {names}"
 
 
 def _wrong_deliveries(queue: JobQueue, reports: list[str], visitor: str) -> list[str]:

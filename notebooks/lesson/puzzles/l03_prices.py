@@ -1,6 +1,7 @@
 """Lesson 03's puzzle: `work(queue, lease, render, save)` publishes a price page, and a zombie runs it too."""
 
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from typing import NamedTuple
 
 from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy
@@ -11,6 +12,11 @@ from lesson.puzzles.rounds import Round, draw, lanes_of, with_outcome
 
 _STEP_MILLIS = 1000
 _LEASE_MILLIS = 5000
+_ATTEMPTS = 3
+_ABOUT_REDRIVES = (
+    "One warning: in an extra run, the job died and a person retried it, so its attempts started over. "
+    "There, your zombie brought the old price back. lease.generation never starts over."
+)
 
 
 class Saved(NamedTuple):
@@ -28,9 +34,24 @@ def play(work: Callable[..., object]) -> Iterator[Round]:
         "Round 1 of 3: A freezes inside render"
     )
     yield _Site(work, ("B", "A"), "save", ("tea: €7", "tea: €6")).play("Round 2 of 3: B freezes inside save")
-    yield _Site(work, ("A", "B"), "render", ("tea: €2", "tea: €3"), has_power_cut=True).play(
+    last = _Site(work, ("A", "B"), "render", ("tea: €2", "tea: €3"), has_power_cut=True).play(
         "Round 3 of 3: B's power fails before it reports, and A wakes up during B's lease"
     )
+    if not last.faults and _fails_after_redrive(work):
+        last = last._replace(success=f"{last.success} {_ABOUT_REDRIVES}")
+    yield last
+
+
+def _fails_after_redrive(work: Callable[..., object]) -> bool:
+    """Return whether the old price comes back if the job dies and is redriven while the zombie is frozen.
+
+    That only earns a remark, because the lesson hasn't taught redrives yet.
+    """
+    site = _Site(work, ("A", "B"), "render", ("tea: €2", "tea: €3"))
+    site.use_all_attempts_but_one()
+    with suppress(Stop):
+        site.play("")
+    return [saved.page for saved in site.saved] == [site.new_page, site.old_page]
 
 
 class _Site:
@@ -50,7 +71,7 @@ class _Site:
         self.freezes_in = freezes_in
         self.old_page, self.new_page = pages
         self.clock = ManualClock()
-        self.queue = JobQueue(self.clock, RetryPolicy(3, 0, 0), log=EventLog())
+        self.queue = JobQueue(self.clock, RetryPolicy(_ATTEMPTS, 0, 0), log=EventLog())
         self.job = self.queue.submit("report", "The job")
         self.has_power_cut = has_power_cut
         self.saved: list[Saved] = []
@@ -58,6 +79,11 @@ class _Site:
         self.crashed: list[str] = []
         self.freeze: Bar | None = None
         self.froze_with_lease = False
+
+    def use_all_attempts_but_one(self) -> None:
+        for _ in range(_ATTEMPTS - 1):
+            self.queue.poll("C", _LEASE_MILLIS)
+            self.clock.advance(_LEASE_MILLIS)
 
     def play(self, title: str) -> Round:
         self._run(self.zombie)
@@ -121,6 +147,8 @@ class _Site:
         lease_until = self.queue.view(self.job).lease_until
         self.froze_with_lease = lease_until is not None
         self.clock.advance_to(lease_until or frozen_at + _LEASE_MILLIS)
+        for dead in self.queue.dead_letters():
+            self.queue.retry_dead(dead.id)
         self._run(self.successor)
         self.clock.advance(_STEP_MILLIS if self.has_power_cut else 3 * _STEP_MILLIS)
         self.freeze = Bar("wait", frozen_at, self.clock.now(), "frozen")

@@ -3,9 +3,11 @@
 A wrong answer can cause over 100,000 retries. So this puzzle keeps only each payment's `run_at`, and no queue.
 """
 
+import dis
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
+from inspect import isfunction
 from itertools import accumulate
 from statistics import mean
 from typing import NamedTuple
@@ -19,7 +21,10 @@ from lesson.puzzles.rounds import Round, counted, duration
 _CAPACITY = 300
 """With more calls than this in one second, the bank fails them all."""
 _ATTEMPTS = 150
-_LEAST_GROWTH = 1.5  # from the mean first wait to the mean of all; more than chance gives to jitter alone
+_LEAST_GROWTH = 1.5  # from the first two waits to the mean of all; more than chance gives to jitter alone
+_LONG_WAIT_MILLIS = 10_000
+"""Waits that are this long on average spare the bank, even if they stop growing after the first."""
+_ABOUT_XOR = "Your code uses ^, which is XOR in Python: 2 ^ 3 is 1. For a power, write 2 ** 3."
 _LOOKS = {"bank down": "other", "bank overloaded": "bad", "paid": "good"}
 
 
@@ -27,6 +32,7 @@ class Outage(NamedTuple):
     """The bank is down until second `back`, and all payments are due `grace` seconds later.
 
     A bar of its chart is `step` seconds wide. With `needs_growth`, the later waits must be longer.
+    `most_calls` limits the calls of all payments together.
     """
 
     title: str
@@ -35,12 +41,13 @@ class Outage(NamedTuple):
     grace: int = 120
     step: int = 1
     needs_growth: bool = False
+    most_calls: int | None = None
 
 
 _RUSH = Outage("The rush: 1,000 payments, and the bank is down for 3 s", payments=1000, back=3)
 _OUTAGES = (
     _RUSH,
-    Outage("50 payments, and the bank is down for 5 minutes", payments=50, back=300, step=10),
+    Outage("50 payments, and the bank is down for 5 minutes", payments=50, back=300, step=10, most_calls=4500),
     Outage("A hiccup: 50 payments, and the bank is down for 1 s", payments=50, back=1, grace=5),
     Outage(
         "50 payments, and the bank is down for 7 minutes", payments=50, back=420, step=10, needs_growth=True
@@ -66,13 +73,23 @@ class Second(NamedTuple):
 
 def play_rush(wait: Callable[..., object]) -> Iterator[Round]:
     """Play the lesson's first round, which needs only jitter."""
-    yield _play(wait, _RUSH)
+    return _play_all(wait, [_RUSH])
 
 
 def play_outages(wait: Callable[..., object]) -> Iterator[Round]:
     """Play the rush again, and then outages that need a short first wait, growth, and a cap."""
-    for outage in _OUTAGES:
-        yield _play(wait, outage)
+    return _play_all(wait, _OUTAGES)
+
+
+def _play_all(wait: Callable[..., object], outages: Sequence[Outage]) -> Iterator[Round]:
+    """Play each outage. The verdict names a `^` even after a win, since it can grow enough by accident."""
+    for outage in outages:
+        played = _play(wait, outage)
+        if _uses_xor(wait) and played.faults:
+            played = played._replace(faults=[*played.faults, _ABOUT_XOR])
+        elif _uses_xor(wait) and outage is outages[-1]:
+            played = played._replace(success=f"{played.success} {_ABOUT_XOR}")
+        yield played
 
 
 def _play(wait: Callable[..., object], outage: Outage) -> Round:
@@ -83,16 +100,40 @@ def _play(wait: Callable[..., object], outage: Outage) -> Round:
         missed = f"Still unpaid {outage.grace} s after the bank was back: {len(unpaid):,} of {len(payments):,}."
         faults = [missed, _cause(unpaid, run[outage.back :])]
     calls = sum(second.calls for second in run)
-    first = round(mean(payment.waits[0] for payment in payments))
-    usual = round(mean(mean(payment.waits) for payment in payments))
-    if outage.needs_growth and not faults and usual < _LEAST_GROWTH * first:
-        faults = [
-            f"All were paid, but with {calls:,} calls: the bank got no rest while it was down.",
-            f"On average, the first wait was {duration(first)}, and any wait {duration(usual)}.",
-            "The waits have to grow more.",
-        ]
+    if not faults:
+        faults = _lack_of_rest(outage, payments, calls)
     success = f"All were paid within {len(run) - outage.back} s of its return, with {calls:,} calls."
     return Round(outage.title, faults, success, _chart(run, outage))
+
+
+def _lack_of_rest(outage: Outage, payments: list[Payment], calls: int) -> list[str]:
+    """Return the faults of a run in which all were paid, but the bank wasn't spared while it was down."""
+    if outage.most_calls and calls > outage.most_calls:
+        return [
+            f"All were paid, but with {calls:,} calls. The goal is at most {outage.most_calls:,}.",
+            "The waits have to grow more.",
+        ]
+    if not outage.needs_growth:
+        return []
+
+    first = round(mean(payment.waits[0] for payment in payments))
+    second = round(mean(payment.waits[:2][-1] for payment in payments))  # one long wait can be the only one
+    usual = round(mean(mean(payment.waits) for payment in payments))
+    early = first if usual >= _LONG_WAIT_MILLIS else max(first, second)
+    if usual >= _LEAST_GROWTH * early:
+        return []
+    return [
+        f"All were paid, but with {calls:,} calls, and they hardly slowed down while the bank was down.",
+        f"On average, the first two waits were {duration(first)} and {duration(second)}.",
+        f"The average of all waits was {duration(usual)}.",
+        "The waits have to grow more.",
+    ]
+
+
+def _uses_xor(wait: Callable[..., object]) -> bool:
+    if not isfunction(wait):
+        return False
+    return any(instruction.argrepr in {"^", "^="} for instruction in dis.get_instructions(wait))
 
 
 def _run(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -> list[Second]:

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from lesson.props.l06_threads import Race
-from lesson.puzzles.guard import Stop, call
+from lesson.puzzles.guard import WAITS_FOREVER, Stop, call
 from lesson.puzzles.rounds import Round
 
 
@@ -14,6 +14,8 @@ def play(kind: Any) -> Iterator[Round]:
     race = Race(kind, "poll", "AB")
     if race.found.startswith("No verdict"):
         raise Stop(f"{race.found.rstrip('.')}. Use the lock that __init__ makes, self.lock.")
+    if race.got_nothing:
+        raise Stop("A new object of your class had no job left. Make its jobs and owners in __init__.")
     faults = [_use_of_lock(kind, times_locked)] if race.found else []
     yield Round("Two threads poll at once", faults, "Each got a job of its own.", race.shown())
 
@@ -31,7 +33,7 @@ class _WatchedLock:
 
     def acquire(self, *_args: object, **_kwargs: object) -> bool:
         if not self._lock.acquire(blocking=False):
-            raise Stop("A poll waits forever: your code has taken the lock before, and hasn't released it.")
+            raise Stop(f"A poll {WAITS_FOREVER}")
         self.times_taken += 1
         return True
 
@@ -50,15 +52,19 @@ def _poll_alone(kind: Any) -> int:
     queue = call(kind)
     if not hasattr(queue, "poll"):
         raise Stop("Your class has no method poll. Is its def indented like that of __init__?")
-    locks = {name: _WatchedLock(value) for name, value in vars(queue).items() if hasattr(value, "acquire")}
+    attributes = {**vars(type(queue)), **vars(queue)}
+    locks = {name: _WatchedLock(value) for name, value in attributes.items() if hasattr(value, "acquire")}
     vars(queue).update(locks)
-    queue.jobs = ["J1", "J2"]
 
     jobs = [call(queue.poll, "A")]
     times_locked = sum(lock.times_taken for lock in locks.values())
     jobs += [call(queue.poll, worker) for worker in "ABB"]
-    if jobs != ["J1", "J2", None, None]:
-        raise Stop(f"Even without threads, four polls return {jobs}. They should get J1, J2, and then None.")
+    has_duplicate = any(job is not None and jobs.count(job) > 1 for job in jobs)
+    if None in jobs[:2] or has_duplicate:
+        raise Stop(
+            f"Even without threads, four polls return {jobs}. "
+            "The first two must each get a job, and no job may go out twice."
+        )
     return times_locked
 
 
