@@ -28,6 +28,7 @@ RULES = {
             "B's token: refused. The invoice is RUNNING, with last_error: None",
             "A's token: accepted. The invoice is PENDING, with last_error: the bank is down",
             "A's again: refused. The invoice is PENDING, with last_error: the bank is down",
+            "A had generation 1 and its retry has generation 2",
         ],
     },
     "04_backoff_and_jitter": {
