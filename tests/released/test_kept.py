@@ -85,6 +85,14 @@ def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch
     assert "in the lesson as written" not in said
 
 
+def test_without_a_server_the_recording_answers_each_statement_of_a_copy(monkeypatch, tmp_path):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("lesson.props.l09_sessions._server", lambda: "")
+    session = run("b2507f08", "09_skip_locked")
+    assert session.failed == {}
+    assert "not in the recorded run" not in "\n".join(map(session.text, session.shown))
+
+
 @pytest.mark.parametrize("release", ["10c8dc71", "b2507f08"])
 def test_a_copy_is_not_taken_for_an_edited_lesson(release):
     is_edited = {}

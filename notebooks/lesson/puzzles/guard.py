@@ -194,7 +194,8 @@ def _leftover(frame: FrameType, line: int) -> str | None:
     """Return a variable of this line that holds an id, a token or a lease from another cell, if it has one."""
     file = frame.f_code.co_filename
     cell = "".join(linecache.getlines(file))
-    for name in re.findall(r"(?<![.\w])\w+", linecache.getline(file, line)):
+    names: list[str] = re.findall(r"(?<![.\w])\w+", linecache.getline(file, line))
+    for name in names:
         is_global = name in frame.f_code.co_names and name not in frame.f_locals
         is_from_this_cell = re.search(rf"^{name} *=", cell, re.MULTILINE)
         if is_global and not is_from_this_cell and isinstance(frame.f_globals.get(name), str | Lease):
