@@ -17,7 +17,7 @@ from exercises import OWN_EXERCISES
 from exercises.escaping import plain_text
 from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
-from exercises.grader.judging.answers import FOLDER
+from exercises.grader.judging.answers import FOLDER, PROJECT
 from exercises.grader.judging.queues_under_test import subjects
 from exercises.grader.reports import tasks
 from webui.pytest_parts.nodes import CHECKED_ANSWERS, Answer, CheckItem
@@ -27,6 +27,7 @@ __all__ = [
     "make_queue",
     "pytest_addoption",
     "pytest_collect_file",
+    "pytest_ignore_collect",
     "pytest_runtest_setup",
     "pytest_terminal_summary",
 ]
@@ -40,6 +41,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         parser.getgroup("jobkit").addoption(
             "--exercises", dest=OWN_EXERCISES, metavar="DIR", help="A folder with your own exercises."
         )
+
+
+def pytest_ignore_collect(collection_path: Path) -> bool | None:
+    """Leave out lesson 14's project. pytest doesn't ask this about a path that its command names."""
+    is_project = collection_path.name == PROJECT and collection_path.parent.name == FOLDER
+    return True if is_project else None  # None leaves the decision to other plugins
 
 
 @pytest.hookimpl(wrapper=True)

@@ -2,12 +2,34 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Literal
+from typing import Any, Literal
 
 from jobqueue import RetryPolicy
 
 RETRY_AT_ONCE = RetryPolicy(max_attempts=1_000_000, base_backoff_millis=0, max_backoff_millis=0)
 """The retry policy of a queue without backoff: retry at once, with practically no limit on attempts."""
+
+PARAMETERS = {
+    "submit": ("type", "payload", "priority", "run_at_millis", "tenant", "request_key"),
+    "poll": ("worker_id", "lease_millis"),
+    "renew": ("job_id", "token", "lease_millis"),
+    "complete": ("job_id", "token"),
+    "fail": ("job_id", "token", "error"),
+    "retry_dead": ("job_id",),
+    "cancel": ("job_id",),
+}
+"""The parameters of each method that changes a learner's own queue, as ex18 and ex19 name them."""
+
+
+def named_arguments(names: Sequence[str], args: Sequence[Any], options: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a call's arguments by these names. A learner may have renamed one, so others go by position.
+
+    >>> named_arguments(PARAMETERS["fail"], ["J1"], {"error": "oops", "tok": "a1"})
+    {'job_id': 'J1', 'token': 'a1', 'error': 'oops'}
+    """
+    known = {name: value for name, value in options.items() if name in names}
+    others = [*args, *(value for name, value in options.items() if name not in names)]
+    return dict(zip([name for name in names if name not in known], others, strict=False)) | known
 
 
 @dataclass(frozen=True, slots=True)

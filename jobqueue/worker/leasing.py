@@ -85,6 +85,16 @@ class SavesCommits(Protocol):
         """Complete a job, and lease the next one to the same worker."""
 
 
+def check_queue(queue: object) -> None:
+    """Reject a queue that polls one job at a time, as those of the exercises do, and name what it lacks."""
+    if hasattr(queue, "poll") and not hasattr(queue, "poll_many"):
+        missing = [name for name in vars(LeasingQueue) if not name.startswith("_") and not hasattr(queue, name)]
+        raise TypeError(
+            f"queue: this {type(queue).__name__} lacks {', '.join(missing)}, which a Worker calls. "
+            "To run workers on the queue that you built, use lesson.board(queue, workers=2), or lesson 14."
+        )
+
+
 def renews_many(queue: object) -> TypeGuard[RenewsMany]:
     """Return whether a queue has `renew_many`."""
     return getattr(queue, "renew_many", None) is not None

@@ -90,6 +90,8 @@ def _advice(value: object, kinds: Collection[object]) -> str:
     """Return a second sentence for a common slip; an empty one for any other."""
     if Callable in kinds or type in kinds:
         return ". Give its name alone, without quotes or parentheses"
+    if JobQueue in kinds and hasattr(value, "poll") and not isinstance(value, type):
+        return " of your own, which lacks the kit's event log. To see what it does, call lesson.board(queue)"
     if callable(value):
         return ". To call it, add parentheses"
     if isinstance(value, ManualClock) and int in kinds:

@@ -23,12 +23,15 @@ from pathlib import Path
 from typing import Any
 
 from lesson.display import Shown
-from lesson.props.l00_recording import is_recorded, recorded_outputs
+from lesson.props import l00_recording, l14_recording
 from lesson.puzzles.judging import Verdict, ideas
 from lesson.questions import Box, Questions, Reveal
 from lesson.slider import Drag
 
 Output = tuple[str, Any]
+
+_RECORDINGS = (l00_recording, l14_recording)
+"""They have the cells that start real workers."""
 
 _MOST_FRAMES = 9
 """How many of a slider's pictures are drawn in advance for the page, which has no kernel to draw more."""
@@ -45,9 +48,10 @@ class Session:
     def run(self, cell_id: str, source: str) -> None:
         """Run a cell, and store its outputs, with the printed text last. An exception is stored, not raised."""
         shown = self.shown[cell_id] = []
-        if is_recorded(cell_id, source):  # lesson 00's cells that need a kernel
-            shown += [*recorded_outputs(cell_id), ""]
-            return
+        for recording in _RECORDINGS:
+            if recording.is_recorded(cell_id, source):
+                shown += [*recording.recorded_outputs(cell_id), ""]
+                return
 
         source = _without_magic(source)
         file = f"{cell_id}/cell"  # a crash test's report shows only the part after the slash
@@ -103,11 +107,13 @@ def _run_cell(session: Session, cell: dict[str, Any]) -> list[Output]:
     if printed.strip():
         outputs.append(("text", printed.rstrip()))
     is_folded = bool(cell["metadata"])
-    if is_recorded(cell_id, source) and not is_folded and not source.startswith("%%"):
+    if l00_recording.is_recorded(cell_id, source) and not is_folded and not source.startswith("%%"):
         outputs.append(("whole", None))
     for value in values:
         if isinstance(value, Verdict):
             outputs.append(("ideas", list(_run_ideas(session, value.name, source.splitlines()[-1]))))
+        elif isinstance(value, l14_recording.RecordedIdeas):
+            outputs.append(("ideas", value))
         else:
             outputs += _outputs(value)
     return outputs

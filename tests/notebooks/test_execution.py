@@ -73,7 +73,11 @@ def check_outputs(name: str, first) -> None:
         assert "“2”. You made no guess this time." in first["invoices-reveal"][-1]["data"]["text/plain"]
 
 
-@pytest.mark.parametrize("name", [name if name[:2] in {"02", "03", "04"} else slow(name) for name in LESSONS])
+IN_PLACE = [name for name in LESSONS if not name.startswith("14")]
+"""Lesson 14 writes into the learner's folder, so `test_for_real.py` runs it in one of its own."""
+
+
+@pytest.mark.parametrize("name", [name if name[:2] in {"02", "03", "04"} else slow(name) for name in IN_PLACE])
 def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient) -> None:
     """No cell fails or warns, and none needs a name that another notebook has left.
 
@@ -85,7 +89,7 @@ def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient) -
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("name", LESSONS)
+@pytest.mark.parametrize("name", IN_PLACE)
 def test_two_kernels_show_the_same(name: str) -> None:
     """Executed twice, each time in a fresh kernel, every cell of a notebook has equal output."""
     assert outputs(client(name).execute()) == outputs(client(name).execute())

@@ -1,0 +1,88 @@
+"""Starts the programs of lesson 14 in a private folder, so that neither outlives the kernel."""
+
+import re
+import subprocess
+import sys
+import tempfile
+from contextlib import ExitStack
+from pathlib import Path
+
+# This shell leads the programs' process group, and kills the group when its input closes. That happens even if
+# the kernel is killed, and it reaches frozen programs too. Since the shell is a member, the group's id can't
+# have passed to a stranger. It ignores SIGHUP, which an orphaned group gets if one of its members is frozen.
+_REAPER = "trap '' HUP; read line; kill -s KILL -- -$$"
+# This shell reads from the first one, so it deletes the folder once the group is gone.
+_CLEANER = 'read line; rm -rf -- "$0"'
+_LONGEST_TEMP_PATH = 60  # a socket's whole path has room for about 100 bytes
+MOST_OUTPUT_BYTES = 1_000_000
+
+_PLACE = re.compile(r'File "(?P<path>[^"]+)", line \d+.*\n +(?P<code>.*)')  # one entry of a traceback
+
+
+class Processes:
+    """The programs of one run, by name.
+
+    Attributes:
+        folder: holds their databases, sockets and logs.
+        running: those that nobody has killed.
+    """
+
+    def __init__(self) -> None:
+        fits = len(tempfile.gettempdirb()) <= _LONGEST_TEMP_PATH
+        self.folder = Path(tempfile.mkdtemp(prefix="jobkit-", dir=None if fits else "/tmp"))  # noqa: S108
+        self.running: dict[str, subprocess.Popen[bytes]] = {}
+        self._started = ExitStack()  # waits for each, so that none stays in the process table
+        self._reaper = subprocess.Popen(  # noqa: S603 - a constant
+            ["/bin/sh", "-c", _REAPER], stdin=subprocess.PIPE, stdout=subprocess.PIPE, process_group=0
+        )
+        cleaner = subprocess.Popen(  # noqa: S603 - a constant
+            ["/bin/sh", "-c", _CLEANER, self.folder], stdin=self._reaper.stdout, process_group=0
+        )
+        self._started.enter_context(cleaner)
+
+    def start(self, name: str, program: Path, home: Path) -> int:
+        """Start a program in the folder `home`, with its name as its argument. Return its process id."""
+        with self._log(name).open("ab") as log:
+            process = subprocess.Popen(  # noqa: S603 - the learner's own program
+                [sys.executable, "-u", "-B", program, name],
+                cwd=home,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                process_group=self._reaper.pid,
+            )
+        self.running[name] = process
+        self._started.callback(process.wait)
+        self._started.callback(process.kill)  # in case it has left the group
+        return process.pid
+
+    def close(self) -> None:
+        """Kill all programs, and delete the folder."""
+        with self._started:
+            self._reaper.communicate()
+
+    def output(self, name: str) -> str:
+        """Return what the programs of this name have printed so far."""
+        if not self._log(name).exists():
+            return ""
+        with self._log(name).open("rb") as log:
+            return log.read(MOST_OUTPUT_BYTES).decode("utf-8", "replace")
+
+    def has_flooded(self, name: str) -> bool:
+        """Return whether a program has printed more than `output` returns."""
+        return self._log(name).stat().st_size > MOST_OUTPUT_BYTES
+
+    def last_words(self, name: str) -> str:
+        """Return the rest of a sentence on how a program has ended, with the learner's line if it crashed."""
+        lines = self.output(name).strip().splitlines()
+        status = self.running[name].returncode
+        places = list(_PLACE.finditer(self.output(name)))
+        if status == 0 or not places:
+            return f"quit with the exit code {status}."
+        theirs = [place for place in places if place["path"].endswith(("worker.py", "my_queue.py"))]
+        place = (theirs or places)[-1]
+        error = lines[-1].removeprefix("client.")
+        return f"crashed in {Path(place['path']).name}, at “{place['code'].strip()}”, with {error}"
+
+    def _log(self, name: str) -> Path:
+        return self.folder / f"{name}.log"

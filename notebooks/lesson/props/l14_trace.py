@@ -1,0 +1,176 @@
+"""What happened in one run of lesson 14, and its picture: a lane for each invoice, and one for each process."""
+
+from dataclasses import dataclass, field
+from typing import Any
+
+from jobqueue.simulation.drawing.svg import tag
+from lesson.display import PRE, Shown, message_card
+from lesson.lanes import Bar, EndLabel, Lane, Sign
+from lesson.puzzles.rounds import draw, stacked, with_outcome
+
+SERVERS = {"server": "The server", "bank": "The bank"}
+_MOST_SIGNS = 60
+_MOST_LINES = 40
+_PHASES = {
+    "start": ("ok", ""),
+    "wake": ("ok", ""),
+    "freeze": ("ghost", "frozen"),
+    "kill": ("dead", "killed"),
+    "exit": ("dead", "gone"),
+}
+"""The look and the label of the bar that each of a process's events begins."""
+_FATES = {"freeze": "is frozen", "kill": "was killed", "exit": "didn't survive"}
+
+
+@dataclass
+class Note:
+    """A worker's call, or something that happened to a process. Times are the computer's, in milliseconds.
+
+    Attributes:
+        at: when the run passed the call on.
+        what: a method's name, or a key of `_PHASES`.
+        outcome: "ok", "rejected", "error", or "down" if the server wasn't there.
+        value: the call's result or error; for "start", the process id.
+        ended_at: when the server had responded.
+        pages: how many pages the worker had printed by then.
+    """
+
+    at: int
+    who: str
+    what: str
+    outcome: str = ""
+    value: Any = None
+    arguments: dict[str, Any] = field(default_factory=dict)
+    ended_at: int = 0
+    pages: int = 0
+
+    @property
+    def is_delivery(self) -> bool:
+        """Whether it's a poll that got a job."""
+        return self.what == "poll" and self.outcome == "ok" and self.value is not None
+
+    @property
+    def job_id(self) -> str:
+        """The job that the call was about; empty if none."""
+        return str(self.value["job_id"] if self.is_delivery else self.arguments.get("job_id", ""))
+
+
+@dataclass
+class Trace:
+    """One run.
+
+    Attributes:
+        invoices: by job id.
+        statuses: what the queue's `view` said of each job at the end.
+        paid: the invoice's name for each of the bank's payments.
+        printed: each process's output.
+        problem: why the run ended early; empty if it didn't.
+    """
+
+    notes: list[Note] = field(default_factory=list)
+    invoices: dict[str, dict[str, Any]] = field(default_factory=dict)
+    statuses: dict[str, str] = field(default_factory=dict)
+    paid: list[str] = field(default_factory=list)
+    printed: dict[str, str] = field(default_factory=dict)
+    problem: str = ""
+    began_at: int = 0
+    ended_at: int = 0
+
+    def find(self, what: str = "", outcome: str = "") -> list[Note]:
+        """Return the notes of one method, or with one outcome, or both."""
+        return [note for note in self.notes if what in {"", note.what} and outcome in {"", note.outcome}]
+
+    def is_done(self, job_id: str) -> bool:
+        """Return whether the queue has accepted a `complete` for this job."""
+        return any(note.job_id == job_id for note in self.find("complete", "ok"))
+
+    def since_start(self, instant: int) -> int:
+        """Return an instant's place on the picture's axis, to 10 ms."""
+        return max(0, round(instant - self.began_at, -1))
+
+
+def story(trace: Trace) -> Shown:
+    """Return a run's picture, below the reason why it ended early."""
+    if not trace.problem:
+        return picture(trace)
+    return stacked([message_card([trace.problem], right=False), picture(trace)])
+
+
+def picture(trace: Trace) -> Shown:
+    """Draw a run from its first submit to its end, with what its processes printed folded below."""
+    lanes = [_invoice_lane(trace, job_id) for job_id in trace.invoices]
+    for name in dict.fromkeys(note.who for note in trace.find("start")):
+        notes = [note for note in trace.notes if note.who == name]
+        if name != "bank" or len(notes) > 1:  # a bank that just runs needs no lane
+            lanes.append(_process_lane(trace, name, notes))
+    drawn = draw(lanes) if trace.invoices else Shown("", "")
+
+    listings = [f"{name}:\n{_last_lines(text)}" for name, text in trace.printed.items() if text]
+    summary = tag("summary", "What the processes printed")
+    printed = tag("details", raw=summary + tag("pre", "\n\n".join(listings), style=PRE)) if listings else ""
+    # Or Jupyter would read the text between two dollar signs as a formula.
+    return Shown(tag("div", raw=drawn.html + printed, cls="tex2jax_ignore mathjax_ignore"), drawn.text)
+
+
+def _last_lines(text: str) -> str:
+    return "\n".join(line[:200] for line in text.splitlines()[-_MOST_LINES:])
+
+
+def _invoice_lane(trace: Trace, job_id: str) -> Lane:
+    bars: list[Bar] = []
+    for note in trace.find(outcome="ok"):
+        if note.job_id != job_id:
+            continue
+        at = trace.since_start(note.at)
+        if note.is_delivery:
+            bars.append(Bar("run", at, trace.since_start(note.value["lease_until"]), f"{note.who}'s lease"))
+        elif bars and note.what == "renew":
+            bars[-1] = bars[-1]._replace(end=trace.since_start(note.value["lease_until"]))
+        elif bars and note.what in {"complete", "fail"}:
+            verb = "works" if note.what == "complete" else "fails"
+            bars[-1] = bars[-1]._replace(end=at, words=f"{note.who} {verb}")
+
+    name = trace.invoices[job_id]["name"]
+    status = trace.statuses.get(job_id, "unknown")
+    ending = EndLabel("ok", "✓ done") if trace.is_done(job_id) else EndLabel("run")
+    lane = Lane("invoice", name, f"{job_id}, {status}", bars, ending)
+    payments = trace.paid.count(name)
+    if payments == 1 and not trace.is_done(job_id):
+        return with_outcome(lane, "paid once", "but the job isn't done", is_right=False)
+    words = {0: "not paid", 1: "paid once", 2: "paid twice"}.get(payments, f"paid {payments} times")
+    return with_outcome(lane, words, "says the bank", is_right=payments == 1)
+
+
+def _process_lane(trace: Trace, name: str, notes: list[Note]) -> Lane:
+    phases = [note for note in notes if note.what in _PHASES]
+    starts = [trace.since_start(note.at) for note in phases]
+    ends = [*starts[1:], trace.since_start(trace.ended_at)]
+    bars = []
+    for note, start, end in zip(phases, starts, ends, strict=True):
+        look, words = _PHASES[note.what]
+        if end > start:
+            bars.append(Bar(look, start, end, words))
+
+    fate = _FATES.get(phases[-1].what, "still running")
+    look = "jk-dead" if phases[-1].what == "exit" else ""
+    outcome = Shown(tag("div", fate, cls=f"jk-outcome {look}"), fate)
+    process_id = [note.value for note in phases if note.what == "start"][-1]
+    icon = "server" if name in SERVERS else "person"
+    title = SERVERS.get(name, f"Worker {name}")
+    signs = _signs(trace, [note for note in notes if note.what not in _PHASES])
+    return Lane(icon, title, f"process {process_id}", bars, EndLabel("plain"), outcome=outcome, signs=signs)
+
+
+def _signs(trace: Trace, calls: list[Note]) -> list[Sign]:
+    signs = []
+    previous_outcome = "ok"
+    for call in calls:
+        at = trace.since_start(call.at)
+        if call.outcome not in {"ok", previous_outcome}:  # one sign for a series
+            signs.append(Sign(at, "ghost", "?" if call.outcome == "down" else call.outcome))
+        elif call.outcome == "ok" and call.what == "pay":
+            signs.append(Sign(at, "run", "$") if call.value else Sign(at, "wait", "$0"))
+        elif call.outcome == "ok" and call.what == "renew":
+            signs.append(Sign(at, "ok", "♥", is_minor=True))
+        previous_outcome = call.outcome
+    return signs[:_MOST_SIGNS]

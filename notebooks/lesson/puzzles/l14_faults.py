@@ -1,0 +1,195 @@
+"""Reads a run of lesson 14's puzzle, and says what the queue or the worker did wrong.
+
+The server handled each call between its note's `at` and `ended_at`. A sentence about time uses whichever of the
+two favors the learner, so a stall in between can't make it false.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from lesson.props.l14_trace import Note, Trace
+from lesson.puzzles.rounds import counted, duration
+
+LONGEST_LEASE = 1000
+PAGE_MILLIS = 100
+_SILENCE_MILLIS = 5000  # a worker that is idle or retries calls far more often
+_NEED_A_TOKEN = {"renew", "complete", "fail"}
+
+
+@dataclass
+class _Lease:
+    """A job's latest lease, as the calls show it. `set_by` is the poll or renewal that set its expiry time."""
+
+    token: object
+    until: int
+    set_by: Note
+    is_reported: bool = False
+
+
+def _with_leases(trace: Trace) -> Iterator[tuple[Note, _Lease | None]]:
+    """Yield each note, with the latest lease that its job had before it."""
+    leases: dict[str, _Lease] = {}
+    for note in trace.notes:
+        lease = leases.get(note.job_id)
+        yield note, lease
+        if note.is_delivery:
+            leases[note.job_id] = _Lease(note.value["token"], note.value["lease_until"], note)
+        elif lease is None or note.outcome != "ok":
+            continue
+        elif note.what == "renew" and note.value["lease_until"] > lease.until:
+            lease.until = note.value["lease_until"]
+            lease.set_by = note
+        elif note.what in {"complete", "fail"}:
+            lease.is_reported = True
+
+
+def queue_faults(trace: Trace) -> Iterator[str]:
+    """Yield a sentence for each response that no correct queue gives."""
+    done = set()
+    for note, lease in _with_leases(trace):
+        if lease is None:
+            continue
+        job_id = note.job_id
+        has_its_token = note.arguments.get("token") == lease.token and not lease.is_reported
+        is_surely_valid = not lease.is_reported and note.ended_at < lease.until
+        if note.is_delivery and job_id in done:
+            yield f"Your queue delivered {job_id} again, although it had accepted its `complete`."
+        elif note.is_delivery and is_surely_valid:
+            yield f"Your queue gave {job_id} to {note.who}, although its previous lease hadn't expired."
+        elif note.what in _NEED_A_TOKEN:
+            call = f"{note.who}'s `{note.what}` for {job_id}"
+            if note.outcome == "ok" and not has_its_token:
+                yield f"Your queue accepted {call}, although its token wasn't the current one."
+            elif note.outcome == "ok" and note.at > lease.until:
+                yield f"Your queue accepted {call}, although the lease had expired."
+            elif note.outcome == "rejected" and has_its_token and is_surely_valid:
+                yield f"Your queue rejected {call}, although the lease was still valid."
+        if note.what == "complete" and note.outcome == "ok":
+            done.add(job_id)
+    yield from _unexpired_leases(trace)
+
+
+def _unexpired_leases(trace: Trace) -> Iterator[str]:
+    last_poll_at = max((note.at for note in trace.find("poll", "ok")), default=0)
+    for job_id, status in trace.statuses.items():
+        granted = [*trace.find("poll", "ok"), *trace.find("renew", "ok")]
+        ends = [note.value["lease_until"] for note in granted if note.job_id == job_id]
+        if status == "RUNNING" and ends and last_poll_at > max(ends):
+            yield f"Your queue's `poll` didn't expire the lease on {job_id}, so nobody could take over."
+
+
+def worker_faults(trace: Trace) -> Iterator[str]:
+    """Yield a sentence for each mistake that the worker's calls prove."""
+    if too_long := long_lease(trace):
+        yield too_long
+    given = [(note.job_id, note.value["token"]) for note in trace.notes if note.is_delivery]
+    for note in trace.find(outcome="rejected"):
+        token = note.arguments.get("token")
+        if note.what in _NEED_A_TOKEN and (note.job_id, token) not in given:
+            yield f"Your worker passed {token!r} to `{note.what}`, which isn't a token of {note.job_id}."
+
+    printed = "".join(trace.printed.values())
+    for job_id, invoice in trace.invoices.items():
+        name = invoice["name"]
+        payments = trace.paid.count(name)
+        if payments > 1:
+            yield f"Your worker paid {name}'s invoice {payments} times. {_why_twice(trace, name)}"
+        elif trace.is_done(job_id) and not payments:
+            yield f"Your worker completed {name}'s job, but the invoice isn't paid. {_why_unpaid(trace, name)}"
+        unprinted = [page for page in range(invoice["pages"]) if f"{name}: page {page + 1} of" not in printed]
+        if trace.is_done(job_id) and unprinted:
+            yield f"Your worker completed {name}'s job without printing {counted(len(unprinted), 'page')}."
+
+
+def with_blame(trace: Trace) -> str:
+    """Return why a run ended early. If a call raised an error, say whether its arguments were right."""
+    for note in trace.find(outcome="error"):
+        millis = note.arguments.get("lease_millis", 1)
+        are_strings = all(isinstance(note.arguments.get(name, ""), str) for name in ("worker_id", "token"))
+        is_known_job = "job_id" not in note.arguments or note.job_id in trace.invoices
+        is_well_formed = type(millis) is int and millis > 0 and are_strings and is_known_job
+        if is_well_formed and "my_queue.py" in trace.printed["server"]:  # that's in the traceback
+            return f"Your queue raised an error. {trace.problem}"
+        return f"Your worker made a call with a wrong name or argument. {trace.problem}"
+    return trace.problem
+
+
+def long_lease(trace: Trace) -> str:
+    """Return a sentence if the worker asked for a lease above the limit."""
+    for note in [*trace.find("poll", "ok"), *trace.find("renew", "ok")]:
+        if (millis := note.arguments["lease_millis"]) > LONGEST_LEASE:
+            return (
+                f"Your worker's `{note.what}` asked for a lease of {duration(millis)}. If the worker dies, "
+                f"the invoice is blocked for that long. The limit is {duration(LONGEST_LEASE)}."
+            )
+    return ""
+
+
+def _about(trace: Trace, method: str, name: str) -> list[Note]:
+    return [note for note in trace.find(method) if note.arguments.get("invoice") == name]
+
+
+def _why_twice(trace: Trace, name: str) -> str:
+    first, second, *_ = (note for note in _about(trace, "pay", name) if note.value is True)
+    keys = [first.arguments.get("key"), second.arguments.get("key")]
+    tokens = [str(note.value["token"]) for note in trace.notes if note.is_delivery]
+    if None not in keys:
+        differ = f"The keys were {keys[0]!r} and {keys[1]!r}, so the bank saw two different payments."
+        is_token = any(token in str(keys[0]) for token in tokens)
+        return f"{differ} A token changes with each delivery." if is_token else differ
+    told_unpaid = {note.who for note in _about(trace, "has_paid", name) if note.value is False}
+    if first.who != second.who and {first.who, second.who} <= told_unpaid:
+        return (
+            f"{second.who}'s `has_paid` returned False, but {first.who} paid before {second.who} did. "
+            "A check and a payment are two calls, and a worker can freeze between them."
+        )
+    return "Without the same key in both calls, the bank can't recognize a duplicate request."
+
+
+def _why_unpaid(trace: Trace, name: str) -> str:
+    tries = _about(trace, "pay", name)
+    if not tries:
+        return f"No `pay` for {name!r} reached the bank before `complete` did."
+    if tries[-1].outcome == "down":
+        return "Its `pay` raised `ConnectionError`, and it called `complete` anyway."
+    return f"The bank ignored the key {tries[-1].arguments.get('key')!r}, since another invoice had used it."
+
+
+def outlasted_lease(trace: Trace, stalled_millis: int) -> str:
+    """Return a sentence if a worker printed so many pages between two renewals that its lease had to expire.
+
+    Pages are counted, and not seconds, since a busy computer prints fewer. A stall of the run itself delays
+    the renewals, so it's subtracted.
+    """
+    if trace.find(outcome="down"):
+        return ""
+    frozen = {note.who for note in trace.find("freeze")}
+    for note, lease in _with_leases(trace):
+        has_lost_it = note.outcome == "rejected" or note.is_delivery
+        if lease is None or lease.is_reported or not has_lost_it or note.who in frozen:
+            continue
+        pages = note.pages - lease.set_by.pages
+        millis = lease.set_by.arguments["lease_millis"]
+        if note.who == lease.set_by.who and pages * PAGE_MILLIS - stalled_millis >= millis:
+            return (
+                f"Your worker printed {counted(pages, 'page')}, which takes {duration(pages * PAGE_MILLIS)}, "
+                f"without extending its lease of {duration(millis)}. So it lost the job while it was working."
+            )
+    return ""
+
+
+def why_waiting(trace: Trace) -> str:
+    """Return what the calls show about a run that has timed out; empty if they show nothing."""
+    for worker in dict.fromkeys(note.who for note in trace.find("start") if note.who in {"A", "B"}):
+        notes = [note for note in trace.notes if note.who == worker]
+        is_stopped = notes[-1].what in {"freeze", "kill"}
+        if not is_stopped and trace.ended_at - notes[-1].at > _SILENCE_MILLIS:
+            return f"Your worker hangs, or pauses for too long: {worker} made no call in the last 5 s."
+    for job_id, invoice in trace.invoices.items():
+        deliveries = sum(note.is_delivery and note.job_id == job_id for note in trace.notes)
+        got = f"Your worker got {invoice['name']}'s invoice {counted(deliveries, 'time')}"
+        if deliveries and not any(note.job_id == job_id for note in trace.find("complete")):
+            return f"{got}, but never called `complete`. If it catches every exception, it may hide an error."
+        if trace.statuses.get(job_id) == "DEAD":
+            return f"{got} without finishing it, so the job became a dead letter."
+    return ""

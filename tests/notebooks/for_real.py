@@ -1,0 +1,47 @@
+"""What lesson 14's tests share: a learner's folder, and the lesson's own workers."""
+
+import re
+
+import pytest
+from lesson.props import l14_project
+from lesson.puzzles import l14_worker
+
+from exercises.grader.judging.catalogue import EXERCISES
+from tests.notebooks.conftest import code_cells, read
+
+NAME = "14_your_queue_for_real"
+CELLS = code_cells(NAME)
+EX19 = EXERCISES / "ex19_your_queue_grows"
+QUEUE = (EX19 / "solution.py").read_text(encoding="utf-8")
+
+STARTER = CELLS["worker"].removeprefix("%%worker\n") + "\n"
+HEAD = STARTER[: STARTER.index("while True")]
+(_FOLDED,) = [cell.source for cell in read(NAME).cells if cell.id == "solution"]
+SOLUTION = HEAD + re.search(r"(?s)```python\n(.*?)```", _FOLDED)[1]
+
+
+@pytest.fixture
+def answers(tmp_path, monkeypatch):
+    """The empty folder `answers` of a new learner, in a new kernel."""
+    (tmp_path / "answers").mkdir()
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(l14_project, "_saved_by_this_kernel", set())
+    monkeypatch.setattr(l14_worker, "_first_round", {})
+    return tmp_path / "answers"
+
+
+@pytest.fixture
+def answer(answers, monkeypatch):
+    """The learner's ex19. In place of the slow checks, it passes unless it has the word "unfinished"."""
+    path = answers / f"{EX19.name}.py"
+    path.write_text(QUEUE, encoding="utf-8")
+    monkeypatch.setattr(l14_project, "_passes", lambda _: "unfinished" not in path.read_text(encoding="utf-8"))
+    return path
+
+
+def edited(text, *pairs):
+    """Return a text with each old part replaced by the new part that follows it."""
+    for old, new in zip(pairs[::2], pairs[1::2], strict=True):
+        assert old in text
+        text = text.replace(old, new)
+    return text

@@ -1,0 +1,375 @@
+"""Lesson 14 with real processes: its runs, its puzzle's verdicts, and its recording."""
+
+# ruff: noqa: F811 - imported fixtures
+
+import json
+import os
+import signal
+import subprocess
+import sys
+from dataclasses import asdict, astuple
+from pathlib import Path
+
+import lesson
+import pytest
+from lesson.props import l14_recording, l14_run
+from lesson.props.l14_run import Run
+from lesson.puzzles import l14_worker
+from lesson.puzzles.judging import ideas
+from lesson.puzzles.l14_worker import ROUNDS, Played, play, play_round, verdict_on
+from lesson.runner import Session, outputs_of
+from nbclient import NotebookClient
+
+from tests.children import Child
+from tests.notebooks.conftest import NOTEBOOKS, read
+from tests.notebooks.for_real import (  # noqa: F401 - fixtures
+    CELLS,
+    EX19,
+    HEAD,
+    NAME,
+    QUEUE,
+    SOLUTION,
+    STARTER,
+    answer,
+    answers,
+    edited,
+)
+from tests.patience import PATIENCE, until
+
+pytestmark = pytest.mark.skipif(os.name != "posix", reason="the lesson needs Unix signals")
+
+KEY = 'key=invoice["name"]'
+PAY = f'bank.pay(invoice["name"], invoice["dollars"], {KEY})'
+RENEW = "queue.renew(lease.job_id, lease.token, 1000)"
+COMPLETE = "queue.complete(lease.job_id, lease.token)"
+FIVE_TRIES = f"""for _ in range(5):
+                try:
+                    {PAY}
+                except ConnectionError:
+                    time.sleep(0.05)"""
+WITH_A_THREAD = f"""{HEAD}import threading
+
+
+def again(call, *args, **options):
+    while True:
+        try:
+            return call(*args, **options)
+        except ConnectionError:
+            time.sleep(0.2)
+
+
+def beat(lease, stop):
+    while not stop.wait(0.3):
+        again(queue.renew, lease.job_id, lease.token, lease_millis=1000)
+
+
+while True:
+    lease = again(queue.poll, name, lease_millis=1000)
+    if lease is None:
+        time.sleep(0.1)
+        continue
+    stop = threading.Event()
+    threading.Thread(target=beat, args=(lease, stop), daemon=True).start()
+    invoice = json.loads(lease.payload)
+    for page in range(invoice["pages"]):
+        print_page(invoice, page)
+    again(bank.pay, invoice["name"], invoice["dollars"], key=lease.job_id)
+    try:
+        again(queue.complete, job_id=lease.job_id, token=lease.token)
+    except IllegalStateError:
+        pass
+    stop.set()
+"""
+
+
+def project_with(worker):
+    project = lesson.Project()
+    project.save_worker(worker)
+    return project
+
+
+def decided(project, number):
+    """Play a round until it's decided, as a learner on a busy computer would."""
+    return until(lambda: not (played := play_round(project, number)).is_undecided and played)
+
+
+# -- the recording -----------------------------------------------------------------------------------------
+
+DECIDING_ROUNDS = {
+    "Leave it as it is": ([2], "printed 22 pages, which takes 2.2 s, without extending its lease of 1 s"),
+    "Use the token as the key": ([3], "so the bank saw two different payments. A token changes with each"),
+    "Ignore the bank's error": ([6], "Its `pay` raised `ConnectionError`, and it called `complete` anyway"),
+    "Use the name as the key": (ROUNDS, ""),
+    "Check before paying": ([7], "A's `has_paid` returned False, but B paid before A did"),
+}
+WALK = {
+    "kill-worker": ["paid once", "killed from"],
+    "freeze-worker": ["paid twice", "frozen from", "didn't survive"],
+    "kill-server": ["paid twice", "killed from", "didn't survive"],
+}
+
+
+def as_recorded(trace):
+    """Leave out what isn't drawn: idle polls, and the printed text, which names this computer's folders."""
+    notes = [note for note in trace.notes if (note.what, note.outcome, note.value) != ("poll", "ok", None)]
+    return asdict(trace) | {"notes": [astuple(note) for note in notes], "printed": {}}
+
+
+def record(cell, outputs):
+    recording = json.loads(l14_recording.RECORDED.read_text(encoding="utf-8"))
+    recording[cell] = {"source": CELLS[cell], "outputs": outputs}
+    lines = [f"{json.dumps(name)}: {json.dumps(recording[name])}" for name in CELLS if name in recording]
+    l14_recording.RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n", encoding="utf-8")
+    l14_recording._cells.cache_clear()
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("answer")
+def test_the_walk_shows_what_its_text_and_its_recording_say(rewrite):
+    session = Session()
+    for cell in ["imports", "new-project"]:
+        session.run(f"real {cell}", CELLS[cell])  # under another id, or the recording would answer
+
+    def run_without_a_stall(cell):
+        session.run(f"real {cell}", CELLS[cell])
+        assert session.failed == {}
+        return not session.names["run"].error and session.names["run"]
+
+    for cell, phrases in WALK.items():
+        run = until(lambda cell=cell: run_without_a_stall(cell))  # the simple worker crashes at any stall
+        if rewrite:
+            record(cell, [["run", as_recorded(run.trace)]])
+        (recorded,) = l14_recording.recorded_outputs(cell)
+        assert [phrase for phrase in phrases if phrase not in run.text or phrase not in recorded.text] == []
+    if rewrite:
+        record("restart-reveal", [["reveal", ["14/restart", len(run.paid)]]])
+        record("new-project", [["project", ""]])
+        record("server-file", [["file", "server.py"]])
+        record("yours", [])
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("answer")
+def test_each_prepared_worker_gets_its_recorded_verdict(rewrite):
+    fresh = {}
+    for label, loop in ideas("worker").items():
+        project = project_with(f"{HEAD}{loop}\n")
+        numbers, phrase = DECIDING_ROUNDS[label]
+        rounds = [decided(project, number) for number in numbers]
+        faults = " ".join(fault for played in rounds for fault in played.faults)
+        assert phrase in faults if phrase else not faults, label
+        fresh[label] = [[played.number, as_recorded(played.trace), played.faults] for played in rounds]
+    if rewrite:
+        record("worker", [["ideas", fresh]])
+
+    ((_kind, recorded),) = l14_recording._cells()["worker"]["outputs"]
+    for label, (numbers, phrase) in DECIDING_ROUNDS.items():
+        assert [number for number, _trace, _faults in recorded[label]] == list(numbers)
+        assert phrase in " ".join(recorded[label][-1][-1])
+
+
+@pytest.mark.slow
+def test_run_all_works_in_a_kernel_without_an_answer(answers, tmp_path):
+    notebook = read(NAME)
+    folders = ["IPYTHONDIR", "JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR"]
+    with pytest.MonkeyPatch.context() as patch:
+        for name in folders:
+            patch.setenv(name, str(tmp_path / name))
+        patch.setenv("PYTHONPATH", str(NOTEBOOKS))
+        NotebookClient(
+            notebook, timeout=PATIENCE, startup_timeout=PATIENCE, shutdown_kernel="immediate"
+        ).execute()
+    (verdict,) = next(cell.outputs for cell in notebook.cells if cell.id == "worker")
+    assert "the kit's stands in" in verdict.data["text/plain"]
+    assert "Round 1 of 7" in verdict.data["text/plain"]
+    assert "Solved!" not in verdict.data["text/plain"]
+    assert (answers / "my-queue" / "worker.py").read_text(encoding="utf-8") == STARTER
+
+
+def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
+    monkeypatch.setattr(subprocess, "Popen", None)
+    outputs = outputs_of(NOTEBOOKS / f"{NAME}.ipynb")
+    ((kind, workers),) = outputs["worker"]
+    assert kind == "ideas"
+    assert [f"{HEAD}{code}\n" for _label, code, html in workers if "Solved!" in html] == [SOLUTION]
+    assert f"{HEAD}{workers[0][1]}\n" == STARTER
+    assert "recorded runs" in outputs["new-project"][0][1]
+    assert list(answers.iterdir()) == []
+
+
+# -- verdicts ----------------------------------------------------------------------------------------------
+
+
+def weekly(*values):
+    return pytest.param(*values, marks=pytest.mark.weekly)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("answer")
+@pytest.mark.parametrize(
+    ("number", "edits", "words"),
+    [
+        (1, ["name, 1000", "name, 1001"], "Your worker's `poll` asked for a lease of 1.001 s."),
+        (1, [PAY, f"{COMPLETE}; {PAY}"], "No `pay` for 'Ann' reached the bank before `complete` did."),
+        (1, [PAY, "pass"], "Your worker completed Ann's job, but the invoice isn't paid."),
+        (1, [RENEW, "queue.renew(lease.job_id, 1000)"], "wrong name or argument. A called renew('J1', 1000)"),
+        (1, ["name, 1000", "name, '1000'"], "wrong name or argument. A called poll('A', '1000')"),
+        (1, ["json.loads", "json.load"], "Worker A crashed in worker.py, at “invoice = json.load("),
+        (1, ["while True:", "while True"], "at “while True”, with SyntaxError"),
+        (1, ["while True:", "while False:"], "Worker A quit with the exit code 0."),
+        (1, ["while True:", "while True:\n    while True: print('x' * 999)"], "printed more than 1 MB"),
+        (2, ["print_page(invoice, page)", "pass"], "completed Ann's job without printing 22 pages"),
+        (2, ["lease.token, 1000", "'T', 1000"], "Your worker passed 'T' to `renew`, which isn't a token of J1"),
+        (5, ["time.sleep(0.1)", "pass"], "called the dead server 25 times, with hardly any pause"),
+        (5, ["time.sleep(0.1)", "raise"], "with ConnectionError: no response from the queue"),
+        weekly(2, ["lease.token, 1000", "lease.token, 1"], "without extending its lease of 1 s"),
+        weekly(3, [f", {KEY}", ""], "paid Ann's invoice 2 times. Without the same key in both calls"),
+        weekly(4, ["pass  #", "raise  #"], "at “queue.renew(lease.job_id, lease.token, 1000)”, with Illegal"),
+        weekly(4, [KEY, 'key=invoice["dollars"]'], "The bank ignored the key 40, since another invoice had"),
+        weekly(6, [PAY, FIVE_TRIES], "Its `pay` raised `ConnectionError`, and it called `complete` anyway"),
+        weekly(
+            6, [PAY, FIVE_TRIES.replace("range(5)", "range(99)").replace("0.05", "0")], "dead bank 25 times"
+        ),
+        weekly(1, [COMPLETE, "pass"], "but never called `complete`"),
+        weekly(1, ["while True:", "while True:\n    time.sleep(99)"], "Your worker hangs, or pauses for too"),
+    ],
+)
+def test_a_wrong_worker_is_told_its_mistake(number, edits, words):
+    assert words in " ".join(decided(project_with(edited(SOLUTION, *edits)), number).faults)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("number", "edits", "words"),
+    [
+        (4, [" or token != job.token", ""], "accepted A's `renew` for J1, although its token wasn't the"),
+        (1, ["token != job.token", "token == job.token"], "rejected A's `renew` for J1, although the lease"),
+        (1, ["max(job.lease_until, now", "max(job.until, now"], "raised an error. A called renew("),
+        (
+            1,
+            ["return Lease(job.id, token,", "Lease(job.id, token,"],
+            "renew returned None, which isn't a Lease",
+        ),
+        (1, ["job.status = JobStatus.RUNNING", "pass"], "rejected A's `renew`"),
+        (5, ["self.store[job.id] = job", "pass"], "lost J1 when the server restarted"),
+        weekly(1, ["now >= job.lease_until", "False"], "`poll` didn't expire the lease on J1"),
+    ],
+)
+def test_a_wrong_queue_is_blamed_and_not_the_worker(answer, number, edits, words):
+    answer.write_text(edited(QUEUE, *edits), encoding="utf-8")
+    (fault,) = decided(project_with(SOLUTION), number).faults
+    assert fault.startswith("Your queue")
+    assert words in fault
+
+
+@pytest.mark.slow
+@pytest.mark.weekly
+@pytest.mark.parametrize("queue", sorted(EX19.glob("alternatives/*.py")), ids=lambda path: path.stem)
+def test_a_worker_with_a_heartbeat_thread_passes_on_other_queues(answer, queue):
+    answer.write_bytes(queue.read_bytes())
+    project = project_with(WITH_A_THREAD)
+    assert [decided(project, number).faults for number in ROUNDS] == [[]] * len(ROUNDS)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("answer")
+def test_a_stalled_worker_is_replayed_and_then_undecided(monkeypatch):
+    """The worker is correct, but stands still for longer than its lease, which a busy computer can cause."""
+    monkeypatch.setattr(l14_worker, "_TRIES", 2)
+    project = project_with(edited(SOLUTION, RENEW, f"time.sleep(1); {RENEW}"))
+    played = play_round(project, 2)
+    assert played.is_undecided
+    assert "Undecided: A lost its lease" in verdict_on([played]).text
+    assert "in 2 tries" in played.faults[0]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("answer")
+def test_a_stall_of_the_run_isnt_blamed_on_a_heartbeat_thread(monkeypatch):
+    """The worker keeps printing while its first heartbeat waits for the run."""
+    relay = Run._relay
+    stalls = []
+
+    def relay_late(run, call, **options):
+        if call.method == "renew" and not stalls:
+            stalls.append(call)
+            until(lambda: run._processes.output("A").count("page") > 12)
+        relay(run, call, **options)
+
+    monkeypatch.setattr(Run, "_relay", relay_late)
+    assert decided(project_with(WITH_A_THREAD), 2).faults == []
+    assert stalls
+
+
+@pytest.mark.usefixtures("answer")
+def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatch):
+    failing = {4}
+    monkeypatch.setattr(
+        l14_worker,
+        "play_round",
+        lambda _, number: Played(number, l14_run.Trace(), ["no"] * (number in failing)),
+    )
+    project = project_with(SOLUTION)
+    assert [played.number for played in play(project)] == [1, 2, 3, 4]
+    failing = {2}
+    assert [played.number for played in play(project)] == [4, 5, 6, 7, 1, 2]
+    assert "hasn't passed every round" in project.summary().text
+    failing = set()
+    text = l14_worker.worker("", SOLUTION).text
+    assert [line[:9] for line in text.splitlines() if "Round" in line][:2] == ["✓ Round 1", "✓ Round 2"]
+    assert text.count("Round") == 7
+    assert "Solved!" in text
+    assert "has passed every round" in project.summary().text
+    project.save_worker(STARTER)
+    assert "hasn't passed every round" in project.summary().text
+
+
+# -- processes ---------------------------------------------------------------------------------------------
+
+KERNEL = """
+import lesson
+
+with lesson.Project().run() as run:
+    run.start("server", "bank", "A")
+    run.freeze("A")
+    print(run._processes.folder, *(note.value for note in run.trace.find("start")), flush=True)
+    input()
+"""
+
+
+def is_gone(process_id):
+    state = subprocess.run(["ps", "-o", "stat=", "-p", process_id], capture_output=True, text=True, check=False)
+    return state.stdout.strip()[:1] in {"", "Z"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("ending", [signal.SIGINT, getattr(signal, "SIGKILL", None)])
+def test_no_process_and_no_folder_outlives_the_kernel(answers, ending):
+    long_path = answers / ("x" * 100)  # too long for a socket
+    long_path.mkdir()
+    environment = os.environ | {"PYTHONPATH": str(NOTEBOOKS), "TMPDIR": str(long_path)}
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+    with Child([sys.executable, "-c", KERNEL], env=environment, **pipes) as kernel:
+        folder, *process_ids = kernel.stdout.readline().split()
+        assert Path(folder).stat().st_mode & 0o077 == 0
+        assert [is_gone(process_id) for process_id in process_ids] == [False] * 3
+        kernel.send_signal(ending)
+        until(lambda: all(map(is_gone, process_ids)) and not Path(folder).exists())
+
+
+@pytest.mark.usefixtures("answer")
+@pytest.mark.parametrize(
+    ("slip", "words"),
+    [
+        (lambda run: run.kill("C"), "No process called C is running."),
+        (lambda run: run.start("../A"), "must have 1 to 10 letters or digits"),
+        (lambda run: run.start("A", "A"), "A is running already."),
+        (lambda run: run.submit("Ann"), "The server isn't running"),
+    ],
+)
+def test_a_slip_in_an_experiment_is_explained(slip, words):
+    with lesson.Project().run() as run:
+        slip(run)
+    assert words in run.text
+    with pytest.raises(RuntimeError, match="only inside its block"):
+        slip(run)

@@ -1,0 +1,182 @@
+"""The folder that lesson 14 writes: whose queue it has, what it never overwrites, and its README."""
+
+# ruff: noqa: F811 - imported fixtures
+
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+from contextlib import ExitStack
+
+import lesson
+import pytest
+from lesson.cell_errors import LessonError
+from lesson.props import l14_project
+
+from exercises.grader.progress.progress_file import Progress, mark
+from tests.children import Child
+from tests.notebooks.for_real import EX19, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
+from tests.patience import PATIENCE, until
+from webui.cli.pytest_setup import write_conftest
+
+pytestmark = pytest.mark.skipif(os.name != "posix", reason="the lesson needs Unix signals")
+
+BETTER = SOLUTION + "# better\n"
+
+
+def text_of(name):
+    return (lesson.Project().folder / name).read_text(encoding="utf-8")
+
+
+def test_without_an_answer_a_stand_in_runs_and_shows_no_solution(answers):
+    project = lesson.Project()
+    assert project.folder == answers / "my-queue"
+    assert "the kit's stands in, and the project needs jobkit" in project.text
+    assert "class JobQueue" not in text_of("my_queue.py")
+    assert "appears when you run the puzzle" in project.summary().text
+
+
+@pytest.mark.slow
+def test_the_checks_decide_whether_the_answer_is_finished(answers):
+    """It has all of the last task, but its submit returns nothing."""
+    path = answers / f"{EX19.name}.py"
+    path.write_text(edited(QUEUE, "return job.id", "return None"), encoding="utf-8")
+    assert "stands in" in lesson.Project().text
+
+
+def test_a_saved_pass_counts_for_exactly_that_text(answers):
+    path = answers / f"{EX19.name}.py"
+    path.write_bytes(QUEUE.encode())
+    progress = Progress.read(answers.parent)
+    state = progress.exercises[EX19.name] = progress.of(EX19.name)
+    state.answer = mark(QUEUE.encode())
+    state.passed = True
+    progress.write()
+    assert "`my_queue.py` is your answer to ex19." in lesson.Project().text
+
+
+def test_a_changed_answer_is_brought_in_only_if_it_passes(answer):
+    assert "`my_queue.py` is your answer to ex19." in lesson.Project().text
+    assert "jobqueue" not in text_of("my_queue.py")
+    answer.write_text(QUEUE + "# new\n", encoding="utf-8")
+    assert "# new" in text_of("my_queue.py")
+    answer.write_text(QUEUE + "# unfinished\n", encoding="utf-8")
+    assert "hasn't passed its checks, so `my_queue.py` stays as it was" in lesson.Project().text
+    assert "# new" in text_of("my_queue.py")
+
+
+def test_an_answers_own_modules_come_along(answer):
+    answer.with_name("bands.py").write_text("import jobqueue as kit\nCLOCK = kit.ManualClock\n")
+    answer.with_name("unused.py").write_text("")
+    answer.write_text(QUEUE + "import bands\n", encoding="utf-8")
+    assert text_of("bands.py") == "import clocks as kit\nCLOCK = kit.ManualClock\n"
+    assert not (lesson.Project().folder / "unused.py").exists()
+
+    answer.with_name("store.py").write_text("")
+    answer.write_text(QUEUE + "import store\n", encoding="utf-8")
+    with pytest.raises(LessonError, match=r"imports `store\.py`, but the project needs that name"):
+        lesson.Project()
+
+
+@pytest.mark.parametrize("name", ["my_queue.py", "server.py", "README.md"])
+@pytest.mark.parametrize("digests", ["as written", "damaged"])
+def test_an_edited_file_stays_until_it_is_deleted(answer, name, digests):
+    folder = lesson.Project().folder
+    (folder / name).write_text("mine")
+    if digests == "damaged":
+        (folder / ".written.json").write_text("[1")
+    answer.write_text(QUEUE + "# new\n", encoding="utf-8")
+    assert re.search(f"edited `{name}`", lesson.Project().text)
+    assert text_of(name) == "mine"
+    (folder / name).unlink()
+    assert text_of(name) != "mine"
+
+
+def test_the_puzzles_cell_is_the_starter():
+    assert l14_project.starter() == STARTER
+
+
+def save(cell):
+    return lesson.Project().save_worker(cell)
+
+
+@pytest.mark.usefixtures("answer")
+def test_the_cell_replaces_what_it_wrote_itself():
+    for cell in [STARTER, SOLUTION, STARTER, BETTER]:
+        assert save(cell) == ""
+        assert text_of("worker.py") == cell
+
+
+@pytest.mark.usefixtures("answer")
+def test_a_worker_that_was_edited_outside_stays():
+    save(STARTER)
+    (lesson.Project().folder / "worker.py").write_text(SOLUTION)
+    assert "so the rounds run that file" in save(STARTER)
+    with pytest.raises(LessonError, match="nothing was saved or run"):
+        save(BETTER)
+    assert text_of("worker.py") == SOLUTION
+    assert save(SOLUTION) == save(BETTER) == ""
+
+
+@pytest.mark.usefixtures("answer")
+def test_a_fresh_copy_of_the_lesson_loses_no_earlier_worker():
+    save(SOLUTION)
+    l14_project._saved_by_this_kernel.clear()
+    assert "so the rounds run that file" in save(STARTER)
+    assert text_of("worker.py") == SOLUTION
+    assert "is now `worker.backup-1.py`" in save(BETTER)
+    assert text_of("worker.backup-1.py") == SOLUTION
+
+
+@pytest.mark.parametrize(("place", "words"), [("browser", "jobkit lab"), ("Windows", "WSL")])
+def test_where_it_cant_run_it_says_what_it_needs(answers, place, words):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(l14_project, "IN_BROWSER", place == "browser")
+        patch.setattr(l14_project, "os", type("os", (), {"name": "nt"}))
+        with pytest.raises(LessonError, match=f"needs processes and Unix signals.*{words}"):
+            lesson.Project()
+    assert list(answers.iterdir()) == []
+
+
+@pytest.mark.slow
+def test_pytest_leaves_the_project_out_unless_it_is_named(answers, monkeypatch):
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")  # they only slow it down
+    lesson.Project()
+    write_conftest(answers)
+
+    def collected(path):
+        command = [sys.executable, "-m", "pytest", "--collect-only", "-q", path]
+        return subprocess.run(command, capture_output=True, text=True, check=False, timeout=PATIENCE).stdout
+
+    assert "no tests collected" in collected("answers")
+    assert "1 test collected" in collected("answers/my-queue")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("answer")
+def test_the_readme_works_in_a_copy_without_jobkit(tmp_path):
+    save(SOLUTION)
+    folder = shutil.copytree(lesson.Project().folder, tmp_path / "elsewhere")
+    lines = re.findall(r"(?m)^    python3 (.*)", text_of("README.md").replace("Ann 100", "Ann 2"))
+    # -S leaves out all installed packages.
+    *programs, submit, payments, test = ([sys.executable, "-S", "-E", *shlex.split(line)] for line in lines)
+
+    def output(command):
+        ended = subprocess.run(
+            command, cwd=folder, capture_output=True, text=True, check=False, timeout=PATIENCE
+        )
+        return ended.stdout + ended.stderr
+
+    assert output(submit) == "There was no response from the queue. Is it running in this folder?\n"
+    with ExitStack() as running:
+        for command in programs:
+            program = running.enter_context(Child(command, cwd=folder, stdout=subprocess.PIPE, text=True))
+            if "worker.py" not in command:
+                assert "is ready" in program.stdout.readline()
+        assert output(programs[0]) == "The queue is already running in this folder.\n"
+        assert output(submit).startswith("Ann's invoice is J1")
+        until(lambda: output(payments) == "Ann: $40\n")
+    assert [path.stat().st_mode & 0o077 for path in folder.glob("*.sock")] == [0, 0]
+    assert output(test).endswith("OK\n")
