@@ -19,6 +19,7 @@ from exercises.grader.classroom.downloads.download import files_below
 from exercises.grader.classroom.downloads.file_names import short_name
 from exercises.grader.classroom.gradebooks.columns import Request
 from exercises.grader.classroom.gradebooks.gradebook import Gradebook
+from exercises.grader.classroom.grading.assigned_tasks import tasks_label
 from exercises.grader.classroom.owners.learners import SortedDownload
 from exercises.grader.classroom.owners.submissions import sort_out
 from exercises.grader.classroom.rosters.enrolment import enrol, flag_absent, flag_unmatched
@@ -37,6 +38,7 @@ class GradeOptions:
     folder: Path
     out: Path | None
     only: tuple[str, ...]
+    tasks: tuple[int, ...]
     learner: str | None
     formats: tuple[str, ...]
     jobs: int | None
@@ -102,7 +104,7 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Pl
         else:
             flag_absent(download, roster, matches, awaits_grading=lambda _entry: False)
 
-    show(class_report.assigned(download, is_given=bool(options.only)))
+    show(class_report.assigned(download, exercises, is_given=bool(options.only)))
     show(class_report.lateness(download, options.due))
     return Plan(download, class_list, gradebook)
 
@@ -159,6 +161,7 @@ def _choose_columns(
         column=options.column,
         maximum=options.max_points,
         title=download.title,
+        tasks=tasks_label(options.tasks) if options.tasks else "",
     )
     book = Gradebook(export, request)
     if not request.is_explicit:

@@ -6,12 +6,13 @@ learner's *label* is their unique name in the results. A `Line`'s tone is its co
 `terminal.py`.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
 
 from exercises.grader.classroom.downloads.file_names import short_name
 from exercises.grader.classroom.gradebooks.gradebook import Filled
+from exercises.grader.classroom.grading.assigned_tasks import assignment_name
 from exercises.grader.classroom.grading.class_run import Run
 from exercises.grader.classroom.grading.record import Grade, Record
 from exercises.grader.classroom.grading.similarity import KIT
@@ -60,12 +61,14 @@ def skipped_titles(rosters: Sequence[Roster]) -> Iterator[Line]:
             yield Line(f"Skipped as a title in {roster.path.name}: {title}", "quiet")
 
 
-def assigned(download: SortedDownload, *, is_given: bool) -> Iterator[Line]:
+def assigned(download: SortedDownload, exercises: Mapping[str, Exercise], *, is_given: bool) -> Iterator[Line]:
     """Say which exercises count. `is_given` means that --only named them."""
     counts = download.counts
-    exercises = ", ".join(f"{short_name(name)} ({counts[name]} handed in)" for name in download.assigned)
+    work = ", ".join(
+        f"{assignment_name(exercises[name])} ({counts[name]} handed in)" for name in download.assigned
+    )
     advice = "" if is_given or len(download.assigned) <= 1 else " If one wasn't, name the others with --only."
-    yield Line(f"Assigned: {exercises or 'nothing'}.{advice}")
+    yield Line(f"Assigned: {work or 'nothing'}.{advice}")
     if suggestion := other_exercise(download):
         yield Line(suggestion)
 

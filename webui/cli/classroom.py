@@ -15,14 +15,16 @@ from typing import Any
 
 import click
 
+from exercises.grader import ExerciseError
 from exercises.grader.classroom.gradebooks import gradebook as gradebooks
 from exercises.grader.classroom.gradebooks.gradebook import Gradebook
 from exercises.grader.classroom.gradebooks.results import FORMATS, Results, file_names
+from exercises.grader.classroom.grading.assigned_tasks import assignment_name, task_numbers, with_tasks
 from exercises.grader.classroom.grading.class_run import Run
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.owners.learners import SortedDownload, in_order
 from exercises.grader.classroom.rosters.matching import Matches
-from exercises.grader.judging.catalogue import Exercise, catalogue
+from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.runner import LARGEST_SEED
 from exercises.grader.process.interpreter import usable_processors
 from jobqueue.wording import plural
@@ -57,7 +59,7 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
 @click.command(
     epilog=examples(
         "jobkit grade submissions.zip --dry-run     who is who, and which files count",
-        "jobkit grade submissions.zip --only ex03 --gradebook export.csv",
+        "jobkit grade submissions.zip --only ex18 --tasks 2-3 --gradebook export.csv",
         'jobkit grade handed_in --roster class.xlsx --due "2026-03-02 18:00"',
         "jobkit grade handed_in --learner ada       the folder is one learner's",
         note="Answers run isolated where bubblewrap works (Linux). Elsewhere they run with your rights.",
@@ -65,13 +67,18 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
 )
 @click.argument("folder", type=click.Path(path_type=Path))
 @click.option(
-    "--out", type=click.Path(path_type=Path), help="Where results go; by default FOLDER-grades, beside it."
+    "--out",
+    type=click.Path(path_type=Path),
+    help="Where results go. By default FOLDER-grades, beside it; with --tasks, like FOLDER-grades-ex18-task-1.",
 )
 @click.option(
     "--only",
     multiple=True,
     metavar="NAME",
     help="An exercise that was assigned; may be repeated. By default each one that somebody handed in.",
+)
+@click.option(
+    "--tasks", metavar="NUMBERS", help="Grade only these tasks of the exercise in --only, like 2, 1-3 or 1,3."
 )
 @click.option("--learner", help="The whole folder is this learner's.")
 @click.option("--format", "formats", multiple=True, type=click.Choice(FORMATS), help="By default all of them.")
@@ -112,7 +119,7 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
 @own_exercises
 @click.pass_context
 @one_line_errors
-def grade(context: click.Context, /, **parsed: Any) -> None:
+def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
     """Grade a folder of submissions, or a zip file of them.
 
     It reads the downloads of Canvas, Moodle, Blackboard, Brightspace and Gradescope, and one file, folder or
@@ -121,10 +128,10 @@ def grade(context: click.Context, /, **parsed: Any) -> None:
 
     The exit code is 0 if the points can be taken as they are, and 1 if something needs your decision.
     """
-    options = GradeOptions(**parsed)
+    options = GradeOptions(**parsed, tasks=() if tasks is None else task_numbers(tasks))
     if options.column and not options.gradebook:
         raise click.UsageError("--column names a column of the gradebook, so it needs --gradebook.")
-    exercises = {exercise.id: exercise for exercise in catalogue()}
+    exercises = _exercises(options)
 
     plan = plan_grading(options, exercises)
     if options.dry_run:
@@ -136,10 +143,23 @@ def grade(context: click.Context, /, **parsed: Any) -> None:
     context.exit(_exit_code(run))
 
 
+def _exercises(options: GradeOptions) -> dict[str, Exercise]:
+    """Return all exercises by id. With --tasks, the assigned one has only those tasks."""
+    exercises = {exercise.id: exercise for exercise in catalogue()}
+    if options.tasks:
+        assigned = {find(name).id for name in options.only}
+        if len(assigned) != 1:
+            raise ExerciseError("--tasks needs exactly one exercise in --only, as in --only ex18 --tasks 1-3.")
+        [name] = assigned
+        exercises[name] = with_tasks(exercises[name], options.tasks)
+    return exercises
+
+
 def _run_answers(download: SortedDownload, options: GradeOptions, exercises: Mapping[str, Exercise]) -> Run:
     """Grade every submission and write the result files, with a progress bar on standard error."""
-    results = _prepare_results(download, options)
-    run = Run(download, exercises, results, maximum=options.max_points)
+    assignment = assignment_name(exercises[download.assigned[0]]) if options.tasks else ""
+    results = _prepare_results(download, options, assignment)
+    run = Run(download, exercises, results, maximum=options.max_points, tasks=options.tasks)
     pool = WorkerPool(exercises, options.seed, isolate=not options.no_isolation)
     say(class_report.isolation(pool, [exercises[name] for name in download.assigned]))
 
@@ -149,14 +169,15 @@ def _run_answers(download: SortedDownload, options: GradeOptions, exercises: Map
     return run
 
 
-def _prepare_results(download: SortedDownload, options: GradeOptions) -> Results:
-    """Prepare the folder for the results: --out, or else FOLDER-grades beside the download."""
+def _prepare_results(download: SortedDownload, options: GradeOptions, assignment: str) -> Results:
+    """Prepare the folder for the results: --out, or else one beside the download that names the tasks."""
     folder = options.out
     if folder is None:
         source = options.folder.resolve()
-        folder = source.with_name(f"{source.name}-grades")
+        folder = source.with_name("-".join([source.name, "grades", *assignment.split()]))
     handed_in = [label for label, learner in download.learners.items() if not learner.is_missing]
-    results = Results(folder, file_names(sorted(handed_in, key=in_order)), options.formats or FORMATS)
+    names = file_names(sorted(handed_in, key=in_order))
+    results = Results(folder, names, options.formats or FORMATS, assignment)
     results.prepare()
     return results
 

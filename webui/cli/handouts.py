@@ -6,6 +6,7 @@ import click
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.autograder import write_autograder
+from exercises.grader.classroom.grading.assigned_tasks import assignment_name, task_numbers, with_tasks
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.judging.catalogue import catalogue, find
 from webui.cli.common import one_line_errors
@@ -44,22 +45,33 @@ def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace:
         say(f"{path}: {exercise.short} {exercise.title}, {exercise.points} points")
 
 
-@click.command(epilog=examples("jobkit autograder ex03", "jobkit autograder ex01 ex02 --out week1.zip"))
+@click.command(
+    epilog=examples("jobkit autograder ex18 --tasks 2-3", "jobkit autograder ex01 ex02 --out week1.zip")
+)
 @click.argument("names", nargs=-1, required=True, metavar="NAME...")
+@click.option("--tasks", metavar="NUMBERS", help="Grade only these tasks of one exercise, like 2, 1-3 or 1,3.")
 @click.option(
-    "--out", type=click.Path(path_type=Path, dir_okay=False), help="By default like ex03-autograder.zip."
+    "--out",
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="By default like ex03-autograder.zip, or ex18-tasks-2-3-autograder.zip.",
 )
 @click.option("--replace", is_flag=True, help="Write over a file that is there.")
 @own_exercises
 @one_line_errors
-def autograder(*, names: tuple[str, ...], out: Path | None, replace: bool) -> None:
+def autograder(*, names: tuple[str, ...], tasks: str | None, out: Path | None, replace: bool) -> None:
     """Write an autograder for Gradescope.
 
     The zip file holds setup.sh, run_autograder and the kit. Upload it to a programming assignment.
     """
     by_id = {exercise.id: exercise for exercise in map(find, names)}  # two names can mean the same exercise
     exercises = list(by_id.values())
-    path = out or Path(f"{'-'.join(exercise.short for exercise in exercises)}-autograder.zip")
+    if tasks is not None:
+        if len(exercises) > 1:
+            raise ExerciseError("--tasks needs exactly one exercise. Write an autograder for each.")
+        exercises = [with_tasks(exercises[0], task_numbers(tasks))]
+
+    name = " ".join(map(assignment_name, exercises)).replace(" ", "-")
+    path = out or Path(f"{name}-autograder.zip")
     write_autograder(exercises, path, replace=replace)
     points = sum(exercise.points for exercise in exercises)
     say(f"{path}: upload it to a programming assignment of {points} points.")

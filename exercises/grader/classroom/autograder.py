@@ -18,6 +18,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.classroom.downloads.download import files_below
 from exercises.grader.classroom.formats.autograders import gradescope
 from exercises.grader.classroom.gradebooks.results import Results, file_names
+from exercises.grader.classroom.grading.assigned_tasks import task_numbers, with_tasks
 from exercises.grader.classroom.grading.class_run import Run
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.owners.learners import Learner
@@ -29,6 +30,7 @@ from exercises.grader.process.workspace import working_folder
 SCRIPTS = Path(__file__).parent / "gradescope"
 PACKAGES = ("jobqueue", "exercises", "webui", "notebooks")
 ASSIGNED = "assigned.txt"  # in the zip file: the exercises' ids
+TASKS = "tasks.txt"  # in the zip file, with --tasks: the numbers of the one exercise's tasks
 OWN = "own_exercises"  # in the zip file: the teacher's own exercises
 LEARNER = "learner"
 EXECUTABLE_FILE = 0o100755
@@ -47,6 +49,8 @@ def write_autograder(exercises: Sequence[Exercise], path: Path, *, replace: bool
     files = {script.name: script.read_bytes().replace(b"\r\n", b"\n") for script in SCRIPTS.iterdir()}
     files |= _wheel()
     files[ASSIGNED] = "".join(f"{exercise.id}\n" for exercise in exercises).encode()
+    if tasks := exercises[0].only_tasks:
+        files[TASKS] = ",".join(map(str, tasks)).encode()
     if any(exercise.server for exercise in exercises):
         files["requirements.txt"] = b"psycopg[binary]\npixeltable-pgserver\n"
     for exercise in exercises:
@@ -109,6 +113,9 @@ def results_for(root: Path) -> str:
     exercises = {exercise.id: exercise for exercise in catalogue(EXERCISES)}
     if (source / OWN).is_dir():
         exercises |= {exercise.id: exercise for exercise in catalogue(source / OWN)}
+    if (source / TASKS).exists():
+        tasks = task_numbers((source / TASKS).read_text(encoding="utf-8"))
+        exercises[assigned[0]] = with_tasks(exercises[assigned[0]], tasks)
 
     try:
         found = sort_out(files_below(root / "submission"), list(exercises.values()), LEARNER, only=assigned)

@@ -14,13 +14,14 @@ A learner's `label` is their name, made unique. Four things need the teacher's l
 
 import base64
 import hashlib
-from collections.abc import Iterable, Iterator, Sequence
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
-from exercises.grader.classroom.grading.record import CheckMark, Course, Grade, Record
+from exercises.grader.classroom.grading.record import UNDECIDED, CheckMark, Course, Grade, Record
 from exercises.grader.judging.records import Verdict
 
 if TYPE_CHECKING:
@@ -47,6 +48,22 @@ class HandedIn(NamedTuple):
     grade: Grade
 
 
+class TaskCell(NamedTuple):
+    """A learner's points for one task. `state` is a class in page.css: "full", "partial" or "zero"."""
+
+    points: str
+    state: str
+
+
+class GridRow(NamedTuple):
+    """A learner's row in the grid of points by task. If it has no `cells`, `remark` says why."""
+
+    learner: Link
+    cells: Sequence[TaskCell] = ()
+    total: int = 0
+    remark: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class ExerciseSection:
     """What class.html shows about one exercise."""
@@ -56,6 +73,8 @@ class ExerciseSection:
     answer_count: int
     passed_count: int
     missing: list[str]  # the labels of the learners who didn't hand it in
+    tasks: dict[int, int]  # the possible points of each, by its number
+    grid: list[GridRow]
     mistakes: list[Row]  # the mistake's title, how many made it, and who
     mostly_skipped: list[Row]  # the learner, their points, and how many were never judged
     stuck: list[Row]  # the learner, their points, and where they are stuck
@@ -109,18 +128,47 @@ def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
     """Summarise the answers to one exercise. There is at least one."""
     any_grade = answers[0].grade
     labels = {answer.record.label for answer in answers}
+    tasks = _points_by_task(next((grade.checks for _, grade in answers if not grade.problem), ()))
     return ExerciseSection(
         id=any_grade.exercise,
         heading=f"{any_grade.short} {any_grade.title}",
         answer_count=len(answers),
         passed_count=len([answer for answer in answers if answer.grade.passed]),
         missing=[record.label for record in course.records if record.label not in labels],
+        tasks=tasks,
+        grid=[_grid_row(course, record, any_grade.exercise, tasks) for record in course.records],
         mistakes=list(_mistake_rows(course, answers)),
         mostly_skipped=list(_skipped_rows(course, answers)),
         stuck=list(_stuck_rows(course, answers)),
         checks=list(_check_rows(answers)),
         similar=list(_similarity_rows(course, any_grade.exercise)),
     )
+
+
+def _points_by_task(checks: Iterable[CheckMark]) -> dict[int, int]:
+    possible: Counter[int] = Counter()
+    for check in checks:
+        possible[check.task] += check.points
+    return dict(sorted(possible.items()))
+
+
+def _grid_row(course: Course, record: Record, exercise_id: str, tasks: Mapping[int, int]) -> GridRow:
+    [learner] = _links(course, [record])
+    remark = "needs a look" if record.needs_a_look else ""
+    grade = next((grade for grade in record.grades if grade.exercise == exercise_id), None)
+    if grade is None or grade.problem:
+        return GridRow(learner, remark=remark or "no answer")
+    cells = [_task_cell(grade, task, possible) for task, possible in tasks.items()]
+    return GridRow(learner, cells, grade.points, remark)
+
+
+def _task_cell(grade: Grade, task: int, possible: int) -> TaskCell:
+    earned = grade.points_in(task)
+    if any(check.verdict in UNDECIDED for check in grade.checks if check.task == task):
+        return TaskCell(f"{earned}?", "partial")
+    if earned == possible:
+        return TaskCell(str(earned), "full")
+    return TaskCell(str(earned), "partial" if earned else "zero")
 
 
 def _mistake_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:

@@ -20,6 +20,7 @@ def table(
     assigned: Sequence[str] = (),
     similar: Mapping[str, Mapping[str, str]] | None = None,
     maximum: float | None = None,
+    tasks: Sequence[int] = (),
 ) -> str:
     """Return the class's grades as CSV. It has no byte order mark, so Excel would misread its accents.
 
@@ -27,7 +28,7 @@ def table(
     """
     written = io.StringIO()
     writer = csv.writer(written, lineterminator="\n")
-    for row in _rows(records, assigned, similar or {}, maximum):
+    for row in _rows(records, assigned, similar or {}, maximum, tasks):
         writer.writerow(harmless(value) if isinstance(value, str) else value for value in row)
     return written.getvalue()
 
@@ -42,7 +43,7 @@ def workbook(course: Course) -> bytes:
     sheet.freeze_panes = "B2"  # the headings and the names stay in view
     sheet.column_dimensions["A"].width = 28  # characters, for the names
 
-    rows = _rows(course.records, course.exercises, course.similar, course.maximum)
+    rows = _rows(course.records, course.exercises, course.similar, course.maximum, course.tasks)
     for row_number, row in enumerate(rows, 1):
         for column_number, value in enumerate(row, 1):
             if not isinstance(value, str):
@@ -62,14 +63,16 @@ def _rows(
     assigned: Sequence[str],
     similar: Mapping[str, Mapping[str, str]],
     maximum: float | None,
+    tasks: Sequence[int],
 ) -> Iterator[list[str | float]]:
-    """Yield the headings, then for each learner the sum, the possible points, each exercise and the remarks."""
+    """Yield the headings, then each learner's sum, possible points, exercises, `tasks` and remarks."""
     exercise_ids = set(assigned)
     for record in records:
         exercise_ids.update(grade.exercise for grade in record.grades)
     exercises = sorted(exercise_ids)
 
-    headings: list[str | float] = ["learner", "points", "possible", *exercises, *REMARKS]
+    task_headings = [f"task {number}" for number in tasks]
+    headings: list[str | float] = ["learner", "points", "possible", *exercises, *task_headings, *REMARKS]
     if maximum:
         headings.append(f"scaled to {maximum:g}")
     yield headings
@@ -79,6 +82,8 @@ def _rows(
         remarks = _remarks(record, similar.get(record.label, {}))
         row: list[str | float] = [record.learner, record.points, record.possible]
         row += [_points_cell(by_exercise.get(name)) for name in exercises]
+        # With --tasks, only one exercise is graded.
+        row += [_points_cell(by_exercise.get(exercises[0]), task) for task in tasks]
         row += ["; ".join(remarks[heading]) for heading in REMARKS]
         if maximum:
             is_final = record.grades and not record.needs_a_look
@@ -99,10 +104,12 @@ def _remarks(record: Record, similar: Mapping[str, str]) -> dict[str, Sequence[s
     }
 
 
-def _points_cell(grade: Grade | None) -> str | int:
+def _points_cell(grade: Grade | None, task: int | None = None) -> str | int:
     if grade is None:
         return ""
-    return "not graded" if grade.problem else grade.points
+    if grade.problem:
+        return "not graded"
+    return grade.points if task is None else grade.points_in(task)
 
 
 def harmless(text: str) -> str:

@@ -65,7 +65,9 @@ class Objection(NamedTuple):
     advice: str
 
 
-def objection_to(column: Column, evidence: Evidence, full_marks: int, *, was_named: bool) -> Objection | None:
+def objection_to(
+    column: Column, evidence: Evidence, full_marks: int, *, was_named: bool, has_tasks: bool
+) -> Objection | None:
     """Return why points shouldn't go into a column without the teacher's decision, or None.
 
     Args:
@@ -73,6 +75,7 @@ def objection_to(column: Column, evidence: Evidence, full_marks: int, *, was_nam
         evidence: What its title and cells say.
         full_marks: The possible points of the exercises that would go into it.
         was_named: Whether the teacher chose it with --column.
+        has_tasks: Whether --tasks is given. One exercise then gives the marks of several weeks.
     """
     if evidence.is_self_filled and not was_named:
         return Objection(
@@ -87,6 +90,11 @@ def objection_to(column: Column, evidence: Evidence, full_marks: int, *, was_nam
         return Objection(
             f'holds grades like "{evidence.words[0]}" instead of points',
             "Let the assignment show points and export again, or enter the grades from grades.xlsx.",
+        )
+    if has_tasks and not evidence.is_empty and not was_named:
+        return Objection(
+            "has grades already, which may be another week's",
+            "Export a gradebook with this week's column. To replace these grades, name theirs with --column.",
         )
 
     highest = max(evidence.numbers, default=0)

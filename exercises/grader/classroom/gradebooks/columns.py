@@ -46,6 +46,7 @@ class Request:
         column: The title of the column, or some words of it (`--column`).
         maximum: What full marks are scaled to, where the file has no maximum (`--max-points`).
         title: The assignment's title, if the download has it.
+        tasks: Like "tasks 1-3", if `--tasks` assigned only those.
     """
 
     points: Mapping[str, int]
@@ -53,6 +54,7 @@ class Request:
     column: str | None = None
     maximum: float | None = None
     title: str = ""
+    tasks: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,7 +124,7 @@ def _title_to_add(roster: Roster, request: Request) -> str:
             f"{roster.path} doesn't have the shape of a gradebook from Canvas, Moodle, Blackboard or "
             "Brightspace. Name the column for the points with --column, or pass the file as --roster."
         )
-    return f"jobkit {' '.join(map(short_name, request.points))}"
+    return f"jobkit {' '.join(map(short_name, request.points))} {request.tasks}".strip()
 
 
 def _certain_columns(candidates: Sequence[Evidence], title: str) -> list[Evidence]:
@@ -186,7 +188,10 @@ def _checked(
 
     for evidence, column in zip(found, columns, strict=True):
         full_marks = sum(request.points[exercise] for exercise in column.exercises)
-        if objection := objection_to(column, evidence, full_marks, was_named=bool(request.column)):
+        objection = objection_to(
+            column, evidence, full_marks, was_named=bool(request.column), has_tasks=bool(request.tasks)
+        )
+        if objection:
             where = f'The column "{column.title}" of {roster.path.name}'
             return Chosen(doubt=f"{where} {objection.reason}, so no gradebook is written. {objection.advice}")
     return Chosen(tuple(columns), notes=tuple(_notes_on_other_columns(columns, candidates, roster)))

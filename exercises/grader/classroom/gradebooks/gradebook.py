@@ -57,6 +57,7 @@ class Gradebook:
         self.roster = roster
         self.system = roster.export.system
         self._points = request.points
+        self._tasks = request.tasks
         self._rows = [list(row) for row in roster.table.rows]  # a copy, which can get a new column
 
         chosen = choose_columns(roster, request)
@@ -87,7 +88,8 @@ class Gradebook:
     def plan(self) -> Iterator[str]:
         """Yield a phrase for each column: which exercises go into it, and how their points are scaled."""
         for column in self.columns:
-            phrase = f'{" + ".join(map(short_name, column.exercises))} into "{column.title}"'
+            work = f"{' + '.join(map(short_name, column.exercises))} {self._tasks}".strip()
+            phrase = f'{work} into "{column.title}"'
             total = self.total(column)
             if not column.maximum_text:
                 phrase += ", not scaled: the file gives no maximum (--max-points does)"

@@ -9,6 +9,7 @@ gradescope/ada/results.json  github/ada.json  github/ada.output
 import json
 import re
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -36,27 +37,38 @@ class Results:
     """The results folder of one run.
 
     `names` are the learners' file names, `formats` says which files to write. JSON is always written.
+    `assignment` is like "ex18 tasks 1-3" in a run with --tasks, and otherwise empty.
     """
 
     folder: Path
     names: dict[str, str]
     formats: Collection[str] = FORMATS
+    assignment: str = ""
     written: set[Path] = field(default_factory=set)
 
     def prepare(self) -> None:
         """Create the results folder, or check that an earlier run wrote the existing one.
 
         Raises:
-            ExerciseError: It holds something that no earlier run wrote.
+            ExerciseError: It holds something that no earlier run wrote, or the marks for other tasks.
             OSError: The system does not allow it.
         """
         self.folder.mkdir(parents=True, exist_ok=True)
         if any(self.folder.iterdir()) and not (self.folder / GRADES_JSON).is_file():
             raise ExerciseError(f"{self.folder} holds other files. Choose an empty or new folder with --out.")
-        if not (
-            self.folder / GRADES_JSON
-        ).exists():  # written first, so that a rerun accepts a half-filled folder
-            self._write(GRADES_JSON, _as_json(Course(records=())))
+        if not (self.folder / GRADES_JSON).exists():
+            # Written first, so that a rerun accepts a half-filled folder.
+            self._write(GRADES_JSON, self._as_json(Course(records=())))
+        elif (earlier := self._earlier_assignment()) != self.assignment:
+            raise ExerciseError(
+                f"{self.folder} holds the marks for {earlier or 'whole exercises'}. "
+                "To keep them, choose another folder with --out."
+            )
+
+    def _earlier_assignment(self) -> str:
+        with suppress(ValueError, KeyError, TypeError):
+            return str(json.loads((self.folder / GRADES_JSON).read_bytes())["assignment"])
+        return ""
 
     def write_learner(self, record: Record) -> None:
         """Write one learner's result files, in each chosen format."""
@@ -73,9 +85,10 @@ class Results:
 
     def write_class(self, course: Course) -> None:
         """Write the result files that cover the whole class, in each chosen format."""
-        self._write(GRADES_JSON, _as_json(course))
+        self._write(GRADES_JSON, self._as_json(course))
         if "csv" in self.formats:
-            self._write("grades.csv", table(course.records, course.exercises, course.similar, course.maximum))
+            text = table(course.records, course.exercises, course.similar, course.maximum, course.tasks)
+            self._write("grades.csv", text)
             self._write("grades.xlsx", workbook(course))
         if "html" in self.formats:
             pages = {label: f"learners/{name}.html" for label, name in self.names.items()}
@@ -89,6 +102,18 @@ class Results:
         for subfolder in ("learners", "gradescope", "github"):
             existing.update(path for path in (self.folder / subfolder).rglob("*") if path.is_file())
         return sorted(existing - self.written)
+
+    def _as_json(self, course: Course) -> str:
+        results = {
+            "version": VERSION,
+            "seed": course.seed,
+            "learners": [record.as_json() for record in course.records],
+            "similar": course.similar,
+            "doubts": course.doubts,
+        }
+        if self.assignment:
+            results["assignment"] = self.assignment
+        return json.dumps(results, indent=2, ensure_ascii=False) + "\n"
 
     def _write(self, relative_path: str, content: str | bytes) -> None:
         path = self.folder / relative_path
@@ -121,14 +146,3 @@ def _valid_name(learner: str) -> str:
     # A dot at the start hides a file, and Windows drops dots and spaces at the end.
     name = re.sub(r"[. ]+$|^[. ]+", lambda found: "_" * len(found[0]), name) or "_"
     return f"_{name}" if RESERVED.fullmatch(name) else name
-
-
-def _as_json(course: Course) -> str:
-    results = {
-        "version": VERSION,
-        "seed": course.seed,
-        "learners": [record.as_json() for record in course.records],
-        "similar": course.similar,
-        "doubts": course.doubts,
-    }
-    return json.dumps(results, indent=2, ensure_ascii=False) + "\n"

@@ -28,6 +28,7 @@ class Run:
         exercises: All exercises, by id.
         results: The folder to write to.
         maximum: What full marks are scaled to, if the teacher asked for that.
+        tasks: The numbers from --tasks. The assigned exercise in `exercises` has only those.
         grades: The grade of each submission that is finished.
         similar: Whose work an answer resembles, by learner and exercise.
         groups: The groups of similar answers, by exercise.
@@ -40,11 +41,13 @@ class Run:
         exercises: Mapping[str, Exercise],
         results: Results,
         maximum: float | None = None,
+        tasks: tuple[int, ...] = (),
     ) -> None:
         self.found = found
         self.exercises = exercises
         self.results = results
         self.maximum = maximum
+        self.tasks = tasks
         self.grades: dict[Submission, Grade] = {}
         self.similar: dict[str, dict[str, str]] = {}
         self.groups: dict[str, list[Group]] = {}
@@ -83,6 +86,7 @@ class Run:
             doubts=tuple(self.found.doubts),
             maximum=self.maximum,
             groups=self.groups,
+            tasks=self.tasks,
         )
         self.results.write_class(course)
 

@@ -69,6 +69,10 @@ class Grade:
         """The exercise's short name, like ex03."""
         return self.exercise.partition("_")[0]
 
+    def points_in(self, task: int) -> int:
+        """Return the points earned in one task."""
+        return sum(check.earned for check in self.checks if check.task == task)
+
     @property
     def undecided(self) -> str:
         """A sentence about the checks that neither passed nor failed; empty if there are none."""
@@ -191,6 +195,7 @@ class Course:
     doubts: tuple[str, ...] = ()  # what the teacher has to decide that belongs to no learner
     maximum: float | None = None  # what full marks are scaled to
     groups: Mapping[str, Sequence[Group]] = field(default_factory=dict)  # of similar answers, by exercise
+    tasks: tuple[int, ...] = ()  # the numbers from --tasks
 
 
 def scaled(points: int, possible: int, maximum: float) -> str:

@@ -23,10 +23,11 @@ from exercises.grader.classroom.answer_code.cell_choice import choose_answer
 from exercises.grader.classroom.answer_code.cells import BadNotebookError
 from exercises.grader.classroom.answer_code.magics import without_magics
 from exercises.grader.classroom.answer_code.other_cells import continued, is_patched, other_code, stray_work
-from exercises.grader.classroom.answer_code.required_code import required_names
+from exercises.grader.classroom.answer_code.required_code import required_functions, required_names
 from exercises.grader.classroom.answer_code.trimming import trimmed
 from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.grading.assigned_tasks import tasks_label, with_tasks
 from exercises.grader.classroom.grading.failure_causes import (
     load_failure,
     missing_import_or_file,
@@ -38,7 +39,7 @@ from exercises.grader.judging import provenance, runner
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise, load, patient
 from exercises.grader.judging.records import Result, Verdict
-from exercises.grader.judging.stubs import is_only_a_copy
+from exercises.grader.judging.stubs import furthest_task_written, is_only_a_copy
 
 READY = "ready"
 UNTOUCHED = "It's the untouched starter."
@@ -51,6 +52,7 @@ class GradingRequest(TypedDict):
     content: str  # its bytes, in base64
     helpers: dict[str, str]  # the learner's modules that it imports, in base64, by their paths
     exercise: str  # the exercise's folder
+    tasks: list[int]  # the numbers of those to grade; empty for all
     patience: int  # the factor for the exercise's time limits
     seed: int
 
@@ -179,12 +181,16 @@ class _Grader:
         is_starter = provenance.shape_of(source) == starter_shape or is_only_a_copy(exercise, source)
         is_untouched = not result.points and is_starter
         flag = missing_import_or_file(result)
-        if not flag and not result.points and not is_untouched:
+        if is_untouched:
+            note = UNTOUCHED
+        elif _is_behind(exercise, source, result):
+            note = f"It doesn't do {tasks_label(exercise.only_tasks)} yet."
+        elif not flag and not result.points:
             flag = why_it_never_ran(result)
         return replace(
             graded(result, exercise),
             likeness=likeness(exercise, source),
-            note=UNTOUCHED if is_untouched else note or load_failure(result),
+            note=note or load_failure(result),
             flag=flag,
         )
 
@@ -215,6 +221,14 @@ class _Grader:
                 self.exercise, content, self.file, seed=self.seed, helpers=self.modules
             )
         return self._results[source]
+
+
+def _is_behind(exercise: Exercise, source: str, result: Result) -> bool:
+    """Return whether an answer stops before the assigned tasks. Like the starter, it has earned its 0."""
+    if not exercise.only_tasks or not required_functions(exercise, source):
+        return False
+    is_unwritten = all(check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.SKIPPED} for check in result.checks)
+    return is_unwritten and furthest_task_written(exercise, source) < exercise.only_tasks[0]
 
 
 def _with_aliases(exercise: Exercise, source: str) -> tuple[str, str]:
@@ -263,8 +277,9 @@ def main() -> None:
         sys.stdout.buffer.write(READY.encode())
         return
     request: GradingRequest = json.loads(received)
+    exercise = with_tasks(load(Path(request["exercise"])), request["tasks"])
     result = grade(
-        exercise=patient(load(Path(request["exercise"])), request["patience"]),
+        exercise=patient(exercise, request["patience"]),
         file=PurePosixPath(request["file"]),
         content=base64.b64decode(request["content"]),
         seed=request["seed"],

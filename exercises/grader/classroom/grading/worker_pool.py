@@ -136,6 +136,7 @@ class WorkerPool:
             "content": base64.b64encode(submission.content).decode(),
             "helpers": {name: base64.b64encode(text).decode() for name, text in submission.helpers.items()},
             "exercise": str(exercise.folder),
+            "tasks": list(exercise.only_tasks),
             "patience": patience,
             "seed": self.seed,
         }

@@ -1,0 +1,207 @@
+"""Grading a course week by week: `--tasks` in `jobkit grade` and `jobkit autograder`."""
+
+import json
+import re
+import zipfile
+from dataclasses import replace
+from pathlib import Path, PurePosixPath
+
+import pytest
+from openpyxl import load_workbook
+
+from exercises.grader.classroom.autograder import results_for
+from exercises.grader.classroom.formats.page import class_page
+from exercises.grader.classroom.grading.assigned_tasks import with_tasks
+from exercises.grader.classroom.grading.record import Course, Record, ungraded
+from exercises.grader.classroom.grading.single import grade
+from exercises.grader.judging.catalogue import find
+from tests.exercises import grown_queue_stages
+from tests.exercises.classes import downloaded, jobkit, table_in
+from tests.exercises.own_queue_stages import after_task
+
+pytestmark = pytest.mark.slow
+
+EX18 = find("ex18")
+ADA = "quillada_4711_90001_ex18.py"
+BEN = "marshben_4712_90002_ex18.py"
+
+
+@pytest.fixture(autouse=True)
+def _in_a_new_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    downloaded(tmp_path, {ADA: after_task(3), BEN: after_task(1)})
+
+
+def graded(source, *tasks, exercise=EX18):
+    return grade(with_tasks(exercise, tasks), PurePosixPath("ada.py"), source.encode(), seed=0)
+
+
+def export(title="Queue", adas_grade=""):
+    """Write a gradebook of Canvas with one column of 10 points, and return the option that names it."""
+    rows = [
+        f"Student,ID,SIS User ID,SIS Login ID,Section,{title} (77)",
+        "Points Possible,,,,,10",
+        f'"Quill, Ada",4711,s1,aq,A,{adas_grade}',
+        '"Marsh, Ben",4712,s2,bm,A,',
+        '"Novak, Cleo",4713,s3,cn,A,',
+    ]
+    Path("export.csv").write_text("\n".join(rows))
+    return "--gradebook", "export.csv"
+
+
+def grade_week(tasks, *options):
+    return jobkit("grade", "class.zip", "--only", "ex18", "--tasks", tasks, *options)
+
+
+def grid_in(page):
+    """Return the texts in each row of the grid of points by task."""
+    grid = re.search(r'(?s)<div class="grid".*?</div>', page)[0]
+    rows = []
+    for row in grid.split("<tr>")[1:]:
+        cells = re.findall(r"(?s)<t[hd]\b.*?>(.*?)</t[hd]>", row)
+        rows.append([" ".join(re.sub("<.*?>", "", cell).split()) for cell in cells])
+    return rows
+
+
+def test_each_week_gets_its_own_marks_and_its_own_folder():
+    assert grade_week("1", *export()).exit_code == 0
+    assert 'ex18 tasks 2-3 into "Queue", scaled from 18 to 10' in grade_week("2,3", *export()).output
+
+    first, second = Path("class.zip-grades-ex18-task-1"), Path("class.zip-grades-ex18-tasks-2-3")
+    assert [row["Queue (77)"] for row in table_in(first / "gradebook.csv")[1:]] == ["10", "10", ""]
+    assert [row["Queue (77)"] for row in table_in(second / "gradebook.csv")[1:]] == ["10", "0.56", ""]
+    assert "Stuck" not in (first / "class.html").read_text(encoding="utf-8")
+
+    headings = ["learner", "points", "possible", EX18.id, "task 2", "task 3"]
+    assert [[row[heading] for heading in headings] for row in table_in(second / "grades.csv")] == [
+        ["marshben", "1", "18", "1", "1", "0"],
+        ["Novak, Cleo", "0", "18", "", "", ""],
+        ["quillada", "18", "18", "18", "5", "13"],
+    ]
+    sheet = load_workbook(second / "grades.xlsx").active
+    assert [cell.value for cell in sheet["F"]] == ["task 3", 0, None, 13]
+    assert grid_in((second / "class.html").read_text(encoding="utf-8")) == [
+        ["Learner", "Task 2 of 5", "Task 3 of 13", "Total of 18"],
+        ["marshben", "1", "0", "1"],
+        ["Novak, Cleo no answer", "", ""],
+        ["quillada", "5", "13", "18"],
+    ]
+
+
+def test_without_tasks_the_columns_and_the_total_are_those_of_the_whole_exercise():
+    downloaded(Path(), {BEN: after_task(1)})
+    assert jobkit("grade", "class.zip").exit_code == 0
+    [row] = table_in(Path("class.zip-grades/grades.csv"))
+    assert [*row][:5] == ["learner", "points", "possible", EX18.id, "problems"]
+    assert row["possible"] == "81"
+    assert "assignment" not in json.loads(Path("class.zip-grades/grades.json").read_text(encoding="utf-8"))
+    assert "holds the marks for whole exercises" in grade_week("1", "--out", "class.zip-grades").output
+
+
+def test_a_folder_with_the_marks_of_other_tasks_is_refused():
+    downloaded(Path(), {BEN: after_task(1)})
+    assert [grade_week("1", "--out", "marks").exit_code for _ in range(2)] == [0, 0]
+    before = Path("marks/grades.json").read_bytes()
+    for refused in (grade_week("2", "--out", "marks"), jobkit("grade", "class.zip", "--out", "marks")):
+        assert (refused.exit_code, "holds the marks for ex18 task 1" in refused.output) == (2, True)
+    assert Path("marks/grades.json").read_bytes() == before
+
+
+@pytest.mark.parametrize(
+    ("options", "needs_a_look"),
+    [(["--tasks", "2-3"], True), (["--tasks", "2-3", "--column", "ex18"], False), ([], False)],
+)
+def test_with_tasks_a_filled_column_has_to_be_named(options, needs_a_look):
+    done = jobkit("grade", "class.zip", "--only", "ex18", *export("ex18", "7"), *options, "--dry-run")
+    assert (done.exit_code == 1) == ("has grades already" in done.output) == needs_a_look
+    assert ('into "ex18"' in done.output) != needs_a_look
+
+
+def test_a_column_that_is_added_names_the_tasks():
+    Path("export.csv").write_text('Student,ID,SIS User ID,SIS Login ID,Section\n"Quill, Ada",4711,s1,aq,A\n')
+    assert 'into "jobkit ex18 task 1"' in grade_week("1", "--gradebook", "export.csv", "--dry-run").output
+
+
+@pytest.mark.parametrize(
+    ("exercises", "tasks", "says"),
+    [
+        (["ex18"], "7-9", "ex18 has no task 9. It has tasks 1-8."),
+        (["ex18"], "0", "ex18 has no task 0."),
+        *((["ex18"], text, "like 2, 1-3 or 1,3") for text in ("", "3-1", "1-", "one", "1 2", "1-9999999999")),
+        (["ex18", "ex19"], "1", "--tasks needs exactly one exercise"),
+    ],
+)
+def test_unclear_tasks_are_refused_before_anything_is_written(exercises, tasks, says):
+    only = [f"--only={name}" for name in exercises]
+    for command in (["grade", "class.zip", *only], ["autograder", *exercises]):
+        refused = jobkit(*command, "--tasks", tasks)
+        assert (refused.exit_code, says in refused.output) == (2, True)
+    assert [path.name for path in Path().iterdir()] == ["class.zip"]
+
+
+def test_tasks_need_an_exercise():
+    assert "--only ex18 --tasks 1-3" in jobkit("grade", "class.zip", "--tasks", "1").output
+
+
+def test_a_failure_in_an_earlier_task_skips_no_assigned_check():
+    source = after_task(3).replace("job.id, job.type, job.priority", 'job.id, "?", job.priority')
+    assert not graded(source, 1).passed
+    assert graded(source, 2, 3).passed
+
+
+def test_a_failure_in_an_assigned_task_still_skips_what_builds_on_it():
+    assert "skipped" in {check.verdict for check in graded(after_task(1), 2, 3).checks}
+
+
+def test_a_report_speaks_only_of_the_assigned_tasks():
+    passed, failed = (dict(graded(after_task(stage), 2, 3).report) for stage in (3, 2))
+    assert "All 18 checks pass. Build your own queue, tasks 2-3: done." in passed
+    assert "Why it works" not in passed
+    assert re.fullmatch(r"ex18 Build your own queue, tasks 2-3 +\d+ of 18 points", next(iter(failed)))
+
+
+@pytest.mark.parametrize(
+    ("name", "source"), [("ex18", after_task(3)), ("ex19", grown_queue_stages.after_task(1))], ids=["18", "19"]
+)
+def test_an_answer_that_stops_before_the_assigned_tasks_gets_its_zero(name, source):
+    mark = graded(source, 5, exercise=find(name))
+    assert (mark.points, mark.flag, mark.note) == (0, "", "It doesn't do task 5 yet.")
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        after_task(5).replace(
+            "    def submit(", "    def submit(self, *_, **__):\n        raise NotImplementedError\n    def _x("
+        ),
+        after_task(3).replace("class JobQueue", "class Mine"),
+        f"{after_task(3)}\nimport not_installed\n",
+    ],
+    ids=["written, behind a stub", "another class", "no module"],
+)
+def test_work_on_the_assigned_tasks_that_never_ran_gets_no_silent_zero(source):
+    mark = graded(source, 5)
+    assert (mark.points, bool(mark.flag)) == (0, True)
+
+
+def test_the_autograder_grades_only_its_tasks(tmp_path):
+    assert "assignment of 18 points" in jobkit("autograder", "ex18", "--tasks", "2-3").output
+    with zipfile.ZipFile("ex18-tasks-2-3-autograder.zip") as archive:
+        archive.extractall("source")
+    Path("submission").mkdir()
+    Path("submission/my_queue.py").write_text(after_task(3), encoding="utf-8")
+    results = json.loads(results_for(tmp_path))
+    assert results["score"] == sum(test["max_score"] for test in results["tests"]) == 18
+
+
+def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
+    mark = graded(after_task(2), 1, 2)
+    undecided = replace(mark.checks[-1], verdict="inconclusive", earned=0, finding=("No time.",))
+    records = (
+        Record("<b>ada", (ungraded(EX18, "ada.py", "It's a copy."),)),
+        Record("bo", (replace(mark, points=9, checks=(*mark.checks[:-1], undecided)),)),
+    )
+    page = class_page(Course(records))
+    assert grid_in(page)[1:] == [["&lt;b&gt;ada needs a look", "", ""], ["bo needs a look", "5", "4?", "9"]]
+    assert re.findall(r'<td class="(full|partial|zero)"', page) == ["full", "partial"]
+    assert "Points by task" not in class_page(Course(records[:1]))
