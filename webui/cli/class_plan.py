@@ -15,11 +15,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.download import files_below
+from exercises.grader.classroom.downloads.download import Listing, files_below
 from exercises.grader.classroom.downloads.file_names import short_name
 from exercises.grader.classroom.gradebooks.columns import Request
 from exercises.grader.classroom.gradebooks.gradebook import Gradebook
 from exercises.grader.classroom.grading.assigned_tasks import tasks_label
+from exercises.grader.classroom.owners.layouts import PLAIN
 from exercises.grader.classroom.owners.learners import SortedDownload
 from exercises.grader.classroom.owners.submissions import sort_out
 from exercises.grader.classroom.rosters.enrolment import enrol, flag_absent, flag_unmatched
@@ -114,14 +115,17 @@ def _sort_download(
 ) -> SortedDownload:
     """Sort the download's files into learners and submissions. Raise `ExerciseError` if there are none."""
     assigned = [find(name).id for name in options.only]
+    listing = files_below(options.folder)
     download = sort_out(
-        files_below(options.folder),
+        listing,
         list(exercises.values()),
         learner=options.learner,
         due=options.due.timestamp() if options.due else math.inf,
         only=assigned,
         is_enrolled=enrolled_in(rosters),
     )
+    if options.learner:
+        _flag_classmates(download, listing, exercises)
     show(class_report.recognised(download, whole=options.dry_run))
     show(class_report.skipped_titles(rosters))
 
@@ -129,6 +133,21 @@ def _sort_download(
     if not download.submissions and not has_named_learner:
         raise _nothing_to_grade(options.folder, download)
     return download
+
+
+def _flag_classmates(download: SortedDownload, listing: Listing, exercises: Mapping[str, Exercise]) -> None:
+    """Flag the learner in --learner if the files' names say that the download is several people's."""
+    by_names = sort_out(listing, list(exercises.values()), only=download.assigned)
+    # Outside a course system, a learner's own heap/ex01.py and list/ex04.py look like two people's too.
+    is_answered_twice = any(count > 1 for count in by_names.counts.values())
+    if len(by_names.learners) < 2 or (by_names.layout == PLAIN and not is_answered_twice):  # noqa: PLR2004
+        return
+    first, second, *_ = by_names.learners
+    for learner in download.learners.values():
+        learner.flags.append(
+            f"The files may be several people's, such as {first}'s and {second}'s, but --learner takes them "
+            "all for one person's. To grade a class, leave --learner out."
+        )
 
 
 def _nothing_to_grade(folder: Path, download: SortedDownload) -> ExerciseError:

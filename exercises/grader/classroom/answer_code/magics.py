@@ -11,6 +11,7 @@ from exercises.grader.judging.syntax import UNREADABLE, parse
 
 TRANSFORMED_MAGIC = re.compile(r"(?m)get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$")
 """The call that IPython turns a magic or a shell command into."""
+EXPORTED = "it's a notebook that was exported as a script, so hand in the notebook itself (.ipynb)"
 MAGIC_LINE = re.compile(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w")  # like `%pip install x` or `files = !ls`
 CELL_MAGICS = re.compile(r"\A(?:\s*%%.*)*(?:\s*\n)?")  # at the top of a cell, with the blank lines around them
 # The `%time` in `result = %time run()`. Only the magic is removed, since Python follows it.
@@ -46,6 +47,11 @@ def without_magics(script: str) -> str:
         return script
     script = re.sub(r"(?m)^[ \t]*%%\w.*$", "", script)  # here a cell magic can be on any line
     return as_python(script) if MAGIC_LINE.search(script) else script
+
+
+def is_exported(script: str) -> bool:
+    """Return whether a script has an `%%exercise` cell as Jupyter exports it: with its code in a string."""
+    return bool(re.search(r"""(?m)^get_ipython\(\)\.run_cell_magic\(['"]exercise['"]""", script))
 
 
 def _without_line_magics(code: str) -> str:

@@ -13,12 +13,17 @@ import lzma
 import os
 import zipfile
 import zlib
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 from typing import IO
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.skipped_files import folders_to_enter, is_skipped
+from exercises.grader.classroom.downloads.skipped_files import (
+    folders_to_enter,
+    is_inside,
+    is_skipped,
+    project_folders_in,
+)
 from exercises.grader.classroom.downloads.zip_members import members_to_read, normalised
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, read_regular
 
@@ -74,7 +79,16 @@ def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
         raise ExerciseError(f"{folder}: {refused}. Is it the download of the submissions?") from None
     except _TooLargeError as excess:
         raise ExerciseError(f"{folder}: {excess}. Remove what isn't needed, or grade it in parts.") from None
-    return reader.listing
+    return _without_projects(reader.listing)
+
+
+def _without_projects(listing: Listing) -> Listing:
+    projects = project_folders_in([*listing.files, *listing.refused])
+    return replace(
+        listing,
+        files={path: content for path, content in listing.files.items() if not is_inside(path.parts, projects)},
+        refused={path: why for path, why in listing.refused.items() if not is_inside(path.parts, projects)},
+    )
 
 
 def is_notebook(name: str) -> bool:

@@ -66,7 +66,7 @@ class Name:
         is_person_first: Whether the person stands before the exercise. Behind it, any word could be a remark.
         is_late: Whether it's marked as late.
         is_test: Whether it's named as pytest's files are.
-        is_old: Whether it's marked as a draft or a backup.
+        is_old: Whether it's marked as a draft, a backup or the like.
         version: Greater for a later version: `final`, `v2`, `(1)`.
     """
 
@@ -133,6 +133,8 @@ class NameReader:
 
         # Words like "old" or "v2" count only outside a leading name. The spaces give each word a gap around it.
         remarks = (f" {after} " if person_before else f" {before} {after} ").lower()
+        # A file like queue_final.py names no exercise, so nothing shows where its remarks begin.
+        version_remarks = f" {text} ".lower() if is_file and not numbers else remarks
         # In "ex01_late" the word is a remark. In "Kim Late" and "ex01_kim_late" it can be a surname.
         late_is_a_remark = not person_after and (bool(numbers) or not person_before)
         return Name(
@@ -142,8 +144,8 @@ class NameReader:
             is_person_first=bool(person_before and numbers),
             is_late=has_late_mark or (late_is_a_remark and _has_word(remarks, "late")),
             is_test=bool(re.search(rf"(?i)(?:^|{GAP})tests?(?:{GAP}|$)", text)),
-            is_old=_has_word(remarks, "old|draft|backup"),
-            version=_version_in(remarks),
+            is_old=_has_word(version_remarks, "old|draft|backup|scratch"),
+            version=_version_in(version_remarks),
         )
 
     def _person(self, part: str, *, is_file: bool) -> str:

@@ -1,9 +1,12 @@
 """Says which files and folders of a download are nobody's work, so that download.py doesn't read them.
 
-Those are hidden files, what tools leave behind, virtual environments, and copies of the kit itself.
+Those are hidden files, what tools leave behind, virtual environments, copies of the kit itself, and the project
+that a lesson builds from an answer. The learner's copies of the lessons are read, but hold no answer to grade.
 """
 
-from collections.abc import Iterable, Sequence
+import re
+from collections.abc import Collection, Iterable, Sequence
+from pathlib import PurePosixPath
 
 LEFT_BY_TOOLS = {"__pycache__", "__macosx", "node_modules", "site-packages", "venv", "thumbs.db", "desktop.ini"}
 # A learner who hands in a whole clone of the kit hands in its solutions too. These folders give it away.
@@ -11,6 +14,10 @@ SIGNS_OF_THE_KIT = {"jobqueue", "exercises", "webui"}
 SKIPPED_IN_A_KIT = {*SIGNS_OF_THE_KIT, "notebooks", "tests", "docs"}
 # The folders of a virtual environment, skipped where they are beside a pyvenv.cfg.
 SKIPPED_IN_AN_ENVIRONMENT = {"bin", "Scripts", "lib", "lib64", "Lib", "include", "Include", "share"}
+# jobkit writes two folders into answers/. That can have any name by now, so their own files identify them.
+SIGNS_OF_THE_LESSONS = {"lesson.py", "00_contents.ipynb", "00_start_here.ipynb"}
+SIGNS_OF_THE_PROJECT = {"worker.py", "server.py", "test_project.py"}
+SIGN_OF_ANSWERS = re.compile(r"progress\.json|ex\d\d_\w+\.(?:py|md)")
 
 Parts = tuple[str, ...]
 """A path inside a zip file, as the names of its folders and of the file."""
@@ -44,6 +51,28 @@ def kit_folders_in(paths: Iterable[Parts]) -> set[Parts]:
         if folders == SIGNS_OF_THE_KIT:
             kit_folders.update((*root, folder) for folder in SKIPPED_IN_A_KIT)
     return kit_folders
+
+
+def lesson_folders_in(paths: Iterable[PurePosixPath]) -> set[Parts]:
+    """Return the folders with a learner's copies of the lessons, and jobkit's notebook for each exercise."""
+    return {
+        path.parent.parts
+        for path in paths
+        if path.parent.name == "lessons"
+        and (path.name in SIGNS_OF_THE_LESSONS or path.parent.parent.name == "answers")
+    }
+
+
+def project_folders_in(paths: Collection[PurePosixPath]) -> set[Parts]:
+    """Return each `answers/my-queue`. It has a copy of the answer beside it, and code that runs that copy."""
+    answer_folders = {path.parent for path in paths if SIGN_OF_ANSWERS.fullmatch(path.name)}
+    return {
+        path.parent.parts
+        for path in paths
+        if path.parent.name == "my-queue"
+        and path.name in SIGNS_OF_THE_PROJECT
+        and path.parent.parent in answer_folders
+    }
 
 
 def is_inside(parts: Parts, folders: set[Parts]) -> bool:

@@ -21,7 +21,7 @@ from typing import NamedTuple, TypedDict
 from exercises.grader.classroom.answer_code.answer_cells import Answer, Notebook, join_sources
 from exercises.grader.classroom.answer_code.cell_choice import choose_answer
 from exercises.grader.classroom.answer_code.cells import BadNotebookError
-from exercises.grader.classroom.answer_code.magics import without_magics
+from exercises.grader.classroom.answer_code.magics import EXPORTED, is_exported, without_magics
 from exercises.grader.classroom.answer_code.other_cells import continued, is_patched, other_code, stray_work
 from exercises.grader.classroom.answer_code.required_code import required_functions, required_names
 from exercises.grader.classroom.answer_code.trimming import trimmed
@@ -111,7 +111,11 @@ class _Grader:
 
     def grade_script(self, source: str) -> Grade:
         """Grade the text of a .py file."""
-        return self._grade_text(source, None)
+        script_grade = self._grade_text(source, None)
+        # The script can define the class too, but the answer that the learner checked is in the magic.
+        if is_exported(source) and not script_grade.passed:
+            return replace(script_grade, note="", flag=f"Its answer never ran: {EXPORTED}.")
+        return script_grade
 
     def grade_notebook(self, notebook: Notebook) -> Grade:
         """Grade each answer in a notebook, and return the grade of the one that counts."""

@@ -2,7 +2,8 @@
 
 submissions.py calls `Recogniser.finding` for each file of a download. The content decides first: `mine.py` with
 a `class WaitingRoom` answers ex01. A Python file without any exercise's class goes by its name, so that a
-broken `ex01.py` is still graded.
+broken `ex01.py` is still graded. Several exercises ask for a `class JobQueue`. Among those, the file's name
+decides, then its *heading* (the starter's docstring, or `%%exercise`), and then what was assigned.
 
 The *starter* is the file that a learner begins with. A `NameReader` parses the name of a file or a folder:
 which `exercises` it mentions, whether it has any number like ex99 (`is_numbered`), and whether it's named like
@@ -24,28 +25,32 @@ from exercises.grader.classroom.answer_code.cells import (
     code_in,
     definition_in_text,
 )
+from exercises.grader.classroom.answer_code.magics import EXPORTED, is_exported
 from exercises.grader.classroom.answer_code.required_code import A_TEST, is_untouched, required_names
 from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.file_names import NameReader, short_name
+from exercises.grader.classroom.downloads.spelling import letters
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.stubs import is_only_a_copy
 
 UPLOADED_AGAIN = r"(?:-\d+|[ ]?\(\d+\))"  # Canvas and browsers number a file that comes a second time
-# The files that jobkit itself writes: progress, task texts, backups, and the answers given in lessons.
+# The files that jobkit itself writes: progress, task texts and backups.
 WRITTEN_BY_JOBKIT = re.compile(
     rf"""(?:.*/)?(?:
         progress(?:\.broken-\d+)?{UPLOADED_AGAIN}?\.json
         | ex\d\d_\w+{UPLOADED_AGAIN}?\.md
         | (?:[^/]*_)?ex\d\d_\w+\.backup-\d+{UPLOADED_AGAIN}?\.py
-        | answers/lessons/.*
     )""",
     re.VERBOSE,
 )
+HEADING = re.compile(r'(?m)^(?:"""|%%exercise +)(ex\d\d)\b')
+CLASS = re.compile(r"(?m)^class +(\w+)")
 PYTHON = re.compile(r"(?i)\.py(\.txt)?$")
 ARCHIVE = re.compile(r"(?i)\.(rar|7z|tar|tgz|gz)$")
 CONFTEST = re.compile(rf"(?i)(?:.*[ _-])?conftest{UPLOADED_AGAIN}?\.py(?:\.txt)?")  # ada_conftest (1).py
 A_TEST_FILE = "it's a test file"
+JOBKITS_FILE = "jobkit wrote it"
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +63,8 @@ class Finding:
         could_be_work: Whether it may hold an answer although it isn't graded.
         is_generated: Whether it only comes along with answers: jobkit's files, a receipt, any conftest.py.
         has_the_class: Whether it defines the exercise's class, and isn't only named after the exercise.
-        holds_work_on: The exercises that a generated file, such as a backup, holds the learner's work on.
+        holds_work_on: Exercises that it isn't graded for, but has the learner's work on, as a backup has.
+        may_answer: Other exercises that it fits as well, if neither its name nor its text says which is meant.
     """
 
     exercises: tuple[str, ...] = ()
@@ -67,6 +73,7 @@ class Finding:
     is_generated: bool = False
     has_the_class: bool = False
     holds_work_on: tuple[str, ...] = ()
+    may_answer: tuple[str, ...] = ()
 
     @property
     def is_identified(self) -> bool:
@@ -104,9 +111,7 @@ class Recogniser:
     def __init__(self, exercises: Sequence[Exercise], assigned: Collection[str] = ()) -> None:
         self.exercises = {exercise.id: exercise for exercise in exercises}
         self._assigned = assigned
-        self._unassigned_sequels = [
-            exercise for exercise in exercises if exercise.grows_from and exercise.id not in assigned
-        ]
+        self._sequels = [exercise for exercise in exercises if exercise.grows_from]
 
         # An exercise asks either for tests, or for classes whose names are known.
         self._test_exercises: list[str] = []
@@ -116,6 +121,12 @@ class Recogniser:
                 self._test_exercises.append(exercise.id)
             else:
                 self._classes[exercise.id] = set(required_names(exercise))
+
+        # A teacher's copy of an exercise can keep its heading, and so can an answer that grows from another.
+        self._headings: dict[str, set[str]] = {}
+        for exercise in exercises:
+            in_starter = HEADING.findall(exercise.text("starter.py"))
+            self._headings[exercise.id] = {exercise.short, *in_starter, short_name(exercise.grows_from)}
 
         self._class_names = sorted(set(chain.from_iterable(self._classes.values())))
         self.names = NameReader(self.exercises, self._class_names)
@@ -135,44 +146,85 @@ class Recogniser:
     def finding(self, path: PurePosixPath, content: bytes) -> Finding:
         """Return which exercises a file answers, or why it isn't graded. `path` is as the learner named it."""
         if WRITTEN_BY_JOBKIT.fullmatch(path.as_posix()):
-            holds_work_on = [
-                exercise_id
-                for exercise_id in self.named(path)
-                if has_work(self.exercises[exercise_id], path, content)
-            ]
-            return Finding(why_not="jobkit wrote it", is_generated=True, holds_work_on=tuple(holds_work_on))
+            return self.written_by_jobkit(path, content)
         if ARCHIVE.search(path.name):
             return Finding(why_not="only zip files are opened", could_be_work=True)
 
         source = text_of(path, content)
         if CONFTEST.fullmatch(path.name):
-            holds_work_on = self._match_by_class(source)
-            return Finding(
-                why_not="it configures pytest", is_generated=True, holds_work_on=tuple(holds_work_on)
-            )
+            holds_work_on = tuple(self._match_by_class(source))
+            return Finding(why_not="it configures pytest", is_generated=True, holds_work_on=holds_work_on)
 
         # A sequel that nobody has begun must not count as assigned, which would change the class's totals.
         not_begun = self._sequels_not_begun(path, content, source)
         for sequel in not_begun:
-            if sequel.id in path.name:
-                return Finding(why_not=f"no task of {sequel.short} is begun", is_generated=True)
+            if self._stated(path, source) == {sequel.short}:
+                holds_work_on = self._with_work(self._other_parts([sequel.id]), path, content)
+                why_not = f"no task of {sequel.short} is begun"
+                return Finding(why_not=why_not, is_generated=True, holds_work_on=holds_work_on)
 
         exercise_ids = self._match_by_content(path, source, without={sequel.id for sequel in not_begun})
         if exercise_ids:
-            return Finding(tuple(exercise_ids), has_the_class=True)
+            return self._as_answer(exercise_ids, path, content, source)
         return self._classify_by_name(path, content, source)
+
+    def _as_answer(self, exercise_ids: list[str], path: PurePosixPath, content: bytes, source: str) -> Finding:
+        """Return the finding for a file that answers these exercises, with the others that it could be for."""
+        other_matches = [match for match in self._match_by_class(source) if match not in exercise_ids]
+        if self._stated(path, source) or self.named(path):
+            # A file that was saved under another exercise's name still has its own heading.
+            headed = [match for match in other_matches if short_name(match) in HEADING.findall(source)]
+            holds_work_on = self._with_work([*headed, *self._other_parts(exercise_ids)], path, content)
+            return Finding(tuple(exercise_ids), has_the_class=True, holds_work_on=holds_work_on)
+        may_answer = self._with_work(other_matches, path, content)
+        return Finding(tuple(exercise_ids), has_the_class=True, may_answer=may_answer)
+
+    def written_by_jobkit(self, path: PurePosixPath, content: bytes) -> Finding:
+        """Classify one of jobkit's own files. A backup, or a notebook beside the lessons, can hold work."""
+        exercise_ids: Sequence[str] = self.named(path)
+        is_a_lesson = path.name[0].isdigit()  # its examples can have the names that an exercise asks for
+        if not exercise_ids and not is_a_lesson:
+            exercise_ids = self._match_by_class(text_of(path, content))
+        with_work = self._with_work(exercise_ids, path, content)
+        other_parts = self._with_work(self._other_parts(with_work), path, content)
+        return Finding(why_not=JOBKITS_FILE, is_generated=True, holds_work_on=with_work + other_parts)
+
+    def _stated(self, path: PurePosixPath, source: str) -> set[str]:
+        """Return the short names of the exercises in a file's own name, or else in its headings."""
+        return set(map(short_name, self.names.file(path.name).exercises)) or set(HEADING.findall(source))
+
+    def _other_parts(self, exercise_ids: Collection[str]) -> list[str]:
+        """Return the exercises that grow from these, and those that these grow from."""
+        parts = []
+        for sequel in self._sequels:
+            if sequel.grows_from in exercise_ids:
+                parts.append(sequel.id)
+            elif sequel.id in exercise_ids and sequel.grows_from in self.exercises:
+                parts.append(sequel.grows_from)
+        return parts
+
+    def _with_work(self, exercise_ids: Sequence[str], path: PurePosixPath, content: bytes) -> tuple[str, ...]:
+        return tuple(name for name in exercise_ids if has_work(self.exercises[name], path, content))
+
+    def has_work_on_a_sequel(self, exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
+        """Return whether a file has begun an exercise that grows from this one."""
+        sequels = [sequel.id for sequel in self._sequels if sequel.grows_from == exercise.id]
+        return bool(self._with_work(sequels, path, content))
 
     def _sequels_not_begun(self, path: PurePosixPath, content: bytes, source: str) -> list[Exercise]:
         """Return the unassigned exercises that grow from another, which a readable file names without work."""
         named = [
             sequel
-            for sequel in self._unassigned_sequels
-            if sequel.id in self.named(path) or sequel.short in source
+            for sequel in self._sequels
+            if sequel.id not in self._assigned and (sequel.id in self.named(path) or sequel.short in source)
         ]
         return [sequel for sequel in named if source and not has_work(sequel, path, content)]
 
     def _match_by_class(self, source: str) -> list[str]:
         definitions = set(DEFINITION.findall(source))
+        # single.py grades a `class Jobqueue` as JobQueue.
+        spellings = set(map(letters, CLASS.findall(source)))
+        definitions.update(name for name in self._class_names if letters(name) in spellings)
         return [exercise_id for exercise_id, classes in self._classes.items() if classes & definitions]
 
     def _match_by_content(self, path: PurePosixPath, source: str, without: Collection[str]) -> list[str]:
@@ -187,12 +239,21 @@ class Recogniser:
             else:
                 matches += self._test_exercises
 
-        # Where the content fits several exercises, the file's name decides first, and then what was assigned.
+        # Where the content fits several exercises, its name decides first, then its heading, then the teacher.
         matches = _prefer(matches, ids_in_path)
+        matches = [match for match in matches if not self._is_ruled_out(match, matches, source)]
         matches = _prefer(matches, self._assigned)
         if set(matches).issubset(ids_in_path):
             return matches
         return self._resolve_shared_classes(matches, source)
+
+    def _is_ruled_out(self, exercise_id: str, matches: Sequence[str], source: str) -> bool:
+        """Return whether a file's heading names another of the `matches`, which asks for the same class."""
+        headings = set(HEADING.findall(source))
+        if headings & self._headings[exercise_id]:
+            return False
+        classes = self._classes.get(exercise_id)
+        return any(short_name(match) in headings and self._classes.get(match) == classes for match in matches)
 
     def _resolve_shared_classes(self, exercise_ids: list[str], source: str) -> list[str]:
         """Of exercises that ask for the same class, keep those that the source mentions, or else the first."""
@@ -222,6 +283,8 @@ class Recogniser:
             return Finding(why_not=A_TEST_FILE)
         if ids_in_path:
             return Finding(ids_in_path[:1])
+        if is_exported(source):
+            return Finding(why_not=EXPORTED, could_be_work=True)
 
         why_not = "its name says no exercise, and it defines no exercise's class"
         if is_notebook(path.name):

@@ -1,10 +1,13 @@
 """Chooses which of a learner's files for one exercise is graded. learner_files.py calls `choose_file`.
 
 The best file has the highest `Rank`. Of equal ranks the one saved last wins, and then the highest version in
-the name: `ex01_v2.py` over `ex01.py`. Where these signs disagree, another file is a rival of the best one, and
-the teacher is asked.
+the name: `ex01_v2.py` over `ex01.py`.
+
+Any other file with a different answer is a *rival*, about which the teacher is asked, unless some sign shows
+that it's the earlier one and no sign disagrees. docs/reference/grading.md lists the signs.
 """
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -12,11 +15,12 @@ from typing import NamedTuple
 
 from exercises.grader.classroom.answer_code.answer_cells import answer_text
 from exercises.grader.classroom.downloads.download import is_notebook
-from exercises.grader.classroom.downloads.file_names import NameReader, Version
-from exercises.grader.classroom.learner_work.answer_files import has_work
+from exercises.grader.classroom.downloads.file_names import Version
+from exercises.grader.classroom.learner_work.answer_files import Recogniser, has_work
 from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.provenance import shape_of
+from exercises.grader.judging.stubs import first_method
 
 SAME_TIME_SECONDS = 5  # files that were copied together differ by less
 
@@ -47,16 +51,20 @@ class Candidate:
     exercise: Exercise
     has_the_class: bool
     saved_at: float | None
-    names: NameReader
+    recogniser: Recogniser
+
+    @cached_property
+    def source(self) -> str:
+        """The answer's Python; empty if the file can't be read."""
+        return answer_text(self.exercise, self.upload.own_path.name, self.content)
 
     @cached_property
     def shape(self) -> str | bytes:
         """A fingerprint that is equal for two files that differ only in names, comments and layout."""
-        source = answer_text(self.exercise, self.upload.own_path.name, self.content)
         # A file that can't be read or parsed is compared byte for byte.
-        if self.content and not source:
+        if self.content and not self.source:
             return self.content
-        return shape_of(source) or self.content
+        return shape_of(self.source) or self.content
 
     @property
     def is_starter(self) -> bool:
@@ -68,12 +76,31 @@ class Candidate:
     def _is_only_a_copy(self) -> bool:
         return bool(self.exercise.grows_from) and not has_work(self.exercise, self.upload.path, self.content)
 
+    @property
+    def may_hide_an_answer(self) -> bool:
+        """Whether a file without the exercise's class can't be read, or has the methods under another name."""
+        return not self.source or f"def {first_method(self.exercise, self.exercise.tasks[0])}(" in self.source
+
+    @property
+    def may_be_the_sequel(self) -> bool:
+        """Whether it has begun an exercise that grows from this one, and its name says neither."""
+        return not self.rank.names_an_exercise and self.recogniser.has_work_on_a_sequel(
+            self.exercise, self.upload.own_path, self.content
+        )
+
+    @property
+    def base_name(self) -> tuple[str, ...]:
+        """What its name keeps when the file is sent again: the exercises, or else the words."""
+        name = self.recogniser.names.file(self.upload.own_path.name)
+        return name.exercises or tuple(re.findall(r"[^\W\d_]+", name.person.casefold()))
+
     @cached_property
     def rank(self) -> Rank:
         """Its claim to be the one that is graded."""
         path = self.upload.own_path
-        name = self.names.file(path.name)
-        is_old = name.is_old or any(self.names.folder(folder).is_old for folder in path.parts[:-1])
+        names = self.recogniser.names
+        name = names.file(path.name)
+        is_old = name.is_old or any(names.folder(folder).is_old for folder in path.parts[:-1])
         return Rank(
             has_work=not self.is_starter,
             has_the_class=self.has_the_class,
@@ -89,8 +116,8 @@ class Candidate:
         """The highest version in the file's name, or in a folder below the learner's own."""
         path = self.upload.own_path
         folders = path.parts[len(self.upload.home) : -1]
-        versions = [self.names.folder(folder).version for folder in folders]
-        return max([self.names.file(path.name).version, *versions])
+        versions = [self.recogniser.names.folder(folder).version for folder in folders]
+        return max([self.recogniser.names.file(path.name).version, *versions])
 
     @property
     def version(self) -> Version:
@@ -125,6 +152,9 @@ def _may_be_meant(other: Candidate, best: Candidate, tied: Sequence[Candidate]) 
     """Return whether the learner may want another file graded. `tied` has the files of the highest rank."""
     if other.upload.assignment != best.upload.assignment:  # the download mixes two assignments
         return not other.is_starter
+    is_part_one = other.rank.has_work and other.rank.is_not_marked_old and not other.may_be_the_sequel
+    if is_part_one and best.may_be_the_sequel:
+        return True  # part two is the later file, but it's no later version of part one
     if other in tied:
         return _is_rival_with_same_rank(other, best, tied)
     return _is_rival_with_lower_rank(other, best)
@@ -132,19 +162,48 @@ def _may_be_meant(other: Candidate, best: Candidate, tied: Sequence[Candidate]) 
 
 def _is_rival_with_lower_rank(other: Candidate, best: Candidate) -> bool:
     """Return whether a file could be the intended answer, although it ranks below the best."""
-    if other.rank.has_work != best.rank.has_work or other.has_the_class != best.has_the_class:
+    if other.rank.has_work != best.rank.has_work:
         return False
+    if other.has_the_class != best.has_the_class:
+        return other.may_hide_an_answer and not _is_earlier(other, best)
     if other.upload.undated_attempt != best.upload.undated_attempt:
         return True  # nothing says which attempt came last
     if other.rank.submitted_at != best.rank.submitted_at or other.rank.is_not_a_test != best.rank.is_not_a_test:
         return False
+    if other.rank.upload_number != best.rank.upload_number:
+        return not best.upload.is_numbered_by_attempt and _is_rival_with_lower_number(other, best)
+    return _is_rival_with_worse_name(other, best)
 
-    # The best file only has a higher upload number, which proves little: the files of one attempt are
-    # numbered too. So a better name counts against it.
+
+def _is_rival_with_worse_name(other: Candidate, best: Candidate) -> bool:
+    """The best file only has the better name, which doesn't show that it's the later one."""
+    if _is_earlier(best, other):
+        return True
+    if other.rank.is_not_marked_old != best.rank.is_not_marked_old:
+        return False
+    if other.version == best.version:
+        return not _is_earlier(other, best)
+    return other.version > best.version
+
+
+def _is_rival_with_lower_number(other: Candidate, best: Candidate) -> bool:
+    """A higher upload number proves little, because the files of one attempt are numbered too."""
     if other.rank.of_name > best.rank.of_name:
         return True
-    # A script and a notebook can well belong to one attempt.
-    return is_notebook(other.upload.path.name) != is_notebook(best.upload.path.name)
+    if is_notebook(other.upload.path.name) != is_notebook(best.upload.path.name):
+        return True
+    if not other.rank.is_not_marked_old and best.rank.is_not_marked_old:
+        return False
+    if other.version == best.version:
+        return other.base_name != best.base_name  # a file that is sent again keeps its name
+    return other.version > best.version
+
+
+def _is_earlier(file: Candidate, other: Candidate) -> bool:
+    """Return whether a file is known to have been handed in or saved before another."""
+    if file.upload.order != other.upload.order:
+        return file.upload.order < other.upload.order
+    return file not in _saved_last([file, other])
 
 
 def _is_rival_with_same_rank(other: Candidate, best: Candidate, tied: Sequence[Candidate]) -> bool:

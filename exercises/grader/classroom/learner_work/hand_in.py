@@ -10,7 +10,8 @@ it, and its `order` sorts it by when it was handed in. A `Finding` says what the
     is_generated   it only comes along with answers, as jobkit's own files and a receipt do
     is_identified  it's an answer, or it's generated
     could_be_work  it may hold an answer, although it isn't graded
-    holds_work_on  for a generated file, such as a backup, the exercises that it has the learner's work on
+    holds_work_on  exercises that it isn't graded for, but has the learner's work on, as a backup or ex19 has
+    may_answer     other exercises that it fits as well, if nothing says which is meant
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -18,7 +19,7 @@ from dataclasses import dataclass
 from pathlib import PurePosixPath
 
 from exercises.grader.classroom.downloads.file_names import KITS_ID, short_name
-from exercises.grader.classroom.learner_work.answer_files import Findings, Recogniser
+from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE, Findings, Recogniser
 from exercises.grader.classroom.learner_work.candidates import Candidate
 from exercises.grader.classroom.owners.uploads import Upload
 
@@ -35,6 +36,7 @@ class HandIn:
         recogniser: Reads the files' names. `names.file` gives the exercises and the version in a file's name.
             `named` gives the exercises in that name, or else in the nearest folder's that has any.
         only: The ids of the assigned exercises; empty if the teacher didn't name them.
+        assigned: The same, or else those of the exercises that anybody handed in.
     """
 
     uploads: Sequence[Upload]
@@ -43,6 +45,7 @@ class HandIn:
     findings: Findings
     recogniser: Recogniser
     only: Sequence[str]
+    assigned: Collection[str]
 
     def lost_work(self) -> list[str]:
         """Flag each file that isn't graded although it may be the learner's answer."""
@@ -65,6 +68,8 @@ class HandIn:
         """Flag the first file that answers another exercise than its name says, or than the assigned one."""
         answered = set(self.candidates)
         unanswered = set(self.only) - answered
+        # In a whole answers folder, the answer to another exercise is no sign that the wrong file was picked.
+        is_whole_folder = any(self.findings[upload.path].why_not == JOBKITS_FILE for upload in self.uploads)
         for upload in self.uploads:
             answers = self.findings[upload.path].exercises
             if not answers:
@@ -77,7 +82,7 @@ class HandIn:
             is_misnamed = KITS_ID.search(file_name) and named.isdisjoint(answers)
             if is_misnamed and named - answered:
                 return [f"{upload.path} is named for {short_name(min(named))}, but it answers {actual}."]
-            if unanswered and set(self.only).isdisjoint(answers):
+            if unanswered and set(self.only).isdisjoint(answers) and not is_whole_folder:
                 missing = short_name(min(unanswered))
                 return [f"{upload.path} answers {actual}, and there is no answer to {missing}."]
         return []
@@ -109,13 +114,22 @@ class HandIn:
         return upload.order > other.order and version > other_version
 
     def spare_work(self) -> list[str]:
-        """Flag the first file, such as a backup, that has the learner's only work on an exercise."""
-        # Without --only, the exercises that the learner handed in count; all of them if there is none.
-        assigned = self.only or self.candidates or self.recogniser.exercises
+        """Flag the first file, such as a backup or part two, with the learner's only work on an exercise."""
+        assigned = self.assigned or self.recogniser.exercises
         for upload in self.uploads:
             for exercise_id in self.findings[upload.path].holds_work_on:
                 answers = self.candidates.get(exercise_id, ())
                 if exercise_id in assigned and all(answer.is_starter for answer in answers):
                     short = short_name(exercise_id)
-                    return [f"The only work on {short} is in {upload.path}, which isn't graded."]
+                    return [f"The only work on {short} is in {upload.path}, which isn't graded for it."]
+        return []
+
+    def unclear_exercise(self) -> list[str]:
+        """Flag the first file that fits several assigned exercises, and doesn't say which it answers."""
+        for upload in self.uploads:
+            finding = self.findings[upload.path]
+            others = [name for name in finding.may_answer if name in self.assigned]
+            if others:
+                taken_for, other = short_name(finding.exercises[0]), short_name(others[0])
+                return [f"{upload.path} is taken for {taken_for}, but it may be the answer to {other}."]
         return []

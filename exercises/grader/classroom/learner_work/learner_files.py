@@ -5,7 +5,7 @@ exercise, and hand_in.py looks for work that this choice may have missed.
 """
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
@@ -31,6 +31,7 @@ class DownloadFacts:
         ownerless: The files that no learner was found for.
         due: The deadline, in seconds since the epoch.
         only: The ids of the assigned exercises; empty if the teacher didn't name them.
+        assigned: The same, or else those of the exercises that anybody handed in.
     """
 
     listing: Listing
@@ -40,6 +41,7 @@ class DownloadFacts:
     ownerless: Sequence[Upload]
     due: float
     only: Sequence[str]
+    assigned: Collection[str]
 
 
 def add_learner(
@@ -58,23 +60,24 @@ def add_learner(
     used: set[PurePosixPath] = set()
     for exercise_id in sorted(candidates):
         choice = choose_file(candidates[exercise_id])
-        _explain_choice(learner, choice, uploads, facts.findings)
-        _note_lateness(found, learner, choice.best, facts.due)
-
         answer = choice.best.upload
-        helpers = _helper_paths(answer, uploads, facts)
-        contents = {name: facts.listing.files[path] for name, path in helpers.items()}
+        helpers = _helpers(answer, uploads, facts)
+        _explain_choice(learner, choice, uploads, facts.findings, helpers.values())
+        counts_from = _first_complete(answer, helpers.values(), uploads, facts)
+        _note_lateness(found, learner, short_name(exercise_id), counts_from, facts)
+
+        contents = {name: facts.listing.files[helper.path] for name, helper in helpers.items()}
         found.submissions.append(Submission(label, exercise_id, answer.path, choice.best.content, contents))
-        used |= {answer.path, *helpers.values()}
+        used |= {upload.path for upload in (answer, *helpers.values())}
     learner.not_graded = {path: why for path, why in learner.not_graded.items() if path not in used}
     learner.older = [path for path in learner.older if PurePosixPath(path) not in used]
 
-    hand_in = HandIn(uploads, candidates, used, facts.findings, facts.recogniser, facts.only)
+    hand_in = HandIn(uploads, candidates, used, facts.findings, facts.recogniser, facts.only, facts.assigned)
     learner.flags += hand_in.lost_work()
     learner.flags += hand_in.other_exercise()
-    # These two are weaker signs, and say nothing new about a learner who is flagged anyway.
+    # These are weaker signs, and say nothing new about a learner who is flagged anyway.
     if not learner.flags:
-        learner.flags += hand_in.later_versions() or hand_in.spare_work()
+        learner.flags += hand_in.later_versions() or hand_in.spare_work() or hand_in.unclear_exercise()
     if has_namesake and not learner.id:
         learner.flags.append(f"{found.layout} has a learner of this name too; each has a row.")
     return used
@@ -107,14 +110,18 @@ def _candidates_by_exercise(uploads: Sequence[Upload], facts: DownloadFacts) -> 
                 exercise=facts.recogniser.exercises[exercise_id],
                 has_the_class=finding.has_the_class,
                 saved_at=facts.saved_at.get(upload.path),
-                names=facts.recogniser.names,
+                recogniser=facts.recogniser,
             )
             candidates.setdefault(exercise_id, []).append(candidate)
     return candidates
 
 
 def _explain_choice(
-    learner: Learner, choice: FileChoice, uploads: Sequence[Upload], findings: Findings
+    learner: Learner,
+    choice: FileChoice,
+    uploads: Sequence[Upload],
+    findings: Findings,
+    helpers: Collection[Upload],
 ) -> None:
     """Record why the other files for an exercise don't count, and flag a choice that may be wrong."""
     path = choice.best.upload.path
@@ -124,27 +131,54 @@ def _explain_choice(
         learner.not_graded[other.upload.path] = why
         learner.older.append(other.upload.path.as_posix())
 
-    if choice.rivals:
-        rival_paths = ", ".join(str(rival.upload.path) for rival in choice.rivals)
+    # A module that the answer imports is graded with it, even if it defines the class too.
+    if rivals := [rival for rival in choice.rivals if rival.upload not in helpers]:
+        rival_paths = ", ".join(str(rival.upload.path) for rival in rivals)
         learner.flags.append(f"Different answers to {short}: {path} is graded, and {rival_paths} isn't.")
     unidentified = [upload.path for upload in uploads if not findings[upload.path].is_identified]
     if choice.best.is_starter and unidentified:
         learner.flags.append(f"{path} is the untouched starter. The answer may be in {unidentified[0]}.")
 
 
-def _helper_paths(answer: Upload, uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, PurePosixPath]:
+def _helpers(answer: Upload, uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, Upload]:
     """Return the modules that an answer imports. One without an owner serves every answer in its folder."""
     shared = [upload for upload in facts.ownerless if upload.path.parent == answer.path.parent]
-    helpers = helpers_of(answer, [*shared, *uploads], facts.listing.files)
-    return {name: helper.path for name, helper in helpers.items()}
+    return helpers_of(answer, [*shared, *uploads], facts.listing.files)
 
 
-def _note_lateness(found: SortedDownload, learner: Learner, graded: Candidate, due: float) -> None:
-    handed_in_at = graded.upload.submitted_at or graded.saved_at
-    if handed_in_at is not None and handed_in_at > due:
-        learner.late.append(f"{graded.exercise.short} by {_duration(handed_in_at - due)}")
-    elif graded.upload.is_late:
-        learner.late.append(graded.exercise.short)
+def _first_complete(
+    answer: Upload, helpers: Collection[Upload], uploads: Sequence[Upload], facts: DownloadFacts
+) -> Upload:
+    """Return the upload whose time counts. Sending the same files again doesn't make them late."""
+    files = facts.listing.files
+
+    def arrival(upload: Upload) -> tuple[bool, float]:
+        return upload.is_late, _handed_in_at(upload, facts) or math.inf
+
+    first_copies = []
+    for file in (answer, *helpers):
+        copies = [
+            upload
+            for upload in uploads
+            if files.get(upload.path) == files[file.path] and upload.assignment == file.assignment
+        ]
+        first_copies.append(min([file, *copies], key=arrival))
+    completed_by = max(first_copies, key=arrival)
+    return min(answer, completed_by, key=arrival)
+
+
+def _handed_in_at(upload: Upload, facts: DownloadFacts) -> float | None:
+    return upload.submitted_at or facts.saved_at.get(upload.path)
+
+
+def _note_lateness(
+    found: SortedDownload, learner: Learner, exercise: str, upload: Upload, facts: DownloadFacts
+) -> None:
+    handed_in_at = _handed_in_at(upload, facts)
+    if handed_in_at is not None and handed_in_at > facts.due:
+        learner.late.append(f"{exercise} by {_duration(handed_in_at - facts.due)}")
+    elif upload.is_late:
+        learner.late.append(exercise)
     elif handed_in_at is None:
         found.undated += 1
 

@@ -58,7 +58,7 @@ def _dated(upload: Upload, date: str, times: Mapping[str, float], other_times: M
         return replace(upload, undated_attempt=date)
     if times == other_times:
         return replace(upload, submitted_at=times[date])
-    return replace(upload, number=order.index(date) + 1)
+    return replace(upload, number=order.index(date) + 1, is_numbered_by_attempt=True)
 
 
 def _timestamps(dates: Iterable[str], *, is_day_first: bool) -> dict[str, float]:

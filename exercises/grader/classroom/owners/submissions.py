@@ -26,6 +26,7 @@ from pathlib import PurePosixPath
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.downloads.download import GRADESCOPE_METADATA, Listing, is_notebook
 from exercises.grader.classroom.downloads.file_names import NameReader
+from exercises.grader.classroom.downloads.skipped_files import Parts, is_inside, lesson_folders_in
 from exercises.grader.classroom.downloads.spelling import folded, letters
 from exercises.grader.classroom.learner_work.answer_files import PYTHON, Finding, Findings, Recogniser
 from exercises.grader.classroom.learner_work.learner_files import DownloadFacts, add_learner
@@ -67,7 +68,8 @@ def sort_out(
     """
     recogniser = Recogniser(exercises, only)
     layout = Layout(PLAIN, uploads=[]) if learner else recognise_layout(listing)
-    findings = _findings(listing, layout, recogniser)
+    lessons = lesson_folders_in([*listing.files, *listing.refused])
+    findings = _findings(listing, layout, recogniser, lessons)
 
     # Beside the files that a course system named, there can be some that came by email.
     named_by_system = {upload.path for upload in layout.uploads}
@@ -75,7 +77,9 @@ def sort_out(
     if learner:
         other_uploads = [Upload(path, name=learner, id="", own_path=path) for path in named_by_people]
     else:
-        other_uploads = _find_owners(named_by_people, layout, listing.name, recogniser.names, is_enrolled)
+        other_uploads = _find_owners(
+            named_by_people, layout, listing.name, recogniser.names, is_enrolled, lessons=lessons
+        )
     uploads = layout.uploads + other_uploads
 
     uploads_by_learner = _group_by_learner(uploads)
@@ -91,6 +95,7 @@ def sort_out(
         ownerless=_ownerless(findings, uploads),
         due=due,
         only=only,
+        assigned=set(only) or set(chain.from_iterable(findings[upload.path].exercises for upload in uploads)),
     )
 
     found = SortedDownload(layout.system, title=_title(layout.system, uploads))
@@ -103,14 +108,16 @@ def sort_out(
     return found
 
 
-def _findings(listing: Listing, layout: Layout, recogniser: Recogniser) -> Findings:
-    """Classify each file of the download, in the order of the paths."""
+def _findings(listing: Listing, layout: Layout, recogniser: Recogniser, lessons: set[Parts]) -> Findings:
+    """Classify each file of the download, in the order of the paths. `lessons` are jobkit's folders."""
     by_path = {upload.path: upload for upload in layout.uploads}
     findings = {}
     for path in sorted((*listing.files, *listing.refused)):
         upload = by_path.get(path)
         if upload and upload.is_receipt:
             findings[path] = Finding(why_not=f"{layout.system} wrote it", is_generated=True)
+        elif is_inside(path.parts, lessons) and path in listing.files:
+            findings[path] = recogniser.written_by_jobkit(PurePosixPath(path.name), listing.files[path])
         elif path in listing.refused:
             findings[path] = Finding(why_not=listing.refused[path], could_be_work=True)
         else:
@@ -124,10 +131,13 @@ def _find_owners(
     download_name: str,
     names: NameReader,
     is_enrolled: Callable[[str], bool],
+    *,
+    lessons: set[Parts],
 ) -> list[Upload]:
     """Find the learners of the files that no course system named. `answers` has each file's exercises."""
-    system_folders = set(chain.from_iterable(upload.path.parents for upload in layout.uploads))
-    uploads = plain_uploads(answers, names, system_folders, is_enrolled)
+    nobodys_folders = set(chain.from_iterable(upload.path.parents for upload in layout.uploads))
+    nobodys_folders.update(PurePosixPath(*parts) for parts in lessons)
+    uploads = plain_uploads(answers, names, nobodys_folders, is_enrolled)
     if uploads or layout.uploads or not any(answers.values()):
         return uploads
     # There are answers, but no path names anybody: the download is one learner's own folder.

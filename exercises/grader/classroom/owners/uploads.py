@@ -24,6 +24,7 @@ class Upload:
         is_late: Whether the course system, or the name, marks it as late.
         submitted_at: When the course system received it, in seconds since the epoch; None if it doesn't say.
         number: Greater for a later upload of the same learner.
+        is_numbered_by_attempt: Whether all files of one attempt have the same `number`. In Canvas they don't.
         undated_attempt: The name of its attempt, if the order of the learner's attempts is unknown.
         doubt: Why the teacher should check whose it is.
         home: The learner's folder that it's in.
@@ -39,6 +40,7 @@ class Upload:
     is_late: bool = False
     submitted_at: float | None = None
     number: int = 0
+    is_numbered_by_attempt: bool = False
     undated_attempt: str = ""
     doubt: str = ""
     home: tuple[str, ...] = ()

@@ -1,0 +1,311 @@
+"""If another of a learner's files could be their answer, and no rule settles it, the teacher has to look."""
+
+import json
+import shutil
+from datetime import datetime
+from pathlib import Path, PurePosixPath
+
+import pytest
+
+from exercises.grader.classroom.downloads.download import files_below
+from exercises.grader.classroom.grading.single import grade
+from exercises.grader.classroom.owners.submissions import sort_out
+from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.catalogue import find, load
+from tests.exercises import grown_queue_stages
+from tests.exercises.classes import EX01, EXERCISES, RIGHT, downloaded, jobkit, packed, sorted_out
+from tests.exercises.own_queue_stages import after_task
+from webui.jupyter.copies import copy_lessons
+from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks
+
+pytestmark = pytest.mark.slow
+
+EX18 = find("ex18")
+EX19 = find("ex19")
+
+
+def headed(source, heading):
+    """Return a source with another docstring."""
+    return f'"""{heading}"""' + source.split('"""', 2)[2]
+
+
+STARTER = after_task(0)
+EARLY = headed(after_task(1), "ex18, build your own queue: your answer.")
+PART_ONE = headed(after_task(7), "ex18, build your own queue: your answer.")
+FRESH_COPY = headed(PART_ONE, "ex19, your queue grows: your answer.")
+PART_TWO = headed(grown_queue_stages.after_task(1), "ex19, your queue grows: your answer.")
+PASTED_PART_TWO = headed(PART_TWO, "ex18, build your own queue: your answer.")
+EXPORTED = f"import lesson\n\nget_ipython().run_cell_magic('exercise', 'ex18', {PART_ONE!r})\n"
+# Where a learner's first and second file are. Only the plain layout trusts the times of saving.
+PLACES = {
+    "plain": ("ada/", "ada/"),
+    "Moodle": ("Ada_1_assignsubmission_file/", "Ada_1_assignsubmission_file/"),
+    "Canvas": ("ada_1_91_", "ada_1_92_"),
+    "Blackboard": ("HW_ada_attempt_2026-03-01-10-00-00_", "HW_ada_attempt_2026-03-04-10-00-00_"),
+}
+
+
+def in_order(layout, files):
+    """Return one or two files of a download, of which the second is saved or sent three days later."""
+    times = [(2026, 3, 1, 10, 0, 0), (2026, 3, 4, 10, 0, 0)]
+    return {
+        place + name: (text, time)
+        for place, time, (name, text) in zip(PLACES[layout], times, files.items(), strict=False)
+    }
+
+
+def adas_files(folder, layout, files):
+    return sorted_out(folder, in_order(layout, files), only=[EX18.id], is_enrolled=lambda name: name == "ada")
+
+
+def graded_names(found):
+    return [submission.path.name for submission in found.submissions]
+
+
+def as_notebook(source):
+    return json.dumps({"cells": [{"cell_type": "code", "source": source}]})
+
+
+@pytest.mark.parametrize(
+    ("layout", "files"),
+    [
+        ("plain", {"ex18.py": EARLY, "queue.py": PART_ONE}),
+        ("plain", {"queue_final.py": PART_ONE, "ex18.py": EARLY}),
+        ("plain", {"ex18.py": EARLY, "ex18_draft.py": PART_ONE}),
+        ("plain", {"queue.py": PART_ONE, "queue_old.py": EARLY}),
+        ("Moodle", {"ex18.py": EARLY, "queue_final.py": PART_ONE}),
+        ("Moodle", {"queue.py": PART_ONE, "ex18.py": EARLY}),
+        ("Moodle", {"ex18.py": EARLY, "queue.py": PART_ONE.replace("class JobQueue", "class Jobqueue")}),
+        ("Canvas", {"queue_final.py": PART_ONE, "ex18.py": EARLY}),
+        ("Canvas", {"ex18 task 3.py": PART_ONE, "ex18 task 2.py": EARLY}),
+        ("Canvas", {"my_queue.py": PART_ONE, "experiment.py": EARLY}),
+        ("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": PART_ONE.replace("class JobQueue", "class Mine")}),
+        ("Blackboard", {"ex18.py": EARLY, "ex18.ipynb": "{damaged"}),
+        ("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": EXPORTED}),
+        *((layout, {"part1.py": PART_ONE, "part2.py": PASTED_PART_TWO}) for layout in PLACES),
+    ],
+    ids=lambda value: value if isinstance(value, str) else ", ".join(value),
+)
+def test_two_answers_that_no_rule_orders_need_a_look(tmp_path, layout, files):
+    [flag] = adas_files(tmp_path, layout, files).flags
+    assert "Different answers to ex18" in flag
+    assert all(name in flag for name in files)
+
+
+@pytest.mark.parametrize(
+    ("layout", "files", "counts"),
+    [
+        ("plain", {"queue.py": EARLY, "ex18.py": PART_ONE}, "ex18.py"),
+        ("plain", {"ex18.py": PART_ONE, "queue.py": f"{PART_ONE}# the same"}, "ex18.py"),
+        ("plain", {"ex18.py": PART_ONE, "ex18_demo.py": "from ex18 import JobQueue"}, "ex18.py"),
+        ("plain", {"ex18_old.py": EARLY.replace("class JobQueue", "class Q"), "ex18.py": PART_ONE}, "ex18.py"),
+        ("Moodle", {"queue_final.py": PART_ONE, "queue.py": EARLY}, "queue_final.py"),
+        ("Moodle", {"queue.py": PART_ONE, "old_queue.py": EARLY}, "queue.py"),
+        ("Moodle", {"ex18_final.py": PART_ONE, "queue.py": EARLY}, "ex18_final.py"),
+        ("Moodle", {"queue.py": PART_ONE, "ex18.py": STARTER}, "queue.py"),
+        ("Moodle", {"ex18.py": "import core\nclass JobQueue(core.JobQueue): ...", "core.py": EARLY}, "ex18.py"),
+        ("Canvas", {"queue.py": EARLY, "queue-1.py": PART_ONE}, "queue-1.py"),
+        ("Canvas", {"queue.py": EARLY, "mine_v2.py": PART_ONE}, "mine_v2.py"),
+        ("Canvas", {"queue_old.py": EARLY, "mine.py": PART_ONE}, "mine.py"),
+        ("Canvas", {"queue.py": STARTER, "mine.py": PASTED_PART_TWO}, "mine.py"),
+        ("Canvas", {"queue_old.py": EARLY, "queue.py": PASTED_PART_TWO}, "queue.py"),
+        ("Blackboard", {"ex18.py": EARLY, "queue.py": PART_ONE}, "queue.py"),
+        ("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": PASTED_PART_TWO}, "ex18 (1).py"),
+        ("Blackboard", {"a.py": PASTED_PART_TWO + "x = 1", "b.py": PASTED_PART_TWO}, "b.py"),
+        *((layout, {"part1.py": PART_ONE, "part2.py": PART_TWO}, "part1.py") for layout in PLACES),
+        ("Canvas", {"part1.py": EARLY, "part2.py": FRESH_COPY}, "part1.py"),
+        ("Canvas", {"part1.py": EARLY, "ex19.py": PART_ONE}, "part1.py"),
+        (
+            "Canvas",
+            {"part1.py": PART_ONE, "two.ipynb": as_notebook(f"%%exercise ex19\n{headed(PART_TWO, '')}")},
+            "part1.py",
+        ),
+        ("Canvas", {"mine.py": EARLY, "practice.py": headed(PART_ONE, "ex07, the whole queue")}, "mine.py"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else ", ".join(value),
+)
+def test_where_a_rule_settles_it_nobody_has_to_look(tmp_path, layout, files, counts):
+    found = adas_files(tmp_path, layout, files)
+    [name] = graded_names(found)
+    assert (name.endswith(counts), found.flags) == (True, [])
+
+
+@pytest.mark.parametrize("only", [[], [EX18.id], [EX18.id, EX19.id]], ids=["any", "ex18", "both"])
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"ex19_your_queue_grows.py": PART_TWO},
+        {"ex19_your_queue_grows.py": FRESH_COPY},
+        {"queue.py": PART_TWO},
+        {"queue.py": FRESH_COPY},
+        {"ex19.py": PART_TWO, "ex18.py": STARTER},
+        {"ex19.py": PART_TWO, "progress.json": "{}"},
+        {"ex19_your_queue_grows.backup-1.py": PART_TWO},
+        {"ex07.py": PART_ONE, "ex18.py": STARTER},
+        {"lessons/Untitled.ipynb": as_notebook(PART_ONE), "lessons/lesson.py": "", "ex18.py": STARTER},
+    ],
+    ids=", ".join,
+)
+def test_work_on_part_one_that_is_only_in_another_file_needs_a_look(tmp_path, files, only):
+    download = {f"ada/{name}": text for name, text in files.items()} | {"bo/ex18.py": EARLY}
+    [flag] = sorted_out(tmp_path, download, only=only).flags
+    assert flag.startswith("ada: ")
+    assert next(iter(files)) in flag
+
+
+def test_part_two_that_was_written_into_part_ones_file_needs_a_look(tmp_path):
+    found = sorted_out(tmp_path, {"ada/ex18.py": PASTED_PART_TWO, "ada/ex19.py": FRESH_COPY}, only=[EX19.id])
+    assert found.flags == ["ada: The only work on ex19 is in ada/ex18.py, which isn't graded for it."]
+
+
+@pytest.mark.parametrize("part_two", [PART_TWO, PASTED_PART_TWO], ids=["copied", "pasted"])
+def test_part_two_is_found_beside_part_one(tmp_path, part_two):
+    found = sorted_out(tmp_path, in_order("Canvas", {"b.py": part_two, "a.py": PART_ONE}), only=[EX19.id])
+    assert (graded_names(found), found.flags) == (["ada_1_91_b.py"], [])
+
+
+def test_a_class_that_hands_in_only_part_two_needs_no_look(tmp_path):
+    found = sorted_out(tmp_path, {"ada/ex19.py": PART_TWO, "bo/queue.py": PART_TWO})
+    assert (found.assigned, found.flags) == ([EX19.id], [])
+
+
+def test_a_queue_that_names_no_exercise_needs_a_look_unless_the_teacher_names_it(tmp_path):
+    files = {"ada/queue.py": headed(PART_ONE, "Mine."), "bo/ex18.py": EARLY}
+    [flag] = sorted_out(tmp_path, files).flags
+    assert flag == "ada: ada/queue.py is taken for ex07, but it may be the answer to ex18."
+    assert sorted_out(tmp_path, files, only=[EX18.id]).flags == []
+
+
+def test_a_teachers_copy_of_an_exercise_can_keep_the_heading(tmp_path):
+    own = load(Path(shutil.copytree(EX01.folder, tmp_path / "ex51_mine")))
+    listing = files_below(downloaded(tmp_path, {"ada/mine.py": f'"""ex01, who is next."""\n{RIGHT}'}))
+    found = sort_out(listing, [*EXERCISES, own], only=[own.id])
+    assert ([submission.exercise for submission in found.submissions], found.flags) == ([own.id], [])
+
+
+def test_a_heading_leaves_the_other_classes_in_its_file_alone(tmp_path):
+    source = f'"""ex01, who is next."""\n{RIGHT}\nclass Backoff: ...'
+    assert sorted_out(tmp_path, {"ada/all.py": source}).assigned == [EX01.id, find("ex04").id]
+
+
+@pytest.fixture(scope="module")
+def answers(tmp_path_factory):
+    """The files in `answers/` after the course: the lessons, both parts, a backup and the project."""
+    work = tmp_path_factory.mktemp("work")
+    lessons = work / "answers/lessons"
+    copy_lessons(lessons)
+    write_exercise_notebooks(lessons)
+    write_contents(lessons)
+    for exercise, source in ((EX18, PART_ONE), (EX19, PART_TWO)):
+        answer = AnswerFile.of(exercise, work)
+        answer.start(exercise)
+        answer.back_up(EARLY.encode())
+        answer.path.write_text(source, encoding="utf-8")
+
+    folder = work / "answers"
+    files = {
+        path.relative_to(folder).as_posix(): path.read_bytes() for path in folder.rglob("*.*") if path.is_file()
+    }
+    return files | {
+        "progress.json": "{}",
+        "my-queue/README.md": "# My queue",
+        "my-queue/my_queue.py": f"{PART_TWO}\nWORKERS = 2\n",
+        "my-queue/worker.py": "from my_queue import JobQueue",
+        "my-queue/server.py": "#" * 300_000,
+        "my-queue/test_project.py": "def test_order(make_queue): ...",
+        "my-queue/helpers/ex18_parts.py": EARLY,
+        "my-queue/queue.db": "",
+    }
+
+
+@pytest.mark.parametrize("only", [[], [EX18.id], [EX19.id]], ids=["any", "ex18", "ex19"])
+def test_an_answers_folder_under_any_name_needs_no_look(tmp_path, answers, only):
+    def below(folder):
+        return {f"{folder}{name}": content for name, content in answers.items()}
+
+    zips = {"ada": below("answers/"), "bo": below("bo_tern/"), "cy": below("")}
+    canvas = {f"{name}_{number}_9_hw.zip": packed(zips[name]) for number, name in enumerate(zips, 1)}
+    plain = below("ada/answers/") | below("bo/") | {"cy.zip": packed(answers)}
+    expected = [f"{exercise}.py" for exercise in only or [EX18.id, EX19.id]]
+    for download, names in ((canvas, [*zips]), (plain, [*zips]), (answers, ["class"])):
+        found = sorted_out(tmp_path, download, only=only)
+        assert ([*found.learners], found.flags, found.doubts) == (names, [], [])
+        assert graded_names(found) == expected * len(names)
+        assert "my-queue" not in repr(found)
+
+
+@pytest.mark.parametrize("unanswered", ["ex14", "ex17"])
+def test_an_answers_folder_without_an_assigned_exercise_needs_no_look(tmp_path, answers, unanswered):
+    assert sorted_out(tmp_path, {"ada.zip": packed(answers)}, only=[find(unanswered).id]).flags == []
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"lessons/ada/ex18.py": PART_ONE},
+        {"ada/lessons/ex18.py": PART_ONE},
+        {"ada/my-queue/ex18.py": PART_ONE, "ada/my-queue/worker.py": ""},
+        {"ada/my-queue/ex18.py": PART_ONE, "ada/progress.json": "{}"},
+    ],
+    ids=", ".join,
+)
+def test_a_folder_that_only_has_the_name_of_jobkits_is_graded(tmp_path, files):
+    assert graded_names(sorted_out(tmp_path, files)) == ["ex18.py"]
+
+
+@pytest.mark.parametrize(
+    ("files", "needs_a_look"),
+    [
+        ({"ada_1_91_ex18.py": PART_ONE, "bo_2_92_ex18.py": EARLY}, True),
+        ({"ada_1_91_report.pdf": "", "bo_2_92_ex18.py": EARLY}, True),
+        ({"ada/ex18.py": PART_ONE, "bo/ex18.py": (EARLY, (2026, 3, 2, 0, 0, 0))}, True),
+        ({"ada_1_91_ex01.py": RIGHT, "ada_1_92_ex18.py": PART_ONE}, False),
+        ({"queue/ex18.py": PART_ONE, "room/ex01.py": RIGHT}, False),
+    ],
+)
+def test_one_learner_is_not_silently_given_a_classmates_file(tmp_path, files, needs_a_look):
+    done = jobkit("grade", downloaded(tmp_path, files), "--learner", "ada", "--dry-run")
+    assert (done.exit_code == 1) == ("leave --learner out" in done.output) == needs_a_look
+
+
+ON_TIME, TOO_LATE = PLACES["Blackboard"]
+WITH_A_HELPER = {f"{attempt}ex18.py": f"import keys\n{PART_ONE}" for attempt in (ON_TIME, TOO_LATE)}
+
+
+@pytest.mark.parametrize(
+    ("files", "late"),
+    [
+        (in_order("Blackboard", {"ex18.py": PART_ONE, "ex18 (1).py": PART_ONE}), []),
+        (in_order("plain", {"ex18.py": PART_ONE, "ex18 (1).py": PART_ONE}), []),
+        ({"ada_1_91_ex18.py": PART_ONE, "ada_LATE_1_92_ex18-1.py": PART_ONE}, []),
+        (WITH_A_HELPER | {f"{ON_TIME}keys.py": "A = 1", f"{TOO_LATE}keys.py": "A = 1"}, []),
+        (WITH_A_HELPER | {f"{ON_TIME}keys.py": "A = 1", f"{TOO_LATE}keys.py": "A = 2"}, ["ex18 by 3 days"]),
+        (in_order("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": PART_ONE}), ["ex18 by 3 days"]),
+        (
+            {
+                f"Old{ON_TIME}ex18.py": PART_ONE,
+                f"Old{ON_TIME[:-1]}.txt": "Name: Ada (ada)",
+                f"{TOO_LATE}ex18.py": PART_ONE,
+            },
+            ["ex18 by 3 days"],
+        ),
+    ],
+)
+def test_sending_the_same_files_again_does_not_make_them_late(tmp_path, files, late):
+    due = datetime(2026, 3, 1, 12).timestamp()  # noqa: DTZ001  a download has the local time
+    [learner] = sorted_out(tmp_path, files, due=due).learners.values()
+    assert learner.late == late
+
+
+def test_an_exported_notebook_is_called_that(tmp_path):
+    says = "a notebook that was exported as a script, so hand in the notebook itself"
+    mark = grade(EX18, PurePosixPath("ex18.py"), EXPORTED.encode(), seed=0)
+    assert (says in mark.flag, mark.note) == (True, "")
+    [flag] = sorted_out(tmp_path, {"ada/ex18.py": EARLY, "ada/Untitled.py": EXPORTED}).flags
+    assert says in flag
+
+
+def test_a_right_script_can_have_an_exported_cell_in_it():
+    source = f"{RIGHT}\nget_ipython().run_cell_magic('exercise', 'ex01', '')\n"
+    mark = grade(EX01, PurePosixPath("ex01.py"), source.encode(), seed=0)
+    assert (mark.passed, mark.flag) == (True, "")
