@@ -11,19 +11,21 @@ from openpyxl import load_workbook
 
 from exercises.grader.classroom.autograder import results_for
 from exercises.grader.classroom.formats.page import class_page
-from exercises.grader.classroom.grading.assigned_tasks import with_tasks
+from exercises.grader.classroom.grading.assigned_tasks import task_numbers, tasks_label, with_tasks
 from exercises.grader.classroom.grading.record import Course, Record, ungraded
 from exercises.grader.classroom.grading.single import grade
 from exercises.grader.judging.catalogue import find
 from tests.exercises import grown_queue_stages
 from tests.exercises.classes import downloaded, jobkit, table_in
 from tests.exercises.own_queue_stages import after_task
+from tests.recipes.blocks import page
 
 pytestmark = pytest.mark.slow
 
 EX18 = find("ex18")
 ADA = "quillada_4711_90001_ex18.py"
 BEN = "marshben_4712_90002_ex18.py"
+PLAN = re.findall(r"(?m)^\| \d+ \| (.*) \| (\d+) \| `jobkit (grade .*)` \|$", page("docs/for-teachers.md"))
 
 
 @pytest.fixture(autouse=True)
@@ -53,14 +55,39 @@ def grade_week(tasks, *options):
     return jobkit("grade", "class.zip", "--only", "ex18", "--tasks", tasks, *options)
 
 
-def grid_in(page):
+def grid_in(html):
     """Return the texts in each row of the grid of points by task."""
-    grid = re.search(r'(?s)<div class="grid".*?</div>', page)[0]
+    grid = re.search(r'(?s)<div class="grid".*?</div>', html)[0]
     rows = []
     for row in grid.split("<tr>")[1:]:
         cells = re.findall(r"(?s)<t[hd]\b.*?>(.*?)</t[hd]>", row)
         rows.append([" ".join(re.sub("<.*?>", "", cell).split()) for cell in cells])
     return rows
+
+
+@pytest.mark.parametrize(("homework", "points", "command"), PLAN, ids=[command for _, _, command in PLAN])
+def test_each_week_of_the_plan_has_its_titles_and_points(homework, points, command):
+    exercises = [find(name) for name in re.findall(r"--only (\w+)", command)]
+    answers = {f"quillada_4711_9_{exercise.id}.py": exercise.text("solution.py") for exercise in exercises}
+    downloaded(Path(), answers).rename(command.split()[1])
+    done = jobkit(*command.split(), *export(), "--dry-run")
+    assert (done.exit_code, f"scaled from {points} to 10 points" in done.output) == (0, True)
+
+    if "--tasks" in command:
+        week = with_tasks(exercises[0], task_numbers(command.split()[-1]))
+        titles = "; ".join(task.title for task in week.tasks)
+        assert homework == f"{week.short}, {tasks_label(week.only_tasks)}: {titles}"
+    else:
+        assert homework == "; ".join(f"{exercise.short}: {exercise.title}" for exercise in exercises)
+
+
+@pytest.mark.parametrize("name", ["ex18", "ex19"])
+def test_the_plan_assigns_each_task_once(name):
+    assigned = []
+    for _, _, command in PLAN:
+        if f"--only {name} " in command:
+            assigned += task_numbers(command.split()[-1])
+    assert assigned == [task.number for task in find(name).tasks]
 
 
 def test_each_week_gets_its_own_marks_and_its_own_folder():
@@ -201,7 +228,7 @@ def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
         Record("<b>ada", (ungraded(EX18, "ada.py", "It's a copy."),)),
         Record("bo", (replace(mark, points=9, checks=(*mark.checks[:-1], undecided)),)),
     )
-    page = class_page(Course(records))
-    assert grid_in(page)[1:] == [["&lt;b&gt;ada needs a look", "", ""], ["bo needs a look", "5", "4?", "9"]]
-    assert re.findall(r'<td class="(full|partial|zero)"', page) == ["full", "partial"]
+    html = class_page(Course(records))
+    assert grid_in(html)[1:] == [["&lt;b&gt;ada needs a look", "", ""], ["bo needs a look", "5", "4?", "9"]]
+    assert re.findall(r'<td class="(full|partial|zero)"', html) == ["full", "partial"]
     assert "Points by task" not in class_page(Course(records[:1]))

@@ -162,22 +162,19 @@ def test_each_lessons_last_command_starts_its_exercise(shell):
     assert started == set(re.findall(r"ex\d\d", "".join(lines))) != set()
 
 
-def test_a_class_is_graded(shell):
-    answer = {
-        "quillada_4711_90001_ex03.py": find("ex03").text("solution.py").replace(" or token != job.token", "")
-    }
-    (shell.folder / "submissions.zip").write_bytes(packed(answer))
+def test_the_first_week_is_graded(shell):
+    [file_name] = re.findall(r"(?m)^> .*`(\w+\.py)`", TEACHING)
+    assert file_name == f"{find('ex18').id}.py"
+    (shell.folder / "week1.zip").write_bytes(packed({f"quillada_4711_90001_{file_name}": after_task(1)}))
     rows = [
-        "Student,ID,SIS User ID,SIS Login ID,Section,ex03 (77)",
+        "Student,ID,SIS User ID,SIS Login ID,Section,Week 1 (77)",
         "Points Possible,,,,,10",
         '"Quill, Ada",4711,s1,aq,A,',
     ]
     (shell.folder / "export.csv").write_text("\n".join(rows))
     assert "Quill" in shell.run(printed(TEACHING, "--dry-run"))
-    assert any(
-        re.search(r"4711,.*,[\d.]+$", path.read_text("utf-8"), re.MULTILINE)
-        for path in shell.folder.rglob("*.csv")
-    )
+    [folder] = re.findall(r"writes the folder `(.*?)`", TEACHING)
+    assert (shell.folder / folder / "gradebook.csv").read_text("utf-8").rstrip().endswith("4711,s1,aq,A,10")
 
 
 def test_an_exercise_of_ones_own_is_made_verified_and_graded(shell):
