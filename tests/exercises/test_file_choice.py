@@ -110,6 +110,7 @@ def test_two_answers_that_no_rule_orders_need_a_look(tmp_path, layout, files):
         ("Canvas", {"queue.py": STARTER, "mine.py": PASTED_PART_TWO}, "mine.py"),
         ("Canvas", {"queue_old.py": EARLY, "queue.py": PASTED_PART_TWO}, "queue.py"),
         ("Blackboard", {"ex18.py": EARLY, "queue.py": PART_ONE}, "queue.py"),
+        ("Blackboard", {"ex18.ipynb": "{damaged", "ex18.py": PART_ONE}, "ex18.py"),
         ("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": PASTED_PART_TWO}, "ex18 (1).py"),
         ("Blackboard", {"a.py": PASTED_PART_TWO + "x = 1", "b.py": PASTED_PART_TWO}, "b.py"),
         *((layout, {"part1.py": PART_ONE, "part2.py": PART_TWO}, "part1.py") for layout in PLACES),
@@ -174,6 +175,30 @@ def test_a_queue_that_names_no_exercise_needs_a_look_unless_the_teacher_names_it
     [flag] = sorted_out(tmp_path, files).flags
     assert flag == "ada: ada/queue.py is taken for ex07, but it may be the answer to ex18."
     assert sorted_out(tmp_path, files, only=[EX18.id]).flags == []
+
+
+def test_a_folder_can_name_the_exercise(tmp_path):
+    files = {"ex18/ada.py": headed(PART_ONE, "Mine."), "ex07/bo.py": headed(EARLY, "Mine.")}
+    assert sorted_out(tmp_path, files).flags == []
+
+
+def test_part_two_is_graded_where_a_teachers_exercise_has_replaced_part_one(tmp_path):
+    listing = files_below(downloaded(tmp_path, {"ada/ex19.py": PART_TWO}))
+    assert sort_out(listing, [EX01, EX19]).assigned == [EX19.id]
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "needs_a_look"),
+    [
+        ("03_zombies.ipynb", as_notebook(PART_ONE), False),
+        ("ex18_your_own_queue.ipynb", as_notebook(PART_ONE), True),
+        ("too_large.py", "#" * 300_000, True),
+    ],
+    ids=["a lesson's example", "the exercise's notebook", "unread"],
+)
+def test_the_lessons_are_not_graded_but_can_hold_the_only_work(tmp_path, name, text, needs_a_look):
+    found = sorted_out(tmp_path, {"ada/answers/ex18.py": STARTER, f"ada/answers/lessons/{name}": text})
+    assert (graded_names(found), bool(found.flags)) == (["ex18.py"], needs_a_look)
 
 
 def test_a_teachers_copy_of_an_exercise_can_keep_the_heading(tmp_path):
@@ -281,6 +306,7 @@ WITH_A_HELPER = {f"{attempt}ex18.py": f"import keys\n{PART_ONE}" for attempt in 
         (WITH_A_HELPER | {f"{ON_TIME}keys.py": "A = 1", f"{TOO_LATE}keys.py": "A = 1"}, []),
         (WITH_A_HELPER | {f"{ON_TIME}keys.py": "A = 1", f"{TOO_LATE}keys.py": "A = 2"}, ["ex18 by 3 days"]),
         (in_order("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": PART_ONE}), ["ex18 by 3 days"]),
+        (in_order("Blackboard", {"ex18.py": f"import keys\n{PART_ONE}", "keys.py": "A = 1"}), []),
         (
             {
                 f"Old{ON_TIME}ex18.py": PART_ONE,
@@ -303,6 +329,11 @@ def test_an_exported_notebook_is_called_that(tmp_path):
     assert (says in mark.flag, mark.note) == (True, "")
     [flag] = sorted_out(tmp_path, {"ada/ex18.py": EARLY, "ada/Untitled.py": EXPORTED}).flags
     assert says in flag
+
+
+def test_a_damaged_notebook_is_called_that(tmp_path):
+    [flag] = sorted_out(tmp_path, {"ada/ex18.py": EARLY, "ada/Untitled.ipynb": "{"}).flags
+    assert "it can't be read as a notebook" in flag
 
 
 def test_a_right_script_can_have_an_exported_cell_in_it():

@@ -107,7 +107,9 @@ def test_each_week_gets_its_own_marks_and_its_own_folder():
     ]
     sheet = load_workbook(second / "grades.xlsx").active
     assert [cell.value for cell in sheet["F"]] == ["task 3", 0, None, 13]
-    assert grid_in((second / "class.html").read_text(encoding="utf-8")) == [
+    html = (second / "class.html").read_text(encoding="utf-8")
+    assert "jobkit grade FOLDER --only ex18 --tasks 2,3 --seed" in html
+    assert grid_in(html) == [
         ["Learner", "Task 2 of 5", "Task 3 of 13", "Total of 18"],
         ["marshben", "1", "0", "1"],
         ["Novak, Cleo no answer", "", ""],
@@ -202,9 +204,10 @@ def test_an_answer_that_stops_before_the_assigned_tasks_gets_its_zero(name, sour
             "    def submit(", "    def submit(self, *_, **__):\n        raise NotImplementedError\n    def _x("
         ),
         after_task(3).replace("class JobQueue", "class Mine"),
-        f"{after_task(3)}\nimport not_installed\n",
+        after_task(3).replace("class JobQueue:", "class JobQueue(Typo):"),
+        "raise NotImplementedError",
     ],
-    ids=["written, behind a stub", "another class", "no module"],
+    ids=["written, behind a stub", "another class", "it fails to load", "no class"],
 )
 def test_work_on_the_assigned_tasks_that_never_ran_gets_no_silent_zero(source):
     mark = graded(source, 5)

@@ -21,6 +21,7 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
+from exercises.grader.classroom.downloads.file_names import short_name
 from exercises.grader.classroom.grading.record import UNDECIDED, CheckMark, Course, Grade, Record
 from exercises.grader.judging.records import Verdict
 
@@ -94,9 +95,16 @@ def class_page(course: Course) -> str:
         for grade in record.grades:
             by_exercise.setdefault(grade.exercise, []).append(HandedIn(record, grade))
 
+    assigned_options = ""
+    if course.tasks:
+        assigned_options = (
+            f" --only {short_name(course.exercises[0])} --tasks {','.join(map(str, course.tasks))}"
+        )
+
     template = _templates().get_template("class.html")
     return template.render(
         course=course,
+        assigned_options=assigned_options,
         late=[f"{record.label}: {', '.join(record.late)}" for record in course.records if record.late],
         to_decide=list(_rows_to_decide(course)),
         exercises=[_section(course, by_exercise[exercise_id]) for exercise_id in sorted(by_exercise)],

@@ -94,7 +94,7 @@ def objection_to(
     if has_tasks and not evidence.is_empty and not was_named:
         return Objection(
             "has grades already, which may be another week's",
-            "Export a gradebook with this week's column. To replace these grades, name theirs with --column.",
+            "Add this week's assignment and export again. To replace grades, name the column with --column.",
         )
 
     highest = max(evidence.numbers, default=0)

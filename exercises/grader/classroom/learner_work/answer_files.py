@@ -12,7 +12,6 @@ a test file (`is_test`).
 
 import re
 from collections.abc import Collection, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from itertools import chain
 from pathlib import PurePosixPath
@@ -288,8 +287,10 @@ class Recogniser:
 
         why_not = "its name says no exercise, and it defines no exercise's class"
         if is_notebook(path.name):
-            with suppress(BadNotebookError):
+            try:
                 why_not = definition_in_text(cells_in(content), self._class_names) or why_not
+            except BadNotebookError:
+                why_not = "it can't be read as a notebook"
         is_unreadable_notebook = is_notebook(path.name) and not source
         return Finding(why_not=why_not, could_be_work=file_name.is_numbered or is_unreadable_notebook)
 
