@@ -8,6 +8,8 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 from pathlib import PurePosixPath
 
+from exercises.grader.judging.answers import PROJECT
+
 LEFT_BY_TOOLS = {"__pycache__", "__macosx", "node_modules", "site-packages", "venv", "thumbs.db", "desktop.ini"}
 # A learner who hands in a whole clone of the kit hands in its solutions too. These folders give it away.
 SIGNS_OF_THE_KIT = {"jobqueue", "exercises", "webui"}
@@ -69,7 +71,7 @@ def project_folders_in(paths: Collection[PurePosixPath]) -> set[Parts]:
     return {
         path.parent.parts
         for path in paths
-        if path.parent.name == "my-queue"
+        if path.parent.name == PROJECT
         and path.name in SIGNS_OF_THE_PROJECT
         and path.parent.parent in answer_folders
     }
