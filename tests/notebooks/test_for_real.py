@@ -180,7 +180,7 @@ def test_run_all_works_in_a_kernel_without_an_answer(answers, tmp_path):
             notebook, timeout=PATIENCE, startup_timeout=PATIENCE, shutdown_kernel="immediate"
         ).execute()
     (verdict,) = next(cell.outputs for cell in notebook.cells if cell.id == "worker")
-    assert "the kit's stands in" in verdict.data["text/plain"]
+    assert "uses a stand-in" in verdict.data["text/plain"]
     assert "Round 1 of 7" in verdict.data["text/plain"]
     assert "Solved!" not in verdict.data["text/plain"]
     assert (answers / "my-queue" / "worker.py").read_text(encoding="utf-8") == STARTER
@@ -215,6 +215,12 @@ def weekly(*values):
         (1, [RENEW, "queue.renew(lease.job_id, 1000)"], "wrong name or argument. A called renew('J1', 1000)"),
         (1, ["name, 1000", "name, '1000'"], "wrong name or argument. A called poll('A', '1000')"),
         (1, ["json.loads", "json.load"], "Worker A crashed in worker.py, at “invoice = json.load("),
+        (1, ["lease.payload", "lease.data"], "this lease or view has no field data, only job_id, token,"),
+        (
+            1,
+            ["while True:", "def f():\n    1 / 0\nwhile f():"],
+            "at “1 / 0”, called from “while f():”, with Zero",
+        ),
         (1, ["while True:", "while True"], "at “while True”, with SyntaxError"),
         (1, ["while True:", "while False:"], "Worker A quit with the exit code 0."),
         (1, ["while True:", "while True:\n    while True: print('x' * 999)"], "printed more than 1 MB"),
@@ -231,7 +237,7 @@ def weekly(*values):
             6, [PAY, FIVE_TRIES.replace("range(5)", "range(99)").replace("0.05", "0")], "dead bank 25 times"
         ),
         weekly(1, [COMPLETE, "pass"], "but never called `complete`"),
-        weekly(1, ["while True:", "while True:\n    time.sleep(99)"], "Your worker hangs, or pauses for too"),
+        weekly(1, ["while True:", "while True:\n    time.sleep(99)"], "Your worker hangs, or pauses for more"),
     ],
 )
 def test_a_wrong_worker_is_told_its_mistake(number, edits, words):
@@ -268,7 +274,13 @@ def test_a_wrong_queue_is_blamed_and_not_the_worker(answer, number, edits, words
 def test_a_worker_with_a_heartbeat_thread_passes_on_other_queues(answer, queue):
     answer.write_bytes(queue.read_bytes())
     project = project_with(WITH_A_THREAD)
-    assert [decided(project, number).faults for number in ROUNDS] == [[]] * len(ROUNDS)
+    rounds = [decided(project, number) for number in ROUNDS]
+    assert [played.faults for played in rounds] == [[]] * len(ROUNDS)
+
+
+def test_a_thread_that_died_is_mentioned():
+    trace = l14_run.Trace(printed={"A": "Exception in thread Thread-1 (beat):"})
+    assert "one of your threads died" in Played(5, trace, []).as_round().success
 
 
 @pytest.mark.slow
@@ -279,7 +291,7 @@ def test_a_stalled_worker_is_replayed_and_then_undecided(monkeypatch):
     project = project_with(edited(SOLUTION, RENEW, f"time.sleep(1); {RENEW}"))
     played = play_round(project, 2)
     assert played.is_undecided
-    assert "Undecided: A lost its lease" in verdict_on([played]).text
+    assert "Undecided: A's lease expired" in verdict_on([played]).text
     assert "in 2 tries" in played.faults[0]
 
 
@@ -314,6 +326,7 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
     failing = {2}
     assert [played.number for played in play(project)] == [4, 5, 6, 7, 1, 2]
     assert "hasn't passed every round" in project.summary().text
+    assert "This try began with round 2, which failed last time." in l14_worker.worker("", SOLUTION).text
     failing = set()
     text = l14_worker.worker("", SOLUTION).text
     assert [line[:9] for line in text.splitlines() if "Round" in line][:2] == ["✓ Round 1", "✓ Round 2"]

@@ -8,7 +8,9 @@ import shlex
 import shutil
 import subprocess
 import sys
+import textwrap
 from contextlib import ExitStack
+from select import select
 
 import lesson
 import pytest
@@ -33,7 +35,7 @@ def text_of(name):
 def test_without_an_answer_a_stand_in_runs_and_shows_no_solution(answers):
     project = lesson.Project()
     assert project.folder == answers / "my-queue"
-    assert "the kit's stands in, and the project needs jobkit" in project.text
+    assert "uses a stand-in, which needs jobkit" in project.text
     assert "class JobQueue" not in text_of("my_queue.py")
     assert "appears when you run the puzzle" in project.summary().text
 
@@ -43,7 +45,20 @@ def test_the_checks_decide_whether_the_answer_is_finished(answers):
     """It has all of the last task, but its submit returns nothing."""
     path = answers / f"{EX19.name}.py"
     path.write_text(edited(QUEUE, "return job.id", "return None"), encoding="utf-8")
-    assert "stands in" in lesson.Project().text
+    assert "uses a stand-in" in lesson.Project().text
+
+
+@pytest.mark.slow
+@pytest.mark.weekly
+def test_an_answer_with_a_module_counts_although_its_races_are_undecided(answers):
+    band_of = re.search(r"(?s)def band_of.*?\n\n\n", QUEUE)[0]
+    (answers / "bands.py").write_text(band_of.replace(": Job", ""))
+    source = edited(QUEUE, band_of, "from bands import band_of\n\n\n")
+    (answers / f"{EX19.name}.py").write_text(source, encoding="utf-8")
+    with lesson.Project().run() as run:
+        run.start("server")
+    assert run.error is None
+    assert "def band_of" in text_of("bands.py")
 
 
 def test_a_saved_pass_counts_for_exactly_that_text(answers):
@@ -157,11 +172,14 @@ def test_pytest_leaves_the_project_out_unless_it_is_named(answers, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.usefixtures("answer")
 def test_the_readme_works_in_a_copy_without_jobkit(tmp_path):
-    save(SOLUTION)
+    greeting = re.search(r"(?m)^    if lease.*\n(     .*\n)+", text_of("README.md"))[0]
+    reads_invoice = "        invoice = json"
+    save(edited(SOLUTION, reads_invoice, textwrap.indent(greeting, "    ") + reads_invoice))
     folder = shutil.copytree(lesson.Project().folder, tmp_path / "elsewhere")
     lines = re.findall(r"(?m)^    python3 (.*)", text_of("README.md").replace("Ann 100", "Ann 2"))
     # -S leaves out all installed packages.
-    *programs, submit, payments, test = ([sys.executable, "-S", "-E", *shlex.split(line)] for line in lines)
+    commands = [[sys.executable, "-S", "-E", *shlex.split(line)] for line in lines]
+    *programs, submit, payments, test, redrive, greet = commands
 
     def output(command):
         ended = subprocess.run(
@@ -170,13 +188,21 @@ def test_the_readme_works_in_a_copy_without_jobkit(tmp_path):
         return ended.stdout + ended.stderr
 
     assert output(submit) == "There was no response from the queue. Is it running in this folder?\n"
+    workers = []
     with ExitStack() as running:
         for command in programs:
             program = running.enter_context(Child(command, cwd=folder, stdout=subprocess.PIPE, text=True))
-            if "worker.py" not in command:
+            if "worker.py" in command:
+                workers.append(program.stdout)
+            else:
                 assert "is ready" in program.stdout.readline()
         assert output(programs[0]) == "The queue is already running in this folder.\n"
         assert output(submit).startswith("Ann's invoice is J1")
         until(lambda: output(payments) == "Ann: $40\n")
+        assert output(redrive) == "Dead letters redriven: 0\n"
+        assert output(greet) == ""
+        until(
+            lambda: any(b"Hello, Ann" in os.read(pipe.fileno(), 999) for pipe in select(workers, [], [], 0)[0])
+        )
     assert [path.stat().st_mode & 0o077 for path in folder.glob("*.sock")] == [0, 0]
     assert output(test).endswith("OK\n")

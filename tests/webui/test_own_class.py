@@ -1,5 +1,6 @@
 """The board with a queue of the learner's own class, and `lesson.my_queue`, which loads it."""
 
+import re
 import sys
 from types import ModuleType
 
@@ -68,6 +69,7 @@ def test_the_board_stops_at_an_accepted_zombie_until_the_next_step(notebook, new
     text = page.press(*ZOMBIE[:-2], "skip")
     assert "At 9.0 s, your complete() accepted a token that isn't the current one of J1." in text
     assert page.watch.clock.now() == 9000
+    assert re.search(r"B's token T2 is stale", text)  # it hasn't expired
     assert "Check your queue" not in page.press("step")
 
 

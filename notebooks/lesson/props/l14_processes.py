@@ -76,13 +76,17 @@ class Processes:
         """Return the rest of a sentence on how a program has ended, with the learner's line if it crashed."""
         lines = self.output(name).strip().splitlines()
         status = self.running[name].returncode
-        places = list(_PLACE.finditer(self.output(name)))
+        _, _, last_traceback = self.output(name).rpartition("Traceback (most recent call last)")
+        places = list(_PLACE.finditer(last_traceback))
         if status == 0 or not places:
             return f"quit with the exit code {status}."
         theirs = [place for place in places if place["path"].endswith(("worker.py", "my_queue.py"))]
-        place = (theirs or places)[-1]
+        *callers, place = theirs or places[-1:]
+        where = f"in {Path(place['path']).name}, at “{place['code'].strip()}”"
+        if callers:
+            where += f", called from “{callers[-1]['code'].strip()}”"
         error = lines[-1].removeprefix("client.")
-        return f"crashed in {Path(place['path']).name}, at “{place['code'].strip()}”, with {error}"
+        return f"crashed {where}, with {error}"
 
     def _log(self, name: str) -> Path:
         return self.folder / f"{name}.log"

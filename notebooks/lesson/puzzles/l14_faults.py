@@ -184,7 +184,7 @@ def why_waiting(trace: Trace) -> str:
         notes = [note for note in trace.notes if note.who == worker]
         is_stopped = notes[-1].what in {"freeze", "kill"}
         if not is_stopped and trace.ended_at - notes[-1].at > _SILENCE_MILLIS:
-            return f"Your worker hangs, or pauses for too long: {worker} made no call in the last 5 s."
+            return f"Your worker hangs, or pauses for more than 1 s: {worker} made no call in the last 5 s."
     for job_id, invoice in trace.invoices.items():
         deliveries = sum(note.is_delivery and note.job_id == job_id for note in trace.notes)
         got = f"Your worker got {invoice['name']}'s invoice {counted(deliveries, 'time')}"
