@@ -74,7 +74,7 @@ def check_outputs(name: str, first) -> None:
 
 
 IN_PLACE = [name for name in LESSONS if not name.startswith("14")]
-"""Lesson 14 writes into the learner's folder, so `test_for_real.py` runs it in one of its own."""
+"""Lesson 14's puzzle writes into the learner's folder, so `test_for_real.py` runs it in one of its own."""
 
 
 @pytest.mark.parametrize("name", [name if name[:2] in {"02", "03", "04"} else slow(name) for name in IN_PLACE])
@@ -159,12 +159,12 @@ def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
             shown = next(each.text for each in session.shown[cell.id] if "no guess this" in str(each))
             assert OUT_OF_ORDER not in shown
     assert len(asked) == len(set(asked)) <= 5
-    assert len(asked) >= 2 or name in WITH_A_PUZZLE
+    assert len(asked) >= 2 or name in WITH_A_PUZZLE or name not in IN_PLACE
     assert len(REVEALED.findall("".join(code_cells(name).values()))) == len(asked)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", [name for name in LESSONS if name not in WITH_A_PUZZLE])
+@pytest.mark.parametrize("name", [name for name in IN_PLACE if name not in WITH_A_PUZZLE])
 def test_a_lesson_without_a_puzzle_has_code_to_change_or_leads_to_a_task(name: str, top_to_bottom) -> None:
     """It also ends with questions."""
     idea = IDEAS[name.partition("_")[0]]
