@@ -8,7 +8,11 @@ from pathlib import Path, PurePosixPath
 import pytest
 
 from exercises.grader.classroom.downloads.download import files_below
+from exercises.grader.classroom.gradebooks.results import Results, file_names
+from exercises.grader.classroom.grading.class_run import Run
+from exercises.grader.classroom.grading.record import CheckMark, Grade
 from exercises.grader.classroom.grading.single import grade
+from exercises.grader.classroom.grading.worker_pool import Outcome
 from exercises.grader.classroom.owners.submissions import sort_out
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find, load
@@ -78,11 +82,10 @@ def as_notebook(source):
         ("Moodle", {"ex18.py": EARLY, "queue.py": PART_ONE.replace("class JobQueue", "class Jobqueue")}),
         ("Canvas", {"queue_final.py": PART_ONE, "ex18.py": EARLY}),
         ("Canvas", {"ex18 task 3.py": PART_ONE, "ex18 task 2.py": EARLY}),
-        ("Canvas", {"my_queue.py": PART_ONE, "experiment.py": EARLY}),
         ("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": PART_ONE.replace("class JobQueue", "class Mine")}),
         ("Blackboard", {"ex18.py": EARLY, "ex18.ipynb": "{damaged"}),
         ("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": EXPORTED}),
-        *((layout, {"part1.py": PART_ONE, "part2.py": PASTED_PART_TWO}) for layout in PLACES),
+        ("Moodle", {"part1.py": PART_ONE, "part2.py": PASTED_PART_TWO}),
     ],
     ids=lambda value: value if isinstance(value, str) else ", ".join(value),
 )
@@ -129,6 +132,146 @@ def test_where_a_rule_settles_it_nobody_has_to_look(tmp_path, layout, files, cou
     found = adas_files(tmp_path, layout, files)
     [name] = graded_names(found)
     assert (name.endswith(counts), found.flags) == (True, [])
+
+
+class PoolOfKnownGrades:
+    """Stands in for the worker pool. `points` has each source's points of 18, or a grade, or an interrupt."""
+
+    seed = 0
+
+    def __init__(self, points):
+        self.points = points
+        self.graded = []
+
+    def grade(self, submissions, _at_once):
+        for submission in submissions:
+            self.graded.append(submission.path.name)
+            known = self.points[submission.content.decode()]
+            if known is KeyboardInterrupt:
+                raise KeyboardInterrupt
+            yield Outcome(submission, known if isinstance(known, Grade) else worth(known))
+
+
+def worth(points, **fields):
+    return Grade(EX18.id, EX18.title, "answer.py", points, possible=18, passed=points == 18, **fields)
+
+
+def compared(folder, files, points, exercise=EX18):
+    """Grade one learner's files. Return the flags in their saved record, and the names of the graded files."""
+    found = sorted_out(folder, files, only=[exercise.id], is_enrolled=lambda name: name == "ada")
+    results = Results(folder / "out", file_names(list(found.learners)), formats=("json",))
+    results.prepare()
+    pool = PoolOfKnownGrades(points)
+    finished = []
+    run = Run(found, {exercise.id: exercise for exercise in EXERCISES}, results)
+    run.go(pool, 1, finished.append)
+    assert [outcome.submission for outcome in finished] == ([] if run.stopped else found.submissions)
+
+    [saved] = (folder / "out/learners").glob("*.json")
+    return json.loads(saved.read_text(encoding="utf-8"))["flags"], pool.graded
+
+
+# The first file of each pair isn't the one that counts.
+MISLEADING = [
+    ("Canvas", {"hw2.py": PART_ONE, "hw1.py": EARLY}),
+    ("Canvas", {"ex18 (1).py": PART_ONE, "ex18.py": EARLY}),
+    ("Canvas", {"my_queue.py": PART_ONE, "experiment.py": EARLY}),
+    ("Moodle", {"ex18_v2.py": PART_ONE, "ex18_new.py": EARLY}),
+    ("Moodle", {"ex19.py": PART_TWO, "ex18.py": EARLY}),
+    ("Moodle", {"ex19.py": FRESH_COPY, "ex18.py": EARLY}),
+    ("Moodle", {"queue_final.py": PART_TWO, "ex18.py": EARLY}),
+    ("Moodle", {"backup/ex18_v2.py": PART_ONE, "backup/ex18_new.py": EARLY}),
+    ("Blackboard", {"part1.py": PART_ONE, "part2.py": PASTED_PART_TWO}),
+    ("plain", {"week2/ex18.py": PART_ONE, "ex18.py": EARLY}),
+]
+
+
+@pytest.mark.parametrize(("layout", "files"), MISLEADING, ids=[", ".join(files) for _, files in MISLEADING])
+def test_another_answer_needs_a_look_only_if_it_earns_more(tmp_path, layout, files):
+    download = in_order(layout, files)
+    other_path, path = download
+    other, counts = files.values()
+    [flag], _ = compared(tmp_path, download, {other: 18, counts: 1})
+    assert flag == (
+        f"Different answers to ex18: {path} (1 of 18 points) is graded, "
+        f"and {other_path} (18 of 18 points) isn't."
+    )
+    assert compared(tmp_path, download, {other: 5, counts: 5})[0] == []
+    assert compared(tmp_path, download, {counts: 18}) == ([], [PurePosixPath(path).name])
+
+
+def test_part_two_that_was_continued_in_part_ones_file_needs_a_look(tmp_path):
+    further = headed(grown_queue_stages.after_task(2), "ex18")
+    files = {"ada/ex19.py": PART_TWO, "ada/ex18.py": further}
+    [flag], _ = compared(tmp_path, files, {PART_TWO: 8, further: 15}, EX19)
+    assert "ada/ex18.py (15 of" in flag
+
+
+@pytest.mark.parametrize(
+    "other",
+    [
+        {"ex18_old.py": PART_ONE},
+        {"draft/ex19.py": PART_TWO},
+        {"ex18_your_own_queue.backup-1.py": PART_ONE},
+        {"ex07.py": headed(PART_ONE, "ex07")},
+        {"ex19.py": headed(EARLY, "ex19")},
+        {"queue.py": STARTER},
+        {"ex18_demo.py": "from ex18 import JobQueue"},
+    ],
+    ids=", ".join,
+)
+def test_what_cannot_be_a_better_answer_is_not_even_graded(tmp_path, other):
+    assert compared(tmp_path, in_order("Moodle", other | {"ex18.py": EARLY}), {EARLY: 1}) == ([], ["ex18.py"])
+
+
+def test_the_same_answer_with_other_modules_is_compared(tmp_path):
+    source = f"import keys\n{EARLY}"
+    files = {
+        "ada/v1/ex18.py": source,
+        "ada/v1/keys.py": "A = 1",
+        "ada/v2/ex18.py": source,
+        "ada/v2/keys.py": "",
+    }
+    assert compared(tmp_path, files, {source: 1}) == ([], ["ex18.py", "ex18.py"])
+
+
+def test_a_look_at_rivals_shows_their_points_even_at_full_marks(tmp_path):
+    files = {"ada/a.py": PART_ONE, "ada/bb.py": EARLY, "ada/cc.py": PASTED_PART_TWO}
+    [flag], _ = compared(tmp_path, files, {PART_ONE: 18, EARLY: 1, PASTED_PART_TWO: 5})
+    assert flag.endswith(
+        "ada/a.py (18 of 18 points) is graded, "
+        "and ada/bb.py (1 of 18 points), ada/cc.py (5 of 18 points) aren't."
+    )
+
+
+@pytest.mark.parametrize(
+    ("outcome", "says"),
+    [
+        (KeyboardInterrupt, "no grade"),
+        (worth(0, problem="The grader itself failed."), "no grade"),
+        (worth(0, checks=(CheckMark("a", 2, "", "inconclusive", 0, 18, ("",)),)), "at least 0 of 18 points"),
+    ],
+    ids=["interrupted", "failed", "undecided"],
+)
+def test_another_answer_with_unknown_points_needs_a_look(tmp_path, outcome, says):
+    files = {"ada/ex18.py": EARLY, "ada/ex19.py": PART_TWO}
+    [flag], _ = compared(tmp_path, files, {EARLY: 1, PART_TWO: outcome})
+    assert f"ada/ex19.py ({says})" in flag
+
+
+def test_a_better_answer_keeps_the_worse_ones_points_out_of_the_gradebook(tmp_path):
+    download = downloaded(tmp_path, in_order("Canvas", {"hw2.py": PART_ONE, "hw1.py": EARLY}))
+    export = tmp_path / "export.csv"
+    export.write_text("Student,ID,Section,Week 2 (7)\nPoints Possible,,,18\nAda,1,A,")
+    done = jobkit("grade", download, "--only", "ex18", "--tasks", "2-3", "--gradebook", export)
+    assert (done.exit_code, "Points for 0 of 1" in done.output) == (1, True)
+    assert "hw1.py (1 of 18 points) is graded, and ada_1_91_hw2.py (18 of 18 points) isn't." in done.output
+
+
+@pytest.mark.parametrize("name", ["ex18_your_queue_grows.py", "hw2_ex18.py"])
+def test_part_two_counts_for_part_one_once_its_name_says_so(tmp_path, name):
+    found = adas_files(tmp_path, "Canvas", {name: PART_TWO})
+    assert (len(found.submissions), found.flags) == (1, [])
 
 
 @pytest.mark.parametrize("only", [[], [EX18.id], [EX18.id, EX19.id]], ids=["any", "ex18", "both"])
@@ -257,6 +400,13 @@ def test_an_answers_folder_under_any_name_needs_no_look(tmp_path, answers, only)
         assert ([*found.learners], found.flags, found.doubts) == (names, [], [])
         assert graded_names(found) == expected * len(names)
         assert "my-queue" not in repr(found)
+
+
+def test_in_an_answers_folder_only_part_two_is_compared_with_part_one(tmp_path, answers):
+    files = {"ada.zip": packed(answers)}
+    both = ["ex18_your_own_queue.py", "ex19_your_queue_grows.py"]
+    assert compared(tmp_path, files, {PART_ONE: 5, PART_TWO: 5}) == ([], both)
+    assert compared(tmp_path, files, {PART_TWO: 5}, EX19) == ([], both[1:])
 
 
 @pytest.mark.parametrize("unanswered", ["ex14", "ex17"])

@@ -1,7 +1,8 @@
 """Grades a class's submissions, and writes the results, also after Ctrl-C.
 
 `jobkit grade` and the autograder create a `Run`, and call `go`. That collects the grades from worker_pool.py,
-has similarity.py look for similar answers, and passes each learner's `Record` to results.py.
+has comparison.py weigh each learner's other answers, has similarity.py look for similar answers, and passes
+each learner's `Record` to results.py.
 """
 
 from collections.abc import Callable, Mapping
@@ -10,6 +11,7 @@ from itertools import chain
 
 from exercises.grader.classroom.answer_code.answer_cells import answer_text
 from exercises.grader.classroom.gradebooks.results import Results
+from exercises.grader.classroom.grading.comparison import comparison_flag, to_compare
 from exercises.grader.classroom.grading.record import Course, Grade, Record, ungraded
 from exercises.grader.classroom.grading.similarity import Answer, Group, similar
 from exercises.grader.classroom.grading.worker_pool import Outcome, WorkerPool
@@ -29,7 +31,7 @@ class Run:
         results: The folder to write to.
         maximum: What full marks are scaled to, if the teacher asked for that.
         tasks: The numbers from --tasks. The assigned exercise in `exercises` has only those.
-        grades: The grade of each submission that is finished.
+        grades: The grade of each submission that is finished, and of the alternatives to it.
         similar: Whose work an answer resembles, by learner and exercise.
         groups: The groups of similar answers, by exercise.
         stopped: Whether Ctrl-C ended the run.
@@ -75,7 +77,8 @@ class Run:
         except KeyboardInterrupt:
             self.stopped = True
             for label, submissions in self._by_learner.items():
-                if 0 < self._graded_count(label) < len(submissions):
+                is_begun = any(submission in self.grades for submission in submissions)
+                if is_begun and not all(map(self._is_finished, submissions)):
                     self._write_learner(label)
 
         course = Course(
@@ -91,17 +94,38 @@ class Run:
         self.results.write_class(course)
 
     def _grade_all(self, pool: WorkerPool, at_once: int, on_graded: Callable[[Outcome], None]) -> None:
+        """Grade the submissions, and then those alternatives that their points make worth grading."""
+        self._grade_batch(
+            {submission: submission for submission in self.found.submissions}, pool, at_once, on_graded
+        )
+
+        alternatives: dict[Submission, Submission] = {}
+        for submission in self.found.submissions:
+            alternatives |= dict.fromkeys(to_compare(submission, self.grades[submission]), submission)
+        self._grade_batch(alternatives, pool, at_once, on_graded)
+
+    def _grade_batch(
+        self,
+        batch: Mapping[Submission, Submission],
+        pool: WorkerPool,
+        at_once: int,
+        on_graded: Callable[[Outcome], None],
+    ) -> None:
+        """Grade the keys of `batch`. Each one's value is the submission that counts in its place, or itself."""
         # Closing the generator ends the grader processes that still run.
-        with closing(pool.grade(self.found.submissions, at_once)) as outcomes:
+        with closing(pool.grade(list(batch), at_once)) as outcomes:
             for outcome in outcomes:
                 self.grades[outcome.submission] = outcome.grade
-                label = outcome.submission.learner
-                if self._graded_count(label) == len(self._by_learner[label]):
-                    self._write_learner(label)
-                on_graded(outcome)
+                submission = batch[outcome.submission]
+                if all(map(self._is_finished, self._by_learner[submission.learner])):
+                    self._write_learner(submission.learner)
+                if self._is_finished(submission):
+                    on_graded(Outcome(submission, self.grades[submission]))
 
-    def _graded_count(self, label: str) -> int:
-        return len([submission for submission in self._by_learner[label] if submission in self.grades])
+    def _is_finished(self, submission: Submission) -> bool:
+        if submission not in self.grades:
+            return False
+        return all(other in self.grades for other in to_compare(submission, self.grades[submission]))
 
     def _write_learner(self, label: str) -> None:
         self.results.write_learner(self._record(label))
@@ -157,11 +181,19 @@ class Run:
             late=tuple(learner.late),
             id=learner.id,
             not_graded=tuple((str(path), why) for path, why in learner.not_graded.items()),
-            flags=tuple(learner.flags),
+            flags=tuple(self._flags(label)),
             assigned=sum(self.exercises[name].points for name in self.found.assigned),
             missing=tuple(sorted(set(self.found.assigned) - handed_in)),
             unique_name=label if label != learner.name else "",
         )
+
+    def _flags(self, label: str) -> list[str]:
+        """Return a learner's flags. Those about different answers now have each file's points."""
+        flags = self.found.learners[label].flags
+        for submission in self._by_learner.get(label, []):
+            if submission in self.grades and (with_points := comparison_flag(submission, self.grades)):
+                flags = [with_points, *(flag for flag in flags if flag != submission.rivals_flag)]
+        return flags
 
     def _grade(self, submission: Submission) -> Grade:
         if submission in self.grades:

@@ -107,12 +107,14 @@ class WorkerPool:
 
     @contextmanager
     def _threads(self, at_once: int) -> Iterator[ThreadPoolExecutor]:
-        """Provide the threads. On leaving, end their processes first, or the shutdown would wait for those."""
+        """Provide the threads. On leaving early, end their processes, or the shutdown would wait for those."""
         pool = ThreadPoolExecutor(at_once)
         try:
             yield pool
-        finally:
+        except BaseException:
             self.stop()
+            raise
+        finally:
             pool.shutdown(wait=True, cancel_futures=True)
 
     def stop(self) -> None:

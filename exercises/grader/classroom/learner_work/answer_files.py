@@ -205,11 +205,6 @@ class Recogniser:
     def _with_work(self, exercise_ids: Sequence[str], path: PurePosixPath, content: bytes) -> tuple[str, ...]:
         return tuple(name for name in exercise_ids if has_work(self.exercises[name], path, content))
 
-    def has_work_on_a_sequel(self, exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
-        """Return whether a file has begun an exercise that grows from this one."""
-        sequels = [sequel.id for sequel in self._sequels if sequel.grows_from == exercise.id]
-        return bool(self._with_work(sequels, path, content))
-
     def _sequels_not_begun(self, path: PurePosixPath, content: bytes, source: str) -> list[Exercise]:
         """Return the unassigned exercises that grow from another, which a readable file names without work."""
         named = [

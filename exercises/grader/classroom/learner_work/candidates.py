@@ -3,11 +3,11 @@
 The best file has the highest `Rank`. Of equal ranks the one saved last wins, and then the highest version in
 the name: `ex01_v2.py` over `ex01.py`.
 
-Any other file with a different answer is a *rival*, about which the teacher is asked, unless some sign shows
-that it's the earlier one and no sign disagrees. docs/reference/grading.md lists the signs.
+Another file with a different answer is a *rival*, about which the teacher is asked, if no sign puts it earlier
+or the signs disagree. docs/reference/grading.md lists the signs. They can all mislead, so comparison.py also
+asks about a file that earns more points than the best.
 """
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -81,19 +81,6 @@ class Candidate:
         """Whether a file without the exercise's class can't be read, or has the methods under another name."""
         return not self.source or f"def {first_method(self.exercise, self.exercise.tasks[0])}(" in self.source
 
-    @property
-    def may_be_the_sequel(self) -> bool:
-        """Whether it has begun an exercise that grows from this one, and its name says neither."""
-        return not self.rank.names_an_exercise and self.recogniser.has_work_on_a_sequel(
-            self.exercise, self.upload.own_path, self.content
-        )
-
-    @property
-    def base_name(self) -> tuple[str, ...]:
-        """What its name keeps when the file is sent again: the exercises, or else the words."""
-        name = self.recogniser.names.file(self.upload.own_path.name)
-        return name.exercises or tuple(re.findall(r"[^\W\d_]+", name.person.casefold()))
-
     @cached_property
     def rank(self) -> Rank:
         """Its claim to be the one that is graded."""
@@ -152,9 +139,6 @@ def _may_be_meant(other: Candidate, best: Candidate, tied: Sequence[Candidate]) 
     """Return whether the learner may want another file graded. `tied` has the files of the highest rank."""
     if other.upload.assignment != best.upload.assignment:  # the download mixes two assignments
         return not other.is_starter
-    is_part_one = other.rank.has_work and other.rank.is_not_marked_old and not other.may_be_the_sequel
-    if is_part_one and best.may_be_the_sequel:
-        return True  # part two is the later file, but it's no later version of part one
     if other in tied:
         return _is_rival_with_same_rank(other, best, tied)
     return _is_rival_with_lower_rank(other, best)
@@ -194,8 +178,6 @@ def _is_rival_with_lower_number(other: Candidate, best: Candidate) -> bool:
         return True
     if not other.rank.is_not_marked_old and best.rank.is_not_marked_old:
         return False
-    if other.version == best.version:
-        return other.base_name != best.base_name  # a file that is sent again keeps its name
     return other.version > best.version
 
 

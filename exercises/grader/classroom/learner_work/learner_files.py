@@ -11,11 +11,11 @@ from pathlib import PurePosixPath
 
 from exercises.grader.classroom.downloads.download import Listing
 from exercises.grader.classroom.downloads.file_names import short_name
-from exercises.grader.classroom.learner_work.answer_files import Findings, Recogniser
+from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE, Findings, Recogniser
 from exercises.grader.classroom.learner_work.candidates import Candidate, FileChoice, choose_file
 from exercises.grader.classroom.learner_work.hand_in import HandIn
 from exercises.grader.classroom.learner_work.helper_modules import helpers_of
-from exercises.grader.classroom.owners.learners import Learner, SortedDownload, Submission
+from exercises.grader.classroom.owners.learners import Alternative, Learner, SortedDownload, Submission
 from exercises.grader.classroom.owners.uploads import Upload
 
 
@@ -62,12 +62,17 @@ def add_learner(
         choice = choose_file(candidates[exercise_id])
         answer = choice.best.upload
         helpers = _helpers(answer, uploads, facts)
-        _explain_choice(learner, choice, uploads, facts.findings, helpers.values())
+        alternatives = _alternatives(choice, helpers, uploads, facts)
+        submission = Submission(
+            label, exercise_id, answer.path, choice.best.content, _contents(helpers, facts), alternatives
+        )
+        found.submissions.append(submission)
+        if submission.rivals_flag:
+            learner.flags.append(submission.rivals_flag)
+
+        _explain_choice(learner, choice, uploads, facts.findings)
         counts_from = _first_complete(answer, helpers.values(), uploads, facts)
         _note_lateness(found, learner, short_name(exercise_id), counts_from, facts)
-
-        contents = {name: facts.listing.files[helper.path] for name, helper in helpers.items()}
-        found.submissions.append(Submission(label, exercise_id, answer.path, choice.best.content, contents))
         used |= {upload.path for upload in (answer, *helpers.values())}
     learner.not_graded = {path: why for path, why in learner.not_graded.items() if path not in used}
     learner.older = [path for path in learner.older if PurePosixPath(path) not in used]
@@ -100,30 +105,53 @@ def _candidates_by_exercise(uploads: Sequence[Upload], facts: DownloadFacts) -> 
     """Return a learner's files for each assigned exercise."""
     candidates: dict[str, list[Candidate]] = {}
     for upload in uploads:
-        finding = facts.findings[upload.path]
-        for exercise_id in finding.exercises:
-            if facts.only and exercise_id not in facts.only:
-                continue
-            candidate = Candidate(
-                upload=upload,
-                content=facts.listing.files[upload.path],
-                exercise=facts.recogniser.exercises[exercise_id],
-                has_the_class=finding.has_the_class,
-                saved_at=facts.saved_at.get(upload.path),
-                recogniser=facts.recogniser,
-            )
-            candidates.setdefault(exercise_id, []).append(candidate)
+        for exercise_id in facts.findings[upload.path].exercises:
+            if not facts.only or exercise_id in facts.only:
+                candidates.setdefault(exercise_id, []).append(_candidate(upload, exercise_id, facts))
     return candidates
 
 
+def _candidate(upload: Upload, exercise_id: str, facts: DownloadFacts) -> Candidate:
+    return Candidate(
+        upload=upload,
+        content=facts.listing.files[upload.path],
+        exercise=facts.recogniser.exercises[exercise_id],
+        has_the_class=facts.findings[upload.path].has_the_class,
+        saved_at=facts.saved_at.get(upload.path),
+        recogniser=facts.recogniser,
+    )
+
+
+def _alternatives(
+    choice: FileChoice, helpers: Mapping[str, Upload], uploads: Sequence[Upload], facts: DownloadFacts
+) -> list[Alternative]:
+    """Return the rivals of the chosen file, and the learner's other answers that could earn more than it."""
+    best = choice.best
+    others = [other for other in choice.others if other in choice.rivals or other.has_the_class]
+    for upload in uploads:
+        finding = facts.findings[upload.path]
+        holds_work_on = set(finding.holds_work_on) - set(finding.exercises)
+        if best.exercise.id in holds_work_on and finding.why_not != JOBKITS_FILE:
+            others.append(_candidate(upload, best.exercise.id, facts))
+
+    alternatives = []
+    for other in others:
+        # A module that the answer imports is graded with it, even if it defines the class too.
+        if other.upload in helpers.values():
+            continue
+        modules = _contents(_helpers(other.upload, uploads, facts), facts)
+        is_rival = other in choice.rivals
+        is_the_same = other.shape == best.shape and modules == _contents(helpers, facts)
+        is_set_aside = best.rank.is_not_marked_old and not other.rank.is_not_marked_old
+        if is_rival or not (is_the_same or is_set_aside or other.is_starter):
+            alternatives.append(Alternative(other.upload.path, other.content, modules, is_rival))
+    return alternatives
+
+
 def _explain_choice(
-    learner: Learner,
-    choice: FileChoice,
-    uploads: Sequence[Upload],
-    findings: Findings,
-    helpers: Collection[Upload],
+    learner: Learner, choice: FileChoice, uploads: Sequence[Upload], findings: Findings
 ) -> None:
-    """Record why the other files for an exercise don't count, and flag a choice that may be wrong."""
+    """Record why the other files for an exercise don't count, and flag a starter that may not be meant."""
     path = choice.best.upload.path
     short = choice.best.exercise.short
     for other in choice.others:
@@ -131,10 +159,6 @@ def _explain_choice(
         learner.not_graded[other.upload.path] = why
         learner.older.append(other.upload.path.as_posix())
 
-    # A module that the answer imports is graded with it, even if it defines the class too.
-    if rivals := [rival for rival in choice.rivals if rival.upload not in helpers]:
-        rival_paths = ", ".join(str(rival.upload.path) for rival in rivals)
-        learner.flags.append(f"Different answers to {short}: {path} is graded, and {rival_paths} isn't.")
     unidentified = [upload.path for upload in uploads if not findings[upload.path].is_identified]
     if choice.best.is_starter and unidentified:
         learner.flags.append(f"{path} is the untouched starter. The answer may be in {unidentified[0]}.")
@@ -144,6 +168,10 @@ def _helpers(answer: Upload, uploads: Sequence[Upload], facts: DownloadFacts) ->
     """Return the modules that an answer imports. One without an owner serves every answer in its folder."""
     shared = [upload for upload in facts.ownerless if upload.path.parent == answer.path.parent]
     return helpers_of(answer, [*shared, *uploads], facts.listing.files)
+
+
+def _contents(helpers: Mapping[str, Upload], facts: DownloadFacts) -> dict[str, bytes]:
+    return {name: facts.listing.files[helper.path] for name, helper in helpers.items()}
 
 
 def _first_complete(

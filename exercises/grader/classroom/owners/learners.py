@@ -8,11 +8,23 @@ teacher to decide about one learner; a doubt concerns no single learner. A label
 """
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 
+from exercises.grader.classroom.downloads.file_names import short_name
+
 MOST_LEARNERS = 5_000
+
+
+@dataclass(frozen=True, slots=True)
+class Alternative:
+    """A learner's file with another answer than the one that counts. A rival needs a look whatever it earns."""
+
+    path: PurePosixPath
+    content: bytes
+    helpers: Mapping[str, bytes]
+    is_rival: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,6 +36,21 @@ class Submission:
     path: PurePosixPath
     content: bytes = field(default=b"", compare=False, repr=False)
     helpers: Mapping[str, bytes] = field(default_factory=dict, compare=False, repr=False)
+    alternatives: Sequence[Alternative] = field(default=(), compare=False, repr=False)
+
+    @property
+    def rivals_flag(self) -> str:
+        """The flag for its rivals, before their points are known; empty if it has none."""
+        rivals = [str(other.path) for other in self.alternatives if other.is_rival]
+        return different_answers(self.exercise, str(self.path), rivals) if rivals else ""
+
+
+def different_answers(exercise_id: str, graded: str, others: Sequence[str]) -> str:
+    """Return the flag that asks the teacher which of a learner's files counts."""
+    verb = "isn't" if len(others) == 1 else "aren't"
+    return (
+        f"Different answers to {short_name(exercise_id)}: {graded} is graded, and {', '.join(others)} {verb}."
+    )
 
 
 @dataclass(slots=True)

@@ -1,0 +1,41 @@
+"""Compares the file that counts with a learner's other answers, because names and dates can mislead.
+
+learner_files.py lists those answers as a submission's `alternatives`, and class_run.py has them graded. Their
+points never count. They only decide whether the teacher is asked, and are shown in that question.
+"""
+
+from collections.abc import Mapping
+
+from exercises.grader.classroom.grading.record import Grade
+from exercises.grader.classroom.owners.learners import Alternative, Submission, different_answers
+
+
+def to_compare(submission: Submission, grade: Grade) -> dict[Submission, Alternative]:
+    """Return the alternatives to grade, each by a submission of its own. Only a rival matters at full marks."""
+    return {
+        Submission(submission.learner, submission.exercise, other.path, other.content, other.helpers): other
+        for other in submission.alternatives
+        if other.is_rival or grade.points < grade.possible
+    }
+
+
+def comparison_flag(submission: Submission, grades: Mapping[Submission, Grade]) -> str:
+    """Return a flag with the points of each rival, and of each file that may earn more; "" if there is none."""
+    grade = grades[submission]
+    others = []
+    for other, alternative in to_compare(submission, grade).items():
+        other_grade = grades.get(other)  # None after Ctrl-C
+        if alternative.is_rival or other_grade is None or _may_earn_more(other_grade, grade):
+            others.append(_with_points(other, other_grade))
+    return different_answers(submission.exercise, _with_points(submission, grade), others) if others else ""
+
+
+def _may_earn_more(other: Grade, grade: Grade) -> bool:
+    return bool(other.problem or other.undecided) or other.points > grade.points
+
+
+def _with_points(submission: Submission, grade: Grade | None) -> str:
+    if grade is None or grade.problem:
+        return f"{submission.path} (no grade)"
+    at_least = "at least " if grade.undecided else ""
+    return f"{submission.path} ({at_least}{grade.points} of {grade.possible} points)"
