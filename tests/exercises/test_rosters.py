@@ -573,7 +573,7 @@ def test_any_table_takes_points_in_the_column_that_is_named(tmp_path, people):
 def test_a_column_that_is_only_likely_gets_no_points(tmp_path):
     rows = [[*CANVAS, "Homework (1)", "Midterm (2)"], ["Points Possible", "", "", 10, 27]]
     said, lines = filled(tmp_path, [*rows, ["Ada Quill", 1, "A", "", ""], ["Bo Tern", 2, "A", "", ""]])
-    assert (said.exit_code, lines, 'Only its maximum suggests the column "Midterm"' in said.output) == (
+    assert (said.exit_code, lines, 'It may be "Midterm": its maximum equals' in said.output) == (
         1,
         None,
         True,

@@ -90,6 +90,18 @@ def test_the_plan_assigns_each_task_once(name):
     assert assigned == [task.number for task in find(name).tasks]
 
 
+def test_a_missing_column_is_called_that_and_no_other_weeks_is_recommended():
+    done = grade_week("2-3", *export("Week 1", adas_grade="10"), "--column", "Week 2")
+    assert (done.exit_code, "Pass --column" in done.output) == (2, False)
+    assert 'export.csv has no column "Week 2". It has "Week 1".' in done.output
+
+
+def test_a_plan_without_a_column_says_so():
+    done = grade_week("2-3", *export("Quiz on ex18"), "--dry-run")
+    assert "no column is chosen for the points of ex18" in done.output
+    assert 'It may be "Quiz on ex18": its title mentions the exercise.' in done.output
+
+
 def test_each_week_gets_its_own_marks_and_its_own_folder():
     assert grade_week("1", *export()).exit_code == 0
     assert 'ex18 tasks 2-3 into "Queue", scaled from 18 to 10' in grade_week("2,3", *export()).output

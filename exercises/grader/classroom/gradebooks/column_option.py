@@ -53,13 +53,27 @@ def _padded_words(title: str) -> str:
 
 
 def column_advice(columns: Sequence[Column], roster: Roster) -> str:
+    """Tell the teacher to name one of these columns."""
+    return f"Pass --column with one of: {_titles(columns, roster)}."
+
+
+def _titles(columns: Sequence[Column], roster: Roster) -> str:
     """List the values for --column: each title, or the whole heading where two share a title."""
     headings = roster.table.rows[0]
     title_counts = Counter(column.title for column in columns)
     names = [
         spaced(headings[column.index]) if title_counts[column.title] > 1 else column.title for column in columns
     ]
-    return "Pass --column with one of: " + ", ".join(f'"{name}"' for name in names) + "."
+    return ", ".join(f'"{name}"' for name in names)
+
+
+def no_such_column_error(wanted: str, columns: Sequence[Column], roster: Roster) -> ExerciseError:
+    """Return the error for a --column that fits none. It recommends no other: that may be another week's."""
+    others = f" It has {_titles(columns, roster)}." if columns else ""
+    return ExerciseError(
+        f'{roster.path} has no column "{wanted}".{others} Check the title in --column, or add the assignment '
+        "and export the gradebook again. A gradebook.csv that jobkit wrote can lack the other assignments."
+    )
 
 
 def which_column_error(columns: Sequence[Column], roster: Roster) -> ExerciseError:

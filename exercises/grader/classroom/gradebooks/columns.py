@@ -26,6 +26,7 @@ from exercises.grader.classroom.gradebooks.column_evidence import Evidence, gath
 from exercises.grader.classroom.gradebooks.column_option import (
     column_advice,
     columns_named,
+    no_such_column_error,
     same_words,
     unknown_columns,
     which_column_error,
@@ -87,10 +88,12 @@ def choose_columns(roster: Roster, request: Request) -> Chosen:
         named = columns_named(request.column, roster)
         if len(named) == 1:
             return _checked([gather_evidence(named[0], roster, names)], candidates, roster, request)
+        if named:
+            raise which_column_error(named, roster)
         # These two systems make an assignment of a new column.
-        if not named and not candidates and roster.export.system in {exports.CANVAS, exports.BRIGHTSPACE}:
+        if not candidates and roster.export.system in {exports.CANVAS, exports.BRIGHTSPACE}:
             return Chosen(to_add=request.column)
-        raise which_column_error(named or _columns_to_suggest(roster), roster)
+        raise no_such_column_error(request.column, _columns_to_suggest(roster), roster)
 
     if not candidates:
         return Chosen(to_add=_title_to_add(roster, request))
@@ -170,10 +173,10 @@ def _question_about_likely_column(candidates: Sequence[Evidence], roster: Roster
     likely = by_title or by_maximum
     if len(likely) != 1:
         raise which_column_error(columns, roster)
-    hint = "title" if by_title else "maximum"
+    hint = "its title mentions the exercise" if by_title else "its maximum equals the possible points"
     return (
-        f'Only its {hint} suggests the column "{likely[0].title}" of {roster.path.name}, '
-        f"so no gradebook is written. {column_advice(columns, roster)}"
+        f"No gradebook is written, because it's unclear which column of {roster.path.name} gets the points. "
+        f'It may be "{likely[0].title}": {hint}. {column_advice(columns, roster)}'
     )
 
 

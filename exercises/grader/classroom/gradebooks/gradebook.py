@@ -99,7 +99,7 @@ class Gradebook:
 
         for exercise in self._points:
             if not any(exercise in column.exercises for column in self.columns):
-                yield f"{short_name(exercise)} has no column"
+                yield f"no column is chosen for the points of {short_name(exercise)}"
 
     def awaits_grading(self, entry: Entry) -> bool:
         """Return whether Blackboard marks this learner's work as ungraded, by a word instead of points."""
