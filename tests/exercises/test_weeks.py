@@ -16,7 +16,7 @@ from exercises.grader.classroom.grading.record import Course, Record, ungraded
 from exercises.grader.classroom.grading.single import grade
 from exercises.grader.judging.catalogue import find
 from tests.exercises import grown_queue_stages
-from tests.exercises.classes import downloaded, jobkit, table_in
+from tests.exercises.classes import RIGHT, downloaded, jobkit, table_in
 from tests.exercises.own_queue_stages import after_task
 from tests.recipes.blocks import page
 
@@ -100,6 +100,50 @@ def test_a_plan_without_a_column_says_so():
     done = grade_week("2-3", *export("Quiz on ex18"), "--dry-run")
     assert "no column is chosen for the points of ex18" in done.output
     assert 'It may be "Quiz on ex18": its title mentions the exercise.' in done.output
+
+
+def test_a_learner_who_needs_a_look_is_not_said_to_have_handed_in_nothing():
+    downloaded(Path(), {ADA: after_task(1), "marshben_4712_9_ex19.py": grown_queue_stages.after_task(1)})
+    options = export()
+    with Path("export.csv").open("a", encoding="utf-8") as file:
+        file.write('\n"Tern, Bo",4714,s4,bt,A,')
+    assert "1 of 2 graded." in grade_week("2", *options).output
+
+    html = Path("class.zip-grades-ex18-task-2/class.html").read_text(encoding="utf-8")
+    assert "Nothing from:</strong> Novak, Cleo; Tern, Bo</p>" in html
+    assert "recognised:</strong> Novak, Cleo; Tern, Bo</p>" in html
+    assert "Task 2 isn&#39;t finished." in html
+
+
+@pytest.mark.parametrize("options", [[], ["--dry-run"]])
+def test_jobkits_own_files_do_not_hide_the_others_that_are_not_graded(options):
+    backups = {f"ada/ex18_your_own_queue.backup-{number}.py": "" for number in range(25)}
+    downloaded(Path(), backups | {"ada/ex18.py": after_task(1), "ada/notes.txt": ""})
+    lines = [line for line in grade_week("1", *options).output.splitlines() if "not graded" in line]
+    assert lines == [
+        "  not graded: ada/notes.txt: no Python file and no notebook",
+        "  not graded: 25 files that jobkit wrote",
+    ]
+    if not options:
+        assert "notes.txt" in Path("class.zip-grades-ex18-task-1/gradescope/ada/results.json").read_text(
+            "utf-8"
+        )
+
+
+def test_similar_answers_of_names_with_commas_are_told_apart():
+    downloaded(Path(), {f"{name}/ex01.py": RIGHT for name in ("Quill, Ada", "Tern, Bo")})
+    assert "Similar: ex01: Quill, Ada; Tern, Bo" in jobkit("grade", "class.zip").output
+
+
+def test_a_learners_own_part_one_is_not_called_the_starter():
+    ex19 = find("ex19")
+    assert (
+        graded(after_task(3), 1, exercise=ex19).note
+        == "It has the previous part, but no new method or argument."
+    )
+    downloaded(Path(), {"ada/hw5.py": after_task(3), "ada/notes.txt": ""})
+    done = jobkit("grade", "class.zip", "--only", "ex19", "--dry-run")
+    assert "ada/hw5.py is a file with no work on ex19." in done.output
 
 
 def test_each_week_gets_its_own_marks_and_its_own_folder():

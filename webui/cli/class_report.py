@@ -8,7 +8,7 @@ learner's *label* is their unique name in the results. A `Line`'s tone is its co
 
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 from exercises.grader.classroom.downloads.file_names import short_name
 from exercises.grader.classroom.gradebooks.gradebook import Filled
@@ -17,6 +17,7 @@ from exercises.grader.classroom.grading.class_run import Run
 from exercises.grader.classroom.grading.record import Grade, Record
 from exercises.grader.classroom.grading.similarity import KIT
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
+from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE
 from exercises.grader.classroom.owners.learners import Learner, SortedDownload, in_order
 from exercises.grader.classroom.rosters.matching import Matches
 from exercises.grader.classroom.rosters.roster import Roster
@@ -49,9 +50,16 @@ def recognised(download: SortedDownload, *, whole: bool) -> Iterator[Line]:
     if not are_listed_by_learner:
         for learner in download.learners.values():
             not_graded |= learner.not_graded
-    reasons = [f"{path}: {why}" for path, why in not_graded.items()]
-    yield from listed("  not graded", reasons, "quiet", whole=whole)
+    yield from _not_graded(not_graded, whole=whole)
     yield Line(f"Layout: {download.layout}.")
+
+
+def _not_graded(reasons: Mapping[PurePosixPath, str], *, whole: bool) -> Iterator[Line]:
+    """List files with their reasons. jobkit's own are only counted, because an answers folder has dozens."""
+    others = [f"{path}: {why}" for path, why in reasons.items() if why != JOBKITS_FILE]
+    yield from listed("  not graded", others, "quiet", whole=whole)
+    if count := len(reasons) - len(others):
+        yield Line(f"  not graded: {plural(count, 'file')} that jobkit wrote", "quiet")
 
 
 def skipped_titles(rosters: Sequence[Roster]) -> Iterator[Line]:
@@ -107,8 +115,7 @@ def who_is_who(download: SortedDownload, matches: Matches | None) -> Iterator[Li
         learner = download.learners[label]
         yield from _identity(label, learner, matches)
         yield from answers.get(label, ())
-        for path, why in learner.not_graded.items():
-            yield Line(f"  not graded: {path}: {why}", "quiet")
+        yield from _not_graded(learner.not_graded, whole=True)
         for exercise in learner.late:
             yield Line(f"  late: {exercise}")
 
@@ -179,7 +186,8 @@ def _similar_groups(run: Run) -> Iterator[str]:
     """Yield the learners of each group of similar answers, such as "ex03: ada, bo"."""
     for exercise_id, groups in run.groups.items():
         for group in groups:
-            names = ", ".join(group.learners[:MOST_SHOWN])
+            separator = "; " if any("," in label for label in group.learners) else ", "
+            names = separator.join(group.learners[:MOST_SHOWN])
             if len(group.learners) > MOST_SHOWN:
                 names += f" and {len(group.learners) - MOST_SHOWN} more"
             kit = f", like {KIT}" if group.has_the_kits else ""
@@ -196,9 +204,9 @@ def gradebook(filled: Filled, path: Path, learner_count: int) -> Iterator[Line]:
 
 
 def last_line(run: Run) -> Line:
-    """Say how many submissions were graded, and where the results are."""
-    total = len(run.found.submissions)
+    """Say how much of what was handed in is graded, and where the results are."""
+    graded = len(run.found.submissions) - len(run.ungraded)
+    without_an_answer = [record for record in run.records if record.not_graded and not record.grades]
+    total = len(run.found.submissions) + len(without_an_answer)
     stopped = "Stopped. " if run.stopped else ""
-    return Line(
-        f"{stopped}{total - len(run.ungraded)} of {total} graded. Results: {run.results.folder}", "strong"
-    )
+    return Line(f"{stopped}{graded} of {total} graded. Results: {run.results.folder}", "strong")

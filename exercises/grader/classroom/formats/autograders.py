@@ -10,6 +10,7 @@ from typing import Any
 
 from exercises.grader.classroom.downloads.file_names import short_name
 from exercises.grader.classroom.grading.record import CheckMark, Grade, Record
+from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE
 from exercises.grader.judging.records import Verdict
 
 MOST_FILES = 20  # ungraded files that the summary lists
@@ -42,7 +43,8 @@ def _summary(record: Record) -> Iterator[str]:
     yield from record.flags
     for exercise in record.missing:
         yield f"{short_name(exercise)}: no answer found. Hand in a file named {exercise}.py."
-    yield from (f"Not graded: {file}: {why}." for file, why in record.not_graded[:MOST_FILES])
+    jobkits_last = sorted(record.not_graded, key=lambda entry: entry[1] == JOBKITS_FILE)
+    yield from (f"Not graded: {file}: {why}." for file, why in jobkits_last[:MOST_FILES])
 
 
 def _tests(grade: Grade) -> Iterator[dict[str, Any]]:

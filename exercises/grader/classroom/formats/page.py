@@ -105,6 +105,7 @@ def class_page(course: Course) -> str:
     return template.render(
         course=course,
         assigned_options=assigned_options,
+        absent=_without_work(record for record in course.records if not record.grades),
         late=[f"{record.label}: {', '.join(record.late)}" for record in course.records if record.late],
         to_decide=list(_rows_to_decide(course)),
         exercises=[_section(course, by_exercise[exercise_id]) for exercise_id in sorted(by_exercise)],
@@ -142,7 +143,7 @@ def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
         heading=f"{any_grade.short} {any_grade.title}",
         answer_count=len(answers),
         passed_count=len([answer for answer in answers if answer.grade.passed]),
-        missing=[record.label for record in course.records if record.label not in labels],
+        missing=_without_work(record for record in course.records if record.label not in labels),
         tasks=tasks,
         grid=[_grid_row(course, record, any_grade.exercise, tasks) for record in course.records],
         mistakes=list(_mistake_rows(course, answers)),
@@ -151,6 +152,11 @@ def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
         checks=list(_check_rows(answers)),
         similar=list(_similarity_rows(course, any_grade.exercise)),
     )
+
+
+def _without_work(records: Iterable[Record]) -> list[str]:
+    """Return the labels of these learners, except those whose work may be in a file that needs a look."""
+    return [record.label for record in records if not (record.not_graded and record.flags)]
 
 
 def _points_by_task(checks: Iterable[CheckMark]) -> dict[int, int]:
@@ -215,7 +221,7 @@ def _where_stuck(grade: Grade) -> str:
     if grade.undecided:
         return grade.undecided
     to_write = next((check for check in grade.checks if check.verdict == Verdict.NOT_ATTEMPTED), None)
-    return f"Task {to_write.task} is still to write." if to_write else ""
+    return f"Task {to_write.task} isn't finished." if to_write else ""
 
 
 def _check_rows(answers: list[HandedIn]) -> Iterator[Row]:

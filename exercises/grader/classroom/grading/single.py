@@ -43,6 +43,7 @@ from exercises.grader.judging.stubs import furthest_task_written, is_only_a_copy
 
 READY = "ready"
 UNTOUCHED = "It's the untouched starter."
+ONLY_A_COPY = "It has the previous part, but no new method or argument."
 
 
 class GradingRequest(TypedDict):
@@ -127,9 +128,9 @@ class _Grader:
         choice = choose_answer(notebook, points, never_ran)
 
         chosen = grades[choice.answer]
-        if chosen.note == UNTOUCHED and (cell := stray_work(notebook)):
+        if chosen.note in {UNTOUCHED, ONLY_A_COPY} and (cell := stray_work(notebook)):
             kind = ", which is a Markdown cell and not code" if cell.kind == "markdown" else ""
-            return replace(chosen, flag=f"{UNTOUCHED} The answer may be in cell {cell.number}{kind}.")
+            return replace(chosen, flag=f"{chosen.note} The answer may be in cell {cell.number}{kind}.")
         return replace(chosen, note=f"{choice.note} {chosen.note}".strip(), flag=choice.flag or chosen.flag)
 
     def _grade_with_other_cells(self, notebook: Notebook, answer: Answer) -> Grade:
@@ -182,11 +183,11 @@ class _Grader:
         """Turn the result for a text into a grade, with a flag if its points may be unfair."""
         exercise = self.exercise
         starter_shape = provenance.shape_of(exercise.text("starter.py"))
-        is_starter = provenance.shape_of(source) == starter_shape or is_only_a_copy(exercise, source)
-        is_untouched = not result.points and is_starter
         flag = missing_import_or_file(result)
-        if is_untouched:
+        if not result.points and provenance.shape_of(source) == starter_shape:
             note = UNTOUCHED
+        elif not result.points and is_only_a_copy(exercise, source):
+            note = ONLY_A_COPY
         elif _is_behind(exercise, source, result):
             note = f"It doesn't do {tasks_label(exercise.only_tasks)} yet."
         elif not flag and not result.points:

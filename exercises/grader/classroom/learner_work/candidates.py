@@ -73,6 +73,13 @@ class Candidate:
         return self.shape in {shape_of(starter), shape_of("")} or self._is_only_a_copy
 
     @property
+    def as_starter(self) -> str:
+        """What a message calls the file if it `is_starter`. A copy of part one is the learner's own work."""
+        return (
+            f"a file with no work on {self.exercise.short}" if self._is_only_a_copy else "the untouched starter"
+        )
+
+    @property
     def _is_only_a_copy(self) -> bool:
         return bool(self.exercise.grows_from) and not has_work(self.exercise, self.upload.path, self.content)
 

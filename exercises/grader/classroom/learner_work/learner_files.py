@@ -155,13 +155,13 @@ def _explain_choice(
     path = choice.best.upload.path
     short = choice.best.exercise.short
     for other in choice.others:
-        why = "it's the untouched starter" if other.is_starter else f"{path} counts for {short}"
+        why = f"it's {other.as_starter}" if other.is_starter else f"{path} counts for {short}"
         learner.not_graded[other.upload.path] = why
         learner.older.append(other.upload.path.as_posix())
 
     unidentified = [upload.path for upload in uploads if not findings[upload.path].is_identified]
     if choice.best.is_starter and unidentified:
-        learner.flags.append(f"{path} is the untouched starter. The answer may be in {unidentified[0]}.")
+        learner.flags.append(f"{path} is {choice.best.as_starter}. The answer may be in {unidentified[0]}.")
 
 
 def _helpers(answer: Upload, uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, Upload]:
