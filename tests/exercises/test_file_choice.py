@@ -213,6 +213,7 @@ def test_part_two_that_was_continued_in_part_ones_file_needs_a_look(tmp_path):
         {"ex18_old.py": PART_ONE},
         {"draft/ex19.py": PART_TWO},
         {"ex18_your_own_queue.backup-1.py": PART_ONE},
+        {"lessons/Untitled.ipynb": as_notebook(PART_ONE), "lessons/lesson.py": ""},
         {"ex07.py": headed(PART_ONE, "ex07")},
         {"ex19.py": headed(EARLY, "ex19")},
         {"queue.py": STARTER},
@@ -221,7 +222,8 @@ def test_part_two_that_was_continued_in_part_ones_file_needs_a_look(tmp_path):
     ids=", ".join,
 )
 def test_what_cannot_be_a_better_answer_is_not_even_graded(tmp_path, other):
-    assert compared(tmp_path, in_order("Moodle", other | {"ex18.py": EARLY}), {EARLY: 1}) == ([], ["ex18.py"])
+    files = {f"Ada_1_assignsubmission_file/{name}": text for name, text in {**other, "ex18.py": EARLY}.items()}
+    assert compared(tmp_path, files, {EARLY: 1}) == ([], ["ex18.py"])
 
 
 def test_the_same_answer_with_other_modules_is_compared(tmp_path):
