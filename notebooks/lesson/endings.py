@@ -91,7 +91,7 @@ def _explain_refusal(error: BaseException) -> str | None:
     package = frames[-1].f_globals.get("__name__", "").partition(".")[0] if frames else ""
     is_unknown_name = type(error) is LookupError  # a KeyError has no sentence
     has_sentence = is_unknown_name or isinstance(error, JobQueueError | ValueError | TypeError)
-    if package in {"jobqueue", "lesson"} and has_sentence:
+    if package in {"jobqueue", "lesson", "webui"} and has_sentence:
         who = "The queue" if isinstance(error, JobQueueError) else "The kit"
         words = str(error).rstrip(".")
         return f"{who} raised `{type(error).__name__}`: {words}{'' if words.endswith('?') else '.'}"

@@ -215,6 +215,7 @@ def weekly(*values):
         (1, [RENEW, "queue.renew(lease.job_id, 1000)"], "wrong name or argument. A called renew('J1', 1000)"),
         (1, ["name, 1000", "name, '1000'"], "wrong name or argument. A called poll('A', '1000')"),
         (1, ["json.loads", "json.load"], "Worker A crashed in worker.py, at “invoice = json.load("),
+        (1, ['invoice["dollars"]', 'invoice["pages"]'], "paid 2 dollars for Ann's invoice, not 40."),
         (1, ["lease.payload", "lease.data"], "this lease or view has no field data, only job_id, token,"),
         (
             1,
@@ -237,7 +238,7 @@ def weekly(*values):
             6, [PAY, FIVE_TRIES.replace("range(5)", "range(99)").replace("0.05", "0")], "dead bank 25 times"
         ),
         weekly(1, [COMPLETE, "pass"], "but never called `complete`"),
-        weekly(1, ["while True:", "while True:\n    time.sleep(99)"], "Your worker hangs, or pauses for more"),
+        weekly(1, ["while True:", "while True:\n    time.sleep(99)"], "Your worker hangs, or pauses for too"),
     ],
 )
 def test_a_wrong_worker_is_told_its_mistake(number, edits, words):
@@ -257,6 +258,11 @@ def test_a_wrong_worker_is_told_its_mistake(number, edits, words):
             "renew returned None, which isn't a Lease",
         ),
         (1, ["job.status = JobStatus.RUNNING", "pass"], "rejected A's `renew`"),
+        (
+            1,
+            ["max(job.lease_until, now", "min(job.lease_until, now"],
+            "`renew` gave a shorter lease than the 1 s",
+        ),
         (5, ["self.store[job.id] = job", "pass"], "lost J1 when the server restarted"),
         weekly(1, ["now >= job.lease_until", "False"], "`poll` didn't expire the lease on J1"),
     ],
@@ -326,7 +332,10 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
     failing = {2}
     assert [played.number for played in play(project)] == [4, 5, 6, 7, 1, 2]
     assert "hasn't passed every round" in project.summary().text
-    assert "This try began with round 2, which failed last time." in l14_worker.worker("", SOLUTION).text
+    (project.folder / "shop.py").write_text("")
+    text = l14_worker.worker("", SOLUTION).text
+    assert "This try began with round 2, which failed last time." in text
+    assert "your edited `shop.py`, so the fault may be there" in text
     failing = set()
     text = l14_worker.worker("", SOLUTION).text
     assert [line[:9] for line in text.splitlines() if "Round" in line][:2] == ["✓ Round 1", "✓ Round 2"]
@@ -378,6 +387,14 @@ def test_no_process_and_no_folder_outlives_the_kernel(answers, ending):
         (lambda run: run.start("../A"), "must have 1 to 10 letters or digits"),
         (lambda run: run.start("A", "A"), "A is running already."),
         (lambda run: run.submit("Ann"), "The server isn't running"),
+        (
+            lambda run: [run.start("server"), run.submit("Ann"), run.submit("Ann")],
+            "Ann has an invoice already.",
+        ),
+        (
+            lambda run: [Path("answers/my-queue/bank.py").unlink(missing_ok=True), run.start("bank")],
+            "no bank.py",
+        ),
     ],
 )
 def test_a_slip_in_an_experiment_is_explained(slip, words):

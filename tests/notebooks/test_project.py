@@ -89,6 +89,10 @@ def test_an_answers_own_modules_come_along(answer):
     assert text_of("bands.py") == "import clocks as kit\nCLOCK = kit.ManualClock\n"
     assert not (lesson.Project().folder / "unused.py").exists()
 
+    (lesson.Project().folder / "bands.py").write_text("# mine")
+    answer.write_text(QUEUE + "from bands import NEW\n", encoding="utf-8")
+    assert "NEW" not in text_of("my_queue.py")
+
     answer.with_name("store.py").write_text("")
     answer.write_text(QUEUE + "import store\n", encoding="utf-8")
     with pytest.raises(LessonError, match=r"imports `store\.py`, but the project needs that name"):
@@ -119,9 +123,11 @@ def save(cell):
 
 @pytest.mark.usefixtures("answer")
 def test_the_cell_replaces_what_it_wrote_itself():
-    for cell in [STARTER, SOLUTION, STARTER, BETTER]:
+    for cell in [STARTER, SOLUTION, BETTER, SOLUTION]:
         assert save(cell) == ""
         assert text_of("worker.py") == cell
+    assert "is now `worker.backup-1.py`" in save(STARTER)
+    assert (text_of("worker.py"), text_of("worker.backup-1.py")) == (STARTER, SOLUTION)
 
 
 @pytest.mark.usefixtures("answer")

@@ -143,6 +143,9 @@ def test_other_helpers_name_what_the_queue_lacks(new_queue):
         Worker(queue, {"email": greet}, worker_id="A", lease_millis=1000)
     with pytest.raises(TypeError, match="JobQueue of your own, which lacks the kit's event log"):
         lesson.timeline(queue)
+    with pytest.raises(TypeError) as raised:
+        board(new_queue(SOLUTION))
+    assert "found a tuple. Write: clock, queue =" in lesson.endings.explain(raised.value, [""])  # no traceback
     with pytest.raises(TypeError, match="your JobQueue lacks complete, which task 1 asks for"):
         board(new_queue(edited(SOLUTION, "def complete", "def finish"))[1])
     with pytest.raises(TypeError, match="you haven't implemented view yet"):

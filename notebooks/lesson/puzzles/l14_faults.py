@@ -66,13 +66,18 @@ def queue_faults(trace: Trace) -> Iterator[str]:
                 yield f"Your queue rejected {call}, although the lease was still valid."
         if note.what == "complete" and note.outcome == "ok":
             done.add(job_id)
-    yield from _unexpired_leases(trace)
+    yield from _wrong_expiries(trace)
 
 
-def _unexpired_leases(trace: Trace) -> Iterator[str]:
+def _wrong_expiries(trace: Trace) -> Iterator[str]:
+    granted = [note for note in trace.notes if note.is_delivery] + trace.find("renew", "ok")
+    for note in granted:
+        millis = note.arguments["lease_millis"]
+        if note.value["lease_until"] < note.at + millis:
+            yield f"Your queue's `{note.what}` gave a shorter lease than the {duration(millis)} requested."
+
     last_poll_at = max((note.at for note in trace.find("poll", "ok")), default=0)
     for job_id, status in trace.statuses.items():
-        granted = [*trace.find("poll", "ok"), *trace.find("renew", "ok")]
         ends = [note.value["lease_until"] for note in granted if note.job_id == job_id]
         if status == "RUNNING" and ends and last_poll_at > max(ends):
             yield f"Your queue's `poll` didn't expire the lease on {job_id}, so nobody could take over."
@@ -96,6 +101,10 @@ def worker_faults(trace: Trace) -> Iterator[str]:
             yield f"Your worker paid {name}'s invoice {payments} times. {_why_twice(trace, name)}"
         elif trace.is_done(job_id) and not payments:
             yield f"Your worker completed {name}'s job, but the invoice isn't paid. {_why_unpaid(trace, name)}"
+        for payment in _about(trace, "pay", name):
+            dollars = payment.arguments.get("dollars")
+            if payment.value is True and dollars != invoice["dollars"]:
+                yield f"Your worker paid {dollars!r} dollars for {name}'s invoice, not {invoice['dollars']}."
         unprinted = [page for page in range(invoice["pages"]) if f"{name}: page {page + 1} of" not in printed]
         if trace.is_done(job_id) and unprinted:
             yield f"Your worker completed {name}'s job without printing {counted(len(unprinted), 'page')}."
@@ -184,12 +193,12 @@ def why_waiting(trace: Trace) -> str:
         notes = [note for note in trace.notes if note.who == worker]
         is_stopped = notes[-1].what in {"freeze", "kill"}
         if not is_stopped and trace.ended_at - notes[-1].at > _SILENCE_MILLIS:
-            return f"Your worker hangs, or pauses for more than 1 s: {worker} made no call in the last 5 s."
+            return f"Your worker hangs, or pauses for too long: {worker} made no call in the last 5 s."
     for job_id, invoice in trace.invoices.items():
         deliveries = sum(note.is_delivery and note.job_id == job_id for note in trace.notes)
         got = f"Your worker got {invoice['name']}'s invoice {counted(deliveries, 'time')}"
-        if deliveries and not any(note.job_id == job_id for note in trace.find("complete")):
-            return f"{got}, but never called `complete`. If it catches every exception, it may hide an error."
         if trace.statuses.get(job_id) == "DEAD":
-            return f"{got} without finishing it, so the job became a dead letter."
+            return f"{got} without finishing it. The queue allowed no more attempts, so it's a dead letter."
+        if deliveries > 1 and not any(note.job_id == job_id for note in trace.find("complete")):
+            return f"{got}, but never called `complete`. If it catches every exception, it may hide an error."
     return ""
