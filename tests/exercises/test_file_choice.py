@@ -181,6 +181,10 @@ MISLEADING = [
     ("Moodle", {"ex19.py": FRESH_COPY, "ex18.py": EARLY}),
     ("Moodle", {"queue_final.py": PART_TWO, "ex18.py": EARLY}),
     ("Moodle", {"backup/ex18_v2.py": PART_ONE, "backup/ex18_new.py": EARLY}),
+    ("Moodle", {"ex18_from_scratch.py": PART_ONE, "ex18.py": EARLY}),
+    ("Moodle", {"ex18 final draft.py": PART_ONE, "ex18.py": EARLY}),
+    ("Moodle", {"test_version.py": PART_ONE, "ex18.py": EARLY}),
+    ("Moodle", {"answers/lessons/ex18_your_own_queue.ipynb": as_notebook(PART_ONE), "answers/ex18.py": EARLY}),
     ("Blackboard", {"part1.py": PART_ONE, "part2.py": PASTED_PART_TWO}),
     ("plain", {"week2/ex18.py": PART_ONE, "ex18.py": EARLY}),
 ]
@@ -210,10 +214,9 @@ def test_part_two_that_was_continued_in_part_ones_file_needs_a_look(tmp_path):
 @pytest.mark.parametrize(
     "other",
     [
-        {"ex18_old.py": PART_ONE},
-        {"draft/ex19.py": PART_TWO},
+        {"test_queue.py": "from ex18 import JobQueue\ndef test_it(): pass"},
         {"ex18_your_own_queue.backup-1.py": PART_ONE},
-        {"lessons/Untitled.ipynb": as_notebook(PART_ONE), "lessons/lesson.py": ""},
+        {"lessons/Untitled.ipynb": as_notebook(EARLY), "lessons/lesson.py": ""},
         {"ex07.py": headed(PART_ONE, "ex07")},
         {"ex19.py": headed(EARLY, "ex19")},
         {"queue.py": STARTER},

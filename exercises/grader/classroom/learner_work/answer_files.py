@@ -188,6 +188,10 @@ class Recogniser:
         other_parts = self._with_work(self._other_parts(with_work), path, content)
         return Finding(why_not=JOBKITS_FILE, is_generated=True, holds_work_on=with_work + other_parts)
 
+    def has_class_of(self, exercise_id: str, path: PurePosixPath, content: bytes) -> bool:
+        """Return whether a file defines an exercise's class, whatever its name."""
+        return exercise_id in self._match_by_class(text_of(path, content))
+
     def _stated(self, path: PurePosixPath, source: str) -> set[str]:
         """Return the short names of the exercises in a file's own name, or else in its headings."""
         return set(map(short_name, self.names.file(path.name).exercises)) or set(HEADING.findall(source))

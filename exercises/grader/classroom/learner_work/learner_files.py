@@ -11,7 +11,7 @@ from pathlib import PurePosixPath
 
 from exercises.grader.classroom.downloads.download import Listing
 from exercises.grader.classroom.downloads.file_names import short_name
-from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE, Findings, Recogniser
+from exercises.grader.classroom.learner_work.answer_files import A_TEST_FILE, Findings, Recogniser
 from exercises.grader.classroom.learner_work.candidates import Candidate, FileChoice, choose_file
 from exercises.grader.classroom.learner_work.hand_in import HandIn
 from exercises.grader.classroom.learner_work.helper_modules import helpers_of
@@ -128,11 +128,8 @@ def _alternatives(
     """Return the rivals of the chosen file, and the learner's other answers that could earn more than it."""
     best = choice.best
     others = [other for other in choice.others if other in choice.rivals or other.has_the_class]
-    for upload in uploads:
-        finding = facts.findings[upload.path]
-        holds_work_on = set(finding.holds_work_on) - set(finding.exercises)
-        if best.exercise.id in holds_work_on and finding.why_not != JOBKITS_FILE:
-            others.append(_candidate(upload, best.exercise.id, facts))
+    hidden = [upload for upload in uploads if _hides_an_answer(upload, best.exercise.id, facts)]
+    others += [_candidate(upload, best.exercise.id, facts) for upload in hidden]
 
     alternatives = []
     for other in others:
@@ -142,10 +139,21 @@ def _alternatives(
         modules = _contents(_helpers(other.upload, uploads, facts), facts)
         is_rival = other in choice.rivals
         is_the_same = other.shape == best.shape and modules == _contents(helpers, facts)
-        is_set_aside = best.rank.is_not_marked_old and not other.rank.is_not_marked_old
-        if is_rival or not (is_the_same or is_set_aside or other.is_starter):
+        if is_rival or not (is_the_same or other.is_starter):
             alternatives.append(Alternative(other.upload.path, other.content, modules, is_rival))
     return alternatives
+
+
+def _hides_an_answer(upload: Upload, exercise_id: str, facts: DownloadFacts) -> bool:
+    """Return whether a file that isn't taken for an answer to this exercise has work on it all the same."""
+    finding = facts.findings[upload.path]
+    is_backup = ".backup-" in upload.path.name  # the learner has replaced it on purpose
+    if is_backup or exercise_id in finding.exercises:
+        return False
+    if exercise_id in finding.holds_work_on:
+        return True
+    content = facts.listing.files[upload.path]
+    return finding.why_not == A_TEST_FILE and facts.recogniser.has_class_of(exercise_id, upload.path, content)
 
 
 def _explain_choice(
