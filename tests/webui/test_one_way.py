@@ -270,7 +270,7 @@ def test_a_first_path_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
     assert finish(own, "06") == "/lessons/02b_heartbeats"
     build_up_to(0, "ex19")
     assert continues_with(own) == "/lessons/02b_heartbeats"
-    assert "Understand queues. 7 of 19" in jobkit("progress")
+    assert "Understand queues. 7 of 20" in jobkit("progress")
 
 
 @pytest.mark.slow
@@ -285,6 +285,12 @@ def test_everything_that_was_finished_with_0_8_0_stays_done(own, path):
     assert after_pass(Progress.read(Path()), find("ex03")).closing_words == "All exercises are done."
     build_up_to(0, "ex19")
     assert "Back to the course" not in own.get("/exercises").text
+
+
+def test_lesson_14_follows_13_but_keeps_no_path_from_being_done(own):
+    shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
+    assert "Your path is done" in jobkit("progress", "--path", "all")
+    assert finish(own, "13") == "/lessons/14_your_queue_for_real"
 
 
 @pytest.mark.slow

@@ -99,10 +99,13 @@ class Standing:
         return sum(idea.number in self.finished for idea in path.ideas)
 
     def next_idea(self, after: Idea | None = None) -> Idea | None:
-        """Return the first unfinished topic on the path, or None. With `after`, try later topics first."""
-        return next(
-            (idea for idea in _ideas_after(self.chosen.ideas, after) if idea.number not in self.finished), None
-        )
+        """Return the first unfinished required topic, or None. With `after`, any topic, and later ones first."""
+        unfinished = [
+            idea for idea in _ideas_after(self.chosen.ideas, after) if idea.number not in self.finished
+        ]
+        if after is None:
+            unfinished = [idea for idea in unfinished if idea.is_required]
+        return unfinished[0] if unfinished else None
 
     def next_exercise(self, after: str, left: Collection[str]) -> str | None:
         """Return the exercise to do after `after`, among those `left`, or None. Names look like "ex03"."""
