@@ -99,7 +99,7 @@ class Standing:
         return sum(idea.number in self.finished for idea in path.ideas)
 
     def next_idea(self, after: Idea | None = None) -> Idea | None:
-        """Return the first unfinished required topic, or None. With `after`, any topic, and later ones first."""
+        """Return the first unfinished required topic, or None. With `after`, any topic, later ones first."""
         unfinished = [
             idea for idea in _ideas_after(self.chosen.ideas, after) if idea.number not in self.finished
         ]
