@@ -349,8 +349,11 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
 # -- processes ---------------------------------------------------------------------------------------------
 
 KERNEL = """
+import signal
+
 import lesson
 
+signal.signal(signal.SIGINT, signal.default_int_handler)  # tests that run in the background ignore it
 with lesson.Project().run() as run:
     run.start("server", "bank", "A")
     run.freeze("A")

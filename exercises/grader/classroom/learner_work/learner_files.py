@@ -152,8 +152,9 @@ def _hides_an_answer(upload: Upload, exercise_id: str, facts: DownloadFacts) -> 
         return False
     if exercise_id in finding.holds_work_on:
         return True
-    content = facts.listing.files[upload.path]
-    return finding.why_not == A_TEST_FILE and facts.recogniser.has_class_of(exercise_id, upload.path, content)
+    if finding.why_not != A_TEST_FILE:
+        return False
+    return facts.recogniser.has_class_of(exercise_id, upload.path, facts.listing.files[upload.path])
 
 
 def _explain_choice(
