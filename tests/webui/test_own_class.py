@@ -63,6 +63,17 @@ def test_a_correct_queue_rejects_the_zombie_without_a_warning(notebook, new_queu
     assert not any("Check your queue" in text for text in texts)
 
 
+def test_a_call_that_the_queue_makes_itself_counts_once(notebook, new_queue):
+    signature = "def poll(self, worker_id: str, lease_millis: int"
+    recursive = (
+        f"{signature}, again=True):\n        if again: return self.poll(worker_id, lease_millis, False)\n#"
+    )
+    _, queue = new_queue(edited(SOLUTION, signature, recursive))
+    page = Page(notebook, mirror_of(queue))
+    queue.poll("A", 1000)
+    assert "Check your queue" not in page.press()
+
+
 def test_the_board_stops_at_an_accepted_zombie_until_the_next_step(notebook, new_queue):
     _, queue = new_queue(edited(SOLUTION, " or token != job.token", ""))
     page = Page(notebook, mirror_of(queue), 2, greet)
