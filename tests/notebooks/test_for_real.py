@@ -383,6 +383,21 @@ def test_no_process_and_no_folder_outlives_the_kernel(answers, ending):
 
 
 @pytest.mark.usefixtures("answer")
+def test_the_end_of_a_run_puts_no_error_into_a_workers_output(monkeypatch):
+    note_the_end = Run._note_the_end
+
+    def note_while_the_call_is_held(run):
+        assert run._held["A"].connection.fileno() >= 0
+        note_the_end(run)
+
+    monkeypatch.setattr(Run, "_note_the_end", note_while_the_call_is_held)
+    with lesson.Project().run() as run:
+        run.start("A")
+        run.until_about_to("A", "poll")
+    assert run.trace.printed == {"A": ""}
+
+
+@pytest.mark.usefixtures("answer")
 @pytest.mark.parametrize(
     ("slip", "words"),
     [
