@@ -9,7 +9,7 @@ import pytest
 from exercises.grader.judging.catalogue import EXERCISES
 from jobqueue import PermanentError, Worker, handler
 from tests.exercises.own_queue_stages import SOLUTION, STARTER, after_task
-from tests.notebooks.conftest import code_cells, run
+from tests.notebooks.conftest import ROOT, Session, code_cells, run
 from tests.notebooks.for_real import QUEUE, edited
 from tests.webui.notebook_board import Notebook, Page
 from webui.jupyter import board
@@ -193,6 +193,15 @@ def test_my_queue_prefers_part_two_and_reads_each_edit(answers, monkeypatch):
         assert part == lesson.my_queue().PART
     (answers / "ex19_your_queue_grows.py").write_text(QUEUE + "PART = 2\n", encoding="utf-8")
     assert (lesson.my_queue().PART, lesson.my_queue("ex18").PART) == (2, 10)
+
+
+def test_the_manuals_example_runs_as_printed(answers):
+    (answers / "ex18_your_own_queue.py").write_text(SOLUTION, encoding="utf-8")
+    manual = (ROOT / "docs/reference/course.md").read_text(encoding="utf-8")
+    session = Session({"lesson": lesson})
+    session.run("example", re.search(r"(?s)```python\n(mine = .*?)```", manual)[1])
+    assert session.failed == {}
+    assert "Your queue has no jobs." in session.text("example")
 
 
 @pytest.mark.parametrize(("source", "words"), [(STARTER, "kit's JobQueue stands in"), (SOLUTION, "your queue")])
