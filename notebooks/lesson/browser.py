@@ -18,7 +18,7 @@ from typing import Any, TextIO
 from urllib.parse import urljoin
 
 from exercises import grader
-from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID, PATHS, WHOLE_COURSE
+from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID, PATHS, WHOLE_COURSE, CourseStep
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.browser_answer import PAGE
@@ -166,7 +166,9 @@ def share_progress(progress: Progress, *, with_path: bool = False) -> None:
     """Tell the site which of its pages are done. A kernel can't reach its storage, so visitor.js listens."""
     if not grader.IN_BROWSER or _STANDS_ALONE:
         return
-    done = [step.key for step in PATHS[WHOLE_COURSE].steps if progress.has_done(step)]
+    course = PATHS[WHOLE_COURSE]
+    steps = [*course.steps, *map(CourseStep, course.optional)]
+    done = [step.key for step in steps if progress.has_done(step)]
     done += [f"exercises/{name.partition('_')[0]}" for name in progress.exercises if progress.has_passed(name)]
 
     channel = import_module("js").BroadcastChannel.new(f"progress {_site_address()}")

@@ -163,7 +163,7 @@ def _before_task(pay_once: Line | None, lesson: Idea | None) -> list[Shown]:
         steps.append(Shown(listing("", [pay_once]), pay_once.text))
     if lesson:
         lead = "After that" if pay_once else "Next"
-        link = _link(f"lesson {lesson.number}, {lesson.title}", lesson.lesson)
+        link = _lesson_link(lesson)
         closing = "Then come back for the task below."
         steps.append(
             Shown(tag("div", raw=f"{lead}: {link.html}. {closing}"), f"{lead}: {link.text}. {closing}")
@@ -189,8 +189,8 @@ def passed(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
         parts.append(_folded("Compare it with the kit's answer", _code(done.text("solution.py"), "python")))
         words += f"Compare it with the kit's answer: !jobkit solution {done.short}\n"
     elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
-        idea = idea_for_task(1, PART_TWO)
-        step = _link(f"Go on to part two: lesson {idea.number}, {idea.title}", idea.lesson)
+        link = _lesson_link(idea_for_task(1, PART_TWO))
+        step = Shown(f"Go on to part two: {link.html}", f"Go on to part two: {link.text}")
     html = _scroll_here() + card([*parts, tag("div", raw=step.html)], right=True)
     return Checked(html, words + step.text)
 
@@ -202,7 +202,7 @@ def _next_step(done: Exercise, progress: Progress) -> Shown:
         return path_done(following.finished_path)
     links = []
     if idea := following.lesson:
-        links.append(_link(f"lesson {idea.number}, {idea.title}", idea.lesson))
+        links.append(_lesson_link(idea))
     if following.exercise:
         links.append(exercise_link(following.exercise))
     if not links:
@@ -235,13 +235,18 @@ def exercise_link(name: str) -> Shown:
         raise LookupError(f'there is no exercise {name!r}. A name looks like "ex03"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if Path(f"{folder.name}.ipynb").exists():
-        return _link(title, folder.name)
+        topic = title.partition(": ")[2] or title  # the heading begins with the id, as in "ex03: tokens"
+        return Shown(_link(topic[:1].upper() + topic[1:], folder.name), title)
     text = f"{title}. To begin, run this in an empty cell: %%exercise {_short_name(folder.name)}"
     return Shown(escape(text), text)
 
 
-def _link(words: str, notebook: str) -> Shown:
-    return Shown(tag("a", raw=tag("b", words), href=f"{notebook}.ipynb"), words)
+def _lesson_link(idea: Idea) -> Shown:
+    return Shown(_link(idea.title, idea.lesson), f"lesson {idea.number}, {idea.title}")
+
+
+def _link(words: str, notebook: str) -> str:
+    return tag("a", raw=tag("b", words), href=f"{notebook}.ipynb")
 
 
 def _short_name(exercise_id: str) -> str:

@@ -14,6 +14,7 @@ from tests.browser.built_site import OnlyFiles, finish_lesson
 from tests.browser.conftest import ALL_LOOKS, check_access, visit
 from tests.patience import until
 from tests.released.sources import KEPT
+from tests.webui.next_steps import CASES, STEPS, Case
 from webui.site.files import Writer
 from webui.site.pages import Site, static_board
 
@@ -219,11 +220,37 @@ def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
     page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
     page.reload()
     expect(page.locator(".continue")).to_contain_text(PATHS["first"].can_now[0])
-    page.get_by_role("link", name="Go on to lesson 02b").click()
+    page.get_by_role("link", name="Continue with “Heartbeats”").click()
     page.wait_for_url("**/02b_heartbeats.html")
 
 
 FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
+NEXT_STEP = """async ([progress, after]) => {
+  const { outlook } = await import("./static/js/site/next_step.js");
+  const { step, isDone } = outlook(JSON.parse(document.querySelector("#paths").textContent), progress, after);
+  return [step?.key ?? "", isDone];
+}"""
+
+
+def test_the_site_chooses_the_next_step_of_the_table(new_context, lite_top):
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/course.html")
+    for case in CASES:
+        after = STEPS[case.after].key if case.after else ""
+        assert page.evaluate(NEXT_STEP, [case.on_a_site(), after]) == [case.expected_key, case.is_done], case
+
+
+def test_the_sites_last_screen_lists_what_has_passed_in_this_browser(new_context, lite_top):
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/course.html")
+    note = "async done => (await import('./static/js/site/visitor.js')).note({done})"
+    page.evaluate(note, [*Case("..11 -ex19:6", "", "").on_a_site()["done"], "exercises/ex03"])
+    expect(page.locator(".continue .primary")).to_have_text("Continue with “Your queue, for real” →")
+    page.evaluate(note, [STEPS["14"].key])
+    built = ["Build your own queue8 of 8 tasks", "Your queue grows5 of 6 tasks", "Tokens and zombies"]
+    expect(page.locator("#built li:visible")).to_have_text(built)
+    expect(page.locator(".continue .primary:visible, #nothing-built")).to_have_count(0)
+    check_access(page)
 
 
 @pytest.mark.weekly
@@ -231,17 +258,8 @@ FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
     ("lessons", "tasks", "title", "target", "skip"),
     [
         (["00"], [], "The life of a job", "lessons/01_life_of_a_job.html", []),
-        (["01"], [], "Task 1: a queue that runs", "build.html?task=1", ["Skip to lesson 00"]),
-        (["00", "01"], [1], "Leases and expiry", "lessons/02_leases_and_expiry.html", []),
-        (FIRST_PATH[:4], [1, 2], "Task 3", "build.html?task=3", ["Skip to lesson 04"]),
-        (FIRST_PATH[:4], [1, 2, 3], "Pay once", "build.html?task=pay", ["Skip to lesson 04"]),
-        (FIRST_PATH[:4], [1, 2, 3, "pay"], "Backoff", "lessons/04_backoff_and_jitter.html", []),
-        (FIRST_PATH[:4], [1, 2, 3, 4], "Backoff", "lessons/04_backoff_and_jitter.html", []),
-        (FIRST_PATH[:5], [1, 2, 3], "Task 4", "build.html?task=4", ["Skip to lesson 05"]),
-        (FIRST_PATH[:-1], range(1, 6), "Task 6", "build.html?task=6", ["Skip to lesson 06"]),
-        (FIRST_PATH, range(1, 8), "Task 8", "build.html?task=8", ["Skip to “Pay once”"]),
-        (FIRST_PATH, [*range(1, 8), "pay"], "Task 8", "build.html?task=8", ["Skip to lesson 02b"]),
-        (FIRST_PATH, range(1, 9), "Pay once", "build.html?task=pay", ["Skip to lesson 02b"]),
+        (["01"], [], "Task 1: a queue that runs", "build.html?task=1", ["Skip to “Start here”"]),
+        (FIRST_PATH, range(1, 9), "Pay once", "build.html?task=pay", ["Skip to “Heartbeats”"]),
     ],
 )
 def test_continue_leads_to_the_task_that_is_due(new_context, lite_top, *, lessons, tasks, title, target, skip):
@@ -273,9 +291,11 @@ def test_an_undecided_race_has_no_tick_and_holds_up_no_visitor(new_context, lite
     store_progress(page, lite_top, [*FIRST_PATH, "02b"], [*range(1, 8), "pay"])
     note = "async key => (await import('./static/js/site/visitor.js')).note({done: [], undecided: [key]})"
     page.evaluate(note, "exercises/ex18#task-8")
-    expect(page.locator(".continue .primary")).to_have_text("Go on to task 1 of part two →")
+    expect(page.locator(".continue .primary")).to_have_text("Continue with task 1 of part two →")
     page.evaluate(note, "exercises/ex19#task-1")
-    expect(page.locator(".continue .primary")).to_have_text("Go on to lesson 07 →")
+    expect(page.locator(".continue .primary")).to_have_js_property(
+        "href", f"{lite_top}/lessons/{IDEAS['07'].lesson}.html"
+    )
     expect(page.locator(".idea.next")).to_be_visible()
     expect(page.locator("a.item.done[data-key*=ex19]")).to_have_count(0)
     page.goto(f"{lite_top}/lessons/{IDEAS['07'].lesson}.html")
@@ -290,7 +310,7 @@ def test_a_lesson_opens_beside_the_page_and_its_end_returns_there(new_context, l
     page.goto(f"{lite_top}/{address}")
     page.evaluate("window.hasStayed = true")
     with page.expect_popup() as opened:
-        page.get_by_role("link", name="Lesson 03" if stays else "Lesson 07").click()
+        page.get_by_role("link", name=IDEAS["03" if stays else "07"].title).click()
     opened.value.wait_for_load_state()
     finish_lesson(opened.value)
     expect(page.locator("#task-title")).to_have_text("Task 2: leases expire")

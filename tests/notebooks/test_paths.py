@@ -1,5 +1,6 @@
 """Each path is whole, and the minutes that the course names are computed."""
 
+import json
 import re
 import tomllib
 from pathlib import Path
@@ -9,7 +10,7 @@ from lesson.props.l13_design import WORKED
 from lesson.questions import written
 
 import exercises.course
-from exercises.course import FIRST_HOUR, IDEAS, PATHS
+from exercises.course import FIRST_HOUR, IDEAS, PATHS, part_of
 from exercises.course.pace import WORDS_A_MINUTE, exercise_minutes, lesson_minutes, path_duration
 from exercises.grader.judging.catalogue import folders
 from exercises.grader.progress.standing import Standing
@@ -57,9 +58,10 @@ def test_the_minutes_are_computed(number, rewrite):
     minutes, optional = lesson_minutes(file)
     if number == "13":  # its stages run against the clock, and their worked answers are read too
         optional += 45 + worked_minutes()
-    line = header(minutes, idea.needs, optional)
+    line = header(idea, minutes, optional)
     if rewrite:
-        text = re.sub(r"\*\d+ minutes[^\\]*", line, file.read_text("utf-8"), count=1)
+        in_json = json.dumps(f"{line}\n", ensure_ascii=False)
+        text = re.sub(r'".*\*\d+ minutes.*"', lambda _: in_json, file.read_text("utf-8"), count=1)
         file.write_text(text, "utf-8")
         declared = rf'(lesson = "{idea.lesson}"\n.*\nminutes = )\d+'
         COURSE.write_text(re.sub(declared, rf"\g<1>{minutes}", COURSE.read_text("utf-8")), "utf-8")
@@ -68,12 +70,13 @@ def test_the_minutes_are_computed(number, rewrite):
     assert idea.minutes == minutes
 
 
-def header(minutes, needs, optional):
-    """Return the line below a lesson's title."""
-    links = " and ".join(f"[lesson {need}]({IDEAS[need].lesson}.ipynb)" for need in needs)
-    after = f", after {links}" if needs else ""
+def header(idea, minutes, optional):
+    """Return the line below a lesson's title. The lesson's page has the part above the title."""
+    links = "; ".join(f"[{IDEAS[need].title}]({IDEAS[need].lesson}.ipynb)" for need in idea.needs)
+    after = f" Builds on: {links}." if idea.needs else ""
     more = f" The optional tasks take {optional} more." if optional else ""
-    return f"*{minutes} minutes{after}.{more}*"
+    part = f'<span class="jupyter">This is lesson {idea.number}, in “{part_of(idea)}”.</span>'
+    return f"*{minutes} minutes.{more}{after} {part}*"
 
 
 def worked_minutes():
@@ -84,7 +87,7 @@ def worked_minutes():
 
 def test_the_whole_course_has_every_lesson_and_begins_with_the_first_path():
     first = PATHS[FIRST_HOUR].steps
-    assert sorted(idea.number for idea in PATHS["all"].ideas) == list(IDEAS)
+    assert sorted(idea.number for idea in [*PATHS["all"].ideas, *PATHS["all"].optional]) == list(IDEAS)
     assert PATHS["all"].steps[: len(first)] == first
 
 

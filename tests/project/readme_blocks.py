@@ -4,10 +4,11 @@ import re
 import sqlite3
 import textwrap
 from contextlib import closing
+from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from exercises.course import IDEAS, PATHS, PAY_ONCE_FOLLOWS, idea_of, task_words
+from exercises.course import IDEAS, PATHS, PAY_ONCE_FOLLOWS, idea_of, part_of, task_words
 from exercises.course.pace import path_duration
 from exercises.grader.judging.catalogue import catalogue
 from jobqueue import ManualClock, RetryPolicy, open_queue
@@ -128,22 +129,24 @@ def _course() -> str:
     """Return the course's ideas, each with its lesson and exercises."""
     path = PATHS["all"]
     rows = []
-    for idea in path.ideas:
+    for idea in chain(*path.parts.values()):
         work = dict.fromkeys(step.exercise for step in path.steps if step.idea == idea and step.exercise)
-        lesson = f"[{idea.number} {idea.title}](../../notebooks/{idea.lesson}.ipynb)"
+        lesson = f"[{idea.title}](../../notebooks/{idea.lesson}.ipynb) ({idea.number})"
         tasks = idea.tasks or idea.part_two
         then = ", ".join([*work, task_words(tasks)] if tasks else work)
         if PAY_ONCE_FOLLOWS in idea.tasks:
             then += "; Pay once"
-        rows.append((lesson, then, ", ".join(path.practice(idea))))
-    return reference.table(("Lesson", "Then", "Optional practice"), rows) + "\n"
+        rows.append((part_of(idea), lesson, then, ", ".join(path.practice(idea))))
+    return reference.table(("Part", "Lesson", "Then", "Optional practice"), rows) + "\n"
 
 
 def _notebooks() -> str:
     """Return the lessons, for the README in their folder."""
-    return "".join(
-        f"- [{idea.number} {idea.title}]({idea.lesson}.ipynb): {idea.question}\n" for idea in PATHS["all"].ideas
-    )
+    parts = []
+    for title, ideas in PATHS["all"].parts.items():
+        lessons = "".join(f"- [{idea.title}]({idea.lesson}.ipynb): {idea.question}\n" for idea in ideas)
+        parts.append(f"**{title}**\n\n{lessons}")
+    return "\n".join(parts)
 
 
 def _exercises() -> str:

@@ -84,7 +84,7 @@ def test_after_task_3_the_board_leads_to_pay_once_and_shows_a_way_past_it(own):
     assert re.search(r'onward"\s+href="/build\?task=pay"', own.get("/").text)
     course = own.get("/course").text
     assert re.findall(r'class="item \w+" href="/build\?task=(\w+)"', course) == [*"123", "pay", *"45678"]
-    assert "Skip to lesson 04" in course
+    assert "Skip to “Backoff and jitter”" in course
 
     assert finish(own, "04") == continues_with(own) == "/build?task=4"
     assert finish(own, "03") == "/build?task=4"
@@ -270,7 +270,7 @@ def test_a_first_path_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
     assert finish(own, "06") == "/lessons/02b_heartbeats"
     build_up_to(0, "ex19")
     assert continues_with(own) == "/lessons/02b_heartbeats"
-    assert "Understand queues. 7 of 20" in jobkit("progress")
+    assert "Understand queues. 7 of 16" in jobkit("progress")
 
 
 @pytest.mark.slow
@@ -287,10 +287,10 @@ def test_everything_that_was_finished_with_0_8_0_stays_done(own, path):
     assert "Back to the course" not in own.get("/exercises").text
 
 
-def test_lesson_14_follows_13_but_keeps_no_path_from_being_done(own):
+def test_lesson_14_follows_11_but_keeps_no_path_from_being_done(own):
     shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
     assert "Your path is done" in jobkit("progress", "--path", "all")
-    assert finish(own, "13") == "/lessons/14_your_queue_for_real"
+    assert finish(own, "11") == continues_with(own) == "/lessons/14_your_queue_for_real"
 
 
 @pytest.mark.slow

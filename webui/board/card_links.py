@@ -17,6 +17,7 @@ from webui.board.catalogue import FLAWED, TWIN, card_after, stories_under
 from webui.course import learner
 from webui.course.map import where_to_build
 from webui.course.onward import next_story
+from webui.course.pages import lesson_title
 from webui.reading.pages import further_of
 
 
@@ -66,8 +67,7 @@ def related_links(story: Scenario, main: Scenario) -> list[Link]:
 
     further = further_of(story)
     if further.lesson:
-        number = further.lesson.partition("_")[0]
-        links.append(Link("Read why", f"Lesson {number}", url_for("texts.lesson", name=further.lesson)))
+        links.append(Link("Read why", lesson_title(further.lesson), learner.lesson_address(further.lesson)))
     if mission := _closest_mission(story):
         address = url_for("missions.mission", name=mission.name)
         links.append(Link("Break it", f"Mission “{mission.title}”", address))

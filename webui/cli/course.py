@@ -5,6 +5,7 @@ A *path* is a selection of the course's lessons, which it calls `ideas`, and it 
 """
 
 from collections.abc import Iterator
+from itertools import chain
 from pathlib import Path
 
 import click
@@ -19,10 +20,11 @@ from exercises.course import (
 )
 from exercises.grader.checking import is_rehearsed
 from exercises.grader.judging.answers import workplace
-from exercises.grader.judging.catalogue import catalogue
+from exercises.grader.judging.catalogue import load
 from exercises.grader.lines import Line
 from exercises.grader.progress import portable
-from exercises.grader.progress.outlook import Outlook, in_a_terminal, outlook, work_shown
+from exercises.grader.progress.built import built_in_words
+from exercises.grader.progress.outlook import Outlook, exercise_groups, in_a_terminal, outlook, work_shown
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.progress_table import progress_table
 from webui.cli.common import one_line_errors, warn
@@ -71,12 +73,13 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
         portable.export(saved, target)
         say(f"Written: {target}")
 
+    groups = {heading: list(map(load, folders)) for heading, folders in exercise_groups().items()}
     # The exercises that the learner is doing right now against the clock, with --no-hints.
-    rehearsed = [exercise.id for exercise in catalogue() if is_rehearsed(saved, exercise)]
-    show(progress_table(catalogue(), saved, rehearsed))
+    rehearsed = [exercise.id for exercise in chain(*groups.values()) if is_rehearsed(saved, exercise)]
+    show(progress_table(groups, saved, rehearsed))
     ahead = outlook(saved)
     show(_lessons(saved, ahead))
-    show(_next_step(ahead))
+    show(_next_step(saved, ahead))
     if saved.is_pay_once_due() and not any(step.task == PAY_ONCE for step in ahead.work):
         show([Line("Your own queue is ready for “Pay once”: jobkit build", "strong")])
     warn(saved.warning)
@@ -88,17 +91,22 @@ def _lessons(saved: Progress, ahead: Outlook) -> Iterator[Line]:
     path = standing.chosen if ahead.path is RELEASED_FIRST else ahead.path
     yield Line()
     yield Line(f"Your path: {path.title}. {standing.done_of(path)} of {len(path.ideas)} lessons.", "strong")
-    for lesson in path.ideas:
-        if lesson.number in standing.finished:
-            state = "done"
-        elif lesson.number in standing.begun:
-            state = "begun"
-        else:
-            state = "-"
-        row = f"{lesson.number:<4} {lesson.title:<28}{state:<7}{_to_build(lesson, saved)}".rstrip()
-        yield Line(row, "good" if state == "done" else "plain")
+    for title, lessons in path.parts.items():
+        yield Line(title, "strong")
+        yield from (_lesson_line(lesson, saved) for lesson in lessons)
     if missed_questions(standing):
         yield Line("If you like, try a few guesses again: jobkit review")
+
+
+def _lesson_line(lesson: Idea, saved: Progress) -> Line:
+    if lesson.number in saved.course.finished:
+        state = "done"
+    elif lesson.number in saved.course.begun:
+        state = "begun"
+    else:
+        state = "-"
+    row = f"  {lesson.title:<28}{lesson.number:<5}{state:<7}{_to_build(lesson, saved)}".rstrip()
+    return Line(row, "good" if state == "done" else "plain")
 
 
 def _to_build(lesson: Idea, saved: Progress) -> str:
@@ -118,13 +126,21 @@ def _to_build(lesson: Idea, saved: Progress) -> str:
     return f"{words:<19}{state:<7}{optional}"
 
 
-def _next_step(ahead: Outlook) -> Iterator[Line]:
+def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
     """Say whether the path is done, and what comes next: a step, or another path."""
     if ahead.is_done:
         yield from _path_done(ahead)
-    if ahead.step:
+    if ahead.ends_course:
+        heading, built = built_in_words(saved)
+        yield Line(heading, "strong")
+        yield from (Line(f"  - {work}") for work in built)
+
+    if ahead.ends_course and ahead.lesson:
+        yield Line(f"One lesson is left, “{ahead.lesson.title}” ({ahead.lesson.number}): jobkit lab", "strong")
+    elif ahead.step:
         yield Line(in_a_terminal(ahead.work or [ahead.step]), "strong")
-        if ahead.step.task == PAY_ONCE and ahead.lesson:  # not everybody can run its page
+        can_be_skipped = ahead.step.task == PAY_ONCE or ahead.step.is_offered  # not everybody can run those
+        if can_be_skipped and ahead.lesson:
             yield Line(f"Or skip to lesson {ahead.lesson.number}, {ahead.lesson.title}: jobkit lab")
     elif ahead.then:
         yield Line(f"Take “{PATHS[ahead.then].title}” next: jobkit progress --path {ahead.then}", "strong")

@@ -8,6 +8,7 @@ The *board* is the kit's web application. A *mission* is a puzzle that is won in
 """
 
 import json
+import os
 import re
 import zlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
@@ -16,9 +17,8 @@ from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
 from threading import Lock
-from typing import Literal
 
-from flask import Response, abort, after_this_request, current_app, g, request
+from flask import Response, abort, after_this_request, current_app, g, request, url_for
 
 from exercises.course import FIRST_HOUR, CoursePath, Idea
 from exercises.grader import ExerciseError
@@ -27,14 +27,14 @@ from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
-from webui.jupyter.proxy import running_lesson
+from webui.jupyter.proxy import LESSONS_VARIABLE, SIGNED_IN_VARIABLE, running_lesson
 
 WINS_COOKIE = "won"
 COURSE_COOKIE = "course"
 CHOICE_COOKIE = "chose_path"
 """Set once a path is chosen. Progress starts on the first path, so it can't tell that choice from none."""
 READ_COOKIE = "read_here"
-"""The last lesson that was finished on its page. The progress doesn't say where a lesson was read."""
+"""Set while the learner prefers pages to notebooks. It has the lesson that they had finished last by then."""
 _A_YEAR = 365 * 86_400
 _MOVE_COUNT = re.compile(r"[1-9][0-9]{0,2}")
 _MOST_BYTES = 20_000
@@ -47,11 +47,11 @@ def is_shared() -> bool:
     return current_app.config["WORK_FOLDER"] is None
 
 
-def notebook_address(exercise_id: str) -> str:
-    """Return the URL that opens an exercise's notebook in the learner's Jupyter; "" if there is none."""
+def notebook_address(name: str) -> str:
+    """Return the URL that opens an exercise's or a lesson's notebook in Jupyter; "" if there is none."""
     lessons = current_app.config["LESSONS_FOLDER"]
-    is_missing = lessons is not None and not (lessons / f"{exercise_id}.ipynb").exists()
-    return "" if is_shared() or is_missing else running_lesson(exercise_id)
+    is_missing = lessons is not None and not (lessons / f"{name}.ipynb").exists()
+    return "" if is_shared() or is_missing else running_lesson(name)
 
 
 def progress() -> Progress:
@@ -104,16 +104,45 @@ def finish_lesson(idea: Idea) -> None:
     """Save that the current learner has finished a lesson on its page."""
     with changing(f"Lesson {idea.number}") as current:
         current.course.note_finished(idea.number)
+    choose_pages(prefers_pages=True)
+
+
+def choose_pages(*, prefers_pages: bool) -> None:
+    """Remember whether this browser's links open lessons as pages, or as notebooks."""
     if not is_shared():
-        _set_cookie(READ_COOKIE, idea.number)
+        _set_cookie(READ_COOKIE, _last_finished(), seconds=_A_YEAR if prefers_pages else 0)
 
 
-def reads_in() -> Literal["page", "notebook"] | None:
-    """Return where the current learner finished their latest lesson; None before the first."""
+def _last_finished() -> str:
     finished = progress().course.finished
-    if not finished:
-        return None
-    return "page" if finished[-1] == request.cookies.get(READ_COOKIE) else "notebook"
+    return finished[-1] if finished else "none"
+
+
+def can_open_notebooks() -> bool:
+    """Return whether Jupyter runs, this browser is signed in to it, and the board sees what is done there."""
+    if is_shared() or not os.environ.get(LESSONS_VARIABLE):
+        return False
+    # Without this variable, the board is behind Jupyter, which lets only a signed-in browser through.
+    proof = os.environ.get(SIGNED_IN_VARIABLE)
+    return proof is None or proof in request.cookies.values()
+
+
+def prefers_notebooks() -> bool:
+    """Return whether links open lessons in Jupyter. Finishing a lesson there ends a choice of pages."""
+    if not can_open_notebooks():
+        return False
+    return READ_COOKIE not in request.cookies or request.cookies[READ_COOKIE] != _last_finished()
+
+
+def lesson_address(name: str) -> str:
+    """Return the address that opens a lesson, such as "03_zombies_and_fencing", where the learner prefers."""
+    return (notebook_address(name) if prefers_notebooks() else "") or url_for("texts.lesson", name=name)
+
+
+def other_lesson_address(name: str) -> str:
+    """Return the second choice to `lesson_address`; "" if there is only the page."""
+    notebook = notebook_address(name) if can_open_notebooks() else ""
+    return url_for("texts.lesson", name=name) if notebook and prefers_notebooks() else notebook
 
 
 @contextmanager

@@ -5,6 +5,7 @@ is the part of a learner's progress that is about the course. `learner.py` loads
 """
 
 from itertools import chain
+from typing import NamedTuple
 
 from flask import Blueprint, Response, abort, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response as BaseResponse
@@ -18,11 +19,13 @@ from exercises.course import (
     READ_AT_THE_END,
     WHOLE_COURSE,
     CourseStep,
+    Idea,
     idea_of,
-    work_words,
+    part_of,
 )
 from exercises.course.pace import path_duration
-from exercises.grader.progress.outlook import exercise_groups, outlook
+from exercises.grader.progress.built import built_by
+from exercises.grader.progress.outlook import exercise_groups, outlook, titled
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
@@ -35,13 +38,13 @@ from webui.course.map import (
     beyond_path,
     can_build,
     can_take,
-    chapters,
     exercise_address,
     exercise_item,
     exercises,
     has_page,
     lesson_item,
     own_queue_address,
+    parts,
     step_address,
     step_item,
     where_to_build,
@@ -50,7 +53,7 @@ from webui.course.questions import Question, find_question, missed_questions
 from webui.reading.prose import prose
 
 course = Blueprint("course", __name__)
-course.add_app_template_global(work_words)
+course.add_app_template_global(titled)
 course.add_app_template_global(can_take)
 course.add_app_template_test(can_take)
 course.add_app_template_global(step_address)
@@ -59,7 +62,28 @@ course.add_app_template_global(has_page)
 course.add_app_template_global(own_queue_address)
 course.add_app_template_global(exercise_address)
 course.add_app_template_global(where_to_build)
-course.add_app_template_global(learner.reads_in)
+course.add_app_template_global(learner.lesson_address)
+course.add_app_template_global(learner.other_lesson_address)
+course.add_app_template_global(learner.prefers_notebooks)
+course.add_app_template_global(learner.can_open_notebooks)
+
+
+@course.app_template_global()
+def lesson_title(name: str) -> str:
+    """Return the title of a lesson, such as "03_zombies_and_fencing"."""
+    return IDEAS[name.partition("_")[0]].title
+
+
+@course.app_template_global()
+def exercise_title(name: str) -> str:
+    """Return the title of an exercise, such as "ex03"."""
+    return exercises()[name].title
+
+
+@course.app_template_global()
+def part_with(idea: Idea) -> str:
+    """Return the title of the part that has this lesson on the learner's map."""
+    return part_of(idea, learner.progress().course.way)
 
 
 @course.app_template_global()
@@ -77,6 +101,13 @@ def onward_address() -> str:
     return step_address(step) if step else url_for("course.home")
 
 
+@course.app_template_global()
+def next_lesson() -> Idea | None:
+    """Return the learner's next step if it's a lesson."""
+    step = learner.ahead().step
+    return step.idea if step and not step.exercise else None
+
+
 @course.get("/course", strict_slashes=False)
 def home() -> str:
     """Show the map of the learner's path, with a link to the next lesson or task."""
@@ -86,17 +117,19 @@ def home() -> str:
 def render_map(progress: Progress) -> str:
     """Render the course's map for a learner's progress, as HTML."""
     standing = progress.course
-    rows = chapters(progress)
+    rows = parts(progress)
     ahead = outlook(progress, sees_answers=not learner.is_shared())
     return render_template(
         "course/home.html",
         standing=standing,
         paths=PATHS,
         path_duration=path_duration,
-        chapters=rows,
+        parts=rows,
         beyond=beyond_path(list(chain(*rows.values())), progress),
         ahead=ahead,
         following=step_item(ahead.step, progress) if ahead.step else None,
+        built=built_by(progress) if ahead.ends_course and not learner.is_shared() else [],
+        answers=progress.path.parent.resolve(),
         missed=len(missed_questions(standing)),
         few=FEW_GUESSES,
         is_shared=learner.is_shared(),
@@ -105,19 +138,28 @@ def render_map(progress: Progress) -> str:
     )
 
 
+class Entry(NamedTuple):
+    """An item of a list, with a line about it. `lesson` is the notebook's name, if it's a lesson."""
+
+    item: Item
+    about: str
+    lesson: str = ""
+
+
 @course.get("/lessons", strict_slashes=False)
 def lessons() -> str:
     """List all lessons, in the course's order."""
     progress = learner.progress()
-    entries = [
-        (idea.number, lesson_item(idea, progress), f"{idea.teaser} {idea.question}")
-        for idea in PATHS[WHOLE_COURSE].ideas
-    ]
+    groups = {}
+    for title, ideas in PATHS[WHOLE_COURSE].parts.items():
+        groups[title] = [
+            Entry(lesson_item(idea, progress), f"{idea.teaser} {idea.question}", idea.lesson) for idea in ideas
+        ]
     idea = outlook(progress).lesson
     return render_template(
         "course/list.html",
         column="learn",
-        groups={"": entries},
+        groups=groups,
         following=lesson_item(idea, progress) if idea else None,
         has_begun=progress.course.begun or progress.course.finished,
     )
@@ -127,13 +169,14 @@ def lessons() -> str:
 def all_exercises() -> str:
     """List all exercises, the learner's own queue first. Each has what you build, and the lesson before it."""
     progress = learner.progress()
-    groups: dict[str, list[tuple[str, Item, str]]] = {}
+    groups: dict[str, list[Entry]] = {}
     for heading, folders in exercise_groups().items():
         groups[heading] = [_entry(folder.name.partition("_")[0], progress) for folder in folders]
 
-    items = [item for _, item, _ in chain(*groups.values())]
+    items = [entry.item for entry in chain(*groups.values())]
     begun = [item for item in items if item.state == BEGUN]
-    required = [item for _, item, _ in next(iter(groups.values())) if item.state != DONE]
+    on_the_way = {step.exercise for step in PATHS[WHOLE_COURSE].steps}
+    required = [item for item in items if item.number in on_the_way and item.state != DONE]
     is_finished = not progress.open_ids([exercise.id for exercise in exercises().values()])
     return render_template(
         "course/list.html",
@@ -144,11 +187,11 @@ def all_exercises() -> str:
     )
 
 
-def _entry(name: str, progress: Progress) -> tuple[str, Item, str]:
+def _entry(name: str, progress: Progress) -> Entry:
     exercise = exercises()[name]
     idea = None if exercise.is_own else idea_of(name)
-    after = f" After lesson {idea.number}, {idea.title}" if idea else ""
-    return name, exercise_item(exercise, progress), exercise.summary + after
+    after = f" After the lesson “{idea.title}”" if idea else ""
+    return Entry(exercise_item(exercise, progress), exercise.summary + after)
 
 
 @course.get("/review")
@@ -193,7 +236,7 @@ def _address_of(question: Question) -> str:
     kind, _, name = question.name.partition("/")
     if kind == STORY:
         return url_for("pages.scenario", name=name)
-    return url_for("texts.lesson", name=IDEAS[kind].lesson)
+    return learner.lesson_address(IDEAS[kind].lesson)
 
 
 @course.post("/progress/guess")
@@ -240,6 +283,16 @@ def finished() -> BaseResponse:
     if following := IDEAS.get(request.form.get("next", "")):
         return redirect(url_for("texts.lesson", name=following.lesson), 303)
     return redirect(url_for("course.home"), 303)
+
+
+@course.post("/progress/lessons")
+def choose_lessons_form() -> Response:
+    """Remember whether the learner has chosen to open a lesson as a page, or as a notebook."""
+    form = request.form.get("as")
+    if form not in {"page", "notebook"}:
+        abort(422, "A lesson opens as a page or as a notebook.")
+    learner.choose_pages(prefers_pages=form == "page")
+    return Response(status=204)
 
 
 @course.post("/progress/path")

@@ -3,16 +3,17 @@
 import json
 import tomllib
 from contextlib import suppress
+from hashlib import sha256
 from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
 from exercises.cell_starter import for_a_cell
-from exercises.course import IDEAS, OWN_QUEUE_ID, PARTS, PATHS, WHOLE_COURSE, work_words
-from exercises.files import write_new
+from exercises.course import OWN_QUEUE_ID, PATHS, WHOLE_COURSE
+from exercises.files import write_new, write_whole
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders, load
-from exercises.grader.progress.outlook import exercise_groups, steps_of
+from exercises.grader.progress.outlook import exercise_groups, steps_of, titled
 from exercises.grader.reports import tasks
 from webui.jupyter.course_folders import lessons_folder
 
@@ -59,8 +60,10 @@ and its comments say what it should print. Change it as you like: it isn't part 
 _CONTENTS = """\
 # Contents
 
-Begin with lesson 00. Each lesson ends with a button that opens your next step.
-The files are sorted by number, but the course takes this order, and most exercises are optional."""
+Begin with “Start here”. Each lesson ends with a button that opens your next step.
+The files are sorted by number, but the course takes this order."""
+_CONTENTS_OF_0_9_0 = "6ce80f7ed416c81c1b0bc36c8e598dcd762a136a47a4789b5483013c0e8a63c8"
+"""The hash of that release's text, whose order is outdated."""
 _LATER_TASKS = "When a task is done, the next one appears below your answer's cell."
 
 EXAMPLES: dict[str, str] = tomllib.loads((files("exercises.course") / "examples.toml").read_text("utf-8"))
@@ -74,25 +77,44 @@ def write_exercise_notebooks(lessons: Path) -> None:
 
 
 def write_contents(lessons: Path) -> None:
-    """Write the notebook at the top of the folder, which puts the others in order, unless it's there."""
+    """Write the notebook at the top of the folder, which puts the others in order. An edited one stays."""
     lines = [_CONTENTS]
-    steps = steps_of(PATHS[WHOLE_COURSE])
-    for title, numbers in PARTS.items():
+    course = PATHS[WHOLE_COURSE]
+    steps = steps_of(course)
+    for title, ideas in course.parts.items():
         lines.append(f"\n## {title}\n")
-        for idea in (IDEAS[number] for number in numbers):
-            line = f"- [{idea.number} {idea.title}]({idea.lesson}.ipynb)"
-            if tasks := [step for step in steps if step.idea == idea and step.task]:
-                line += f", then {work_words(tasks)}"
-            elif idea.requires_exercises:
-                line += f", then {', '.join(idea.exercises)}"
+        for idea in ideas:
+            line = f"- [{idea.title}]({idea.lesson}.ipynb) <small>{idea.number}</small>"
+            work = [step for step in steps if step.idea == idea and step.exercise]
+            if work and work[0].task:
+                line += f", then {titled(*work)}"
+            elif work:
+                line += f", then {', '.join(map(titled, work))}"
             lines.append(line)
 
     lines.append("\n## The exercises")
     for heading, group in exercise_groups().items():
         lines.append(f"\n### {heading}\n")
-        lines += [f"- [{folder.name.replace('_', ' ')}]({folder.name}.ipynb)" for folder in group]
+        lines += [_exercise_line(folder) for folder in group]
     notebook = _notebook([_text_cell("contents", "\n".join(lines))])
-    write_new(lessons / "00_contents.ipynb", json.dumps(notebook, indent=1))
+    file = lessons / "00_contents.ipynb"
+    write = write_whole if _is_outdated_contents(file) else write_new
+    write(file, json.dumps(notebook, indent=1))
+
+
+def _exercise_line(folder: Path) -> str:
+    short, _, title = folder.name.partition("_")
+    with suppress(BadExerciseError):  # a teacher's draft goes by its folder's name
+        title = load(folder).title
+    return f"- [{title}]({folder.name}.ipynb) <small>{short}</small>"
+
+
+def _is_outdated_contents(file: Path) -> bool:
+    try:
+        (cell,) = json.loads(file.read_bytes())["cells"]
+        return sha256("".join(cell["source"]).encode()).hexdigest() == _CONTENTS_OF_0_9_0
+    except (OSError, ValueError, KeyError, TypeError):
+        return False
 
 
 def write_own_queue_notebook() -> None:

@@ -21,7 +21,7 @@ from typing import NamedTuple
 from exercises.grader.judging.answers import FOLDER
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.lab_settings import EXTENSIONS, prepended, settings
-from webui.jupyter.proxy import ADDRESS_VARIABLE, LESSONS_VARIABLE, SIGN_IN_PATH
+from webui.jupyter.proxy import ADDRESS_VARIABLE, LESSONS_VARIABLE, SIGN_IN_PATH, SIGNED_IN_VARIABLE
 from webui.jupyter.workspace import write_workspace
 
 FIRST_PORT = 8888
@@ -90,6 +90,7 @@ def jupyter(
         **settings(scratch / "settings", work, board_url),
         ADDRESS_VARIABLE: board_url,
         "JUPYTER_TOKEN": token,
+        SIGNED_IN_VARIABLE: secrets.token_hex(8),
         "PYTHONPATH": prepended(NOTEBOOKS, "PYTHONPATH"),  # for `import lesson`
         "JUPYTER_RUNTIME_DIR": str(scratch),
         "JUPYTERLAB_WORKSPACES_DIR": str(write_workspace(lessons, lessons_path, f"/{SIGN_IN_PATH}")),
@@ -99,12 +100,14 @@ def jupyter(
     log = scratch / "jupyter.log"
     with _running(_command(root, port), root, environment, log) as process:
         base = f"http://127.0.0.1:{_wait_for_port(process, scratch, token, log)}"
-        # The board runs in this process, and reads the variable to link a story to its lesson.
+        # The board runs in this process, and reads these variables to link a story to its lesson.
         os.environ[LESSONS_VARIABLE] = f"{base}/lab/tree/{lessons_path}"
+        os.environ[SIGNED_IN_VARIABLE] = environment[SIGNED_IN_VARIABLE]
         try:
             yield Links(front_page=f"{base}/{SIGN_IN_PATH}?token={token}", lessons=f"{base}/lab?token={token}")
         finally:
             os.environ.pop(LESSONS_VARIABLE, None)
+            os.environ.pop(SIGNED_IN_VARIABLE, None)
 
 
 def _command(root: Path, port: int | None) -> list[str]:

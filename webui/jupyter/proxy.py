@@ -18,6 +18,9 @@ LESSONS_VARIABLE = "JOBKIT_LESSONS"
 SIGN_IN_PATH = "start-jobkit"
 """Where the Jupyter of `jobkit lab` signs a browser in, and sends it to the board."""
 
+SIGNED_IN_VARIABLE = "JOBKIT_SIGNED_IN"
+"""Has the value of a cookie that a browser gets there. It's new at each start, and grants nothing."""
+
 ROOT_VARIABLE = "JOBKIT_JUPYTER_ROOT"
 BASE_VARIABLE = "JOBKIT_JUPYTER_BASE"
 """These have Jupyter's root folder and base URL, if `server_extension.py` serves the learner's own board."""

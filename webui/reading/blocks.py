@@ -93,6 +93,7 @@ class Slider(Block):
     frames: list[Frame]
     has_names: bool  # whether the values are names, as opposed to numbers
     radio_name: str  # unique on the page
+    is_puzzle: bool = False
 
 
 @dataclass(frozen=True)

@@ -90,7 +90,8 @@ def _blocks_of_outputs(cell_id: str, outputs: Outputs, resolve: LinkResolver) ->
                     blocks.Frame(label, output_html(html, resolve), index == 0, coloured(code))
                     for index, (label, code, html) in enumerate(content)
                 ]
-                yield blocks.Slider("Which idea reaches the goal?", frames, has_names=True, radio_name=cell_id)
+                label = "Which idea reaches the goal?"
+                yield blocks.Slider(label, frames, has_names=True, radio_name=cell_id, is_puzzle=True)
 
 
 def _source(cell: Cell) -> str:

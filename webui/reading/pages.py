@@ -29,6 +29,7 @@ texts = Blueprint("texts", __name__)
 
 _LESSONS = {idea.lesson: idea for idea in IDEAS.values()}
 _PLAYGROUND = "playground"
+_ON_THE_WEB = ("https://", "http://")
 _DRAFT = "This exercise can't be checked yet. If it's yours, find out why with: jobkit verify {name}"
 
 
@@ -78,9 +79,9 @@ def lesson(name: str) -> Response:
         "lesson.html",
         idea=idea,
         title=title,
-        facts=prose(facts, resolve_link),
-        opening=prose(opening, resolve_link),
-        blocks=list(blocks_of_lesson(body, run.outputs, resolve_link)),
+        facts=prose(facts, _resolve_to_pages),
+        opening=prose(opening, _resolve_to_pages),
+        blocks=list(blocks_of_lesson(body, run.outputs, _resolve_to_pages)),
         is_running=run.is_running,
         failure=run.failure,
         jupyter=running_lesson(name),
@@ -162,8 +163,20 @@ def starter(name: str) -> Response:
 
 def resolve_link(address: str) -> str | None:
     """Return where a link leads: to a lesson, an exercise, the glossary, or an address on the web."""
-    name = address.rpartition("/")[2].removesuffix(".ipynb")
-    if address.startswith(("https://", "http://")):
+    name = _name_in(address)
+    if name in _LESSONS and not address.startswith(_ON_THE_WEB):
+        return learner.lesson_address(name)
+    return _resolve_to_pages(address)
+
+
+def _name_in(address: str) -> str:
+    return address.rpartition("/")[2].removesuffix(".ipynb")
+
+
+def _resolve_to_pages(address: str) -> str | None:
+    """Like `resolve_link`, for a learner who is reading a lesson's page, and so gets other lessons' pages."""
+    name = _name_in(address)
+    if address.startswith(_ON_THE_WEB):
         return address
     if name.startswith("glossary.md#"):
         return url_for("manual.page", name="docs/glossary", _anchor=name.partition("#")[2])

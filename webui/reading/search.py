@@ -65,7 +65,7 @@ def _exercise_passages(folder: Path) -> Iterator[Passage]:
 def _lesson_passages(idea: Idea) -> Iterator[Passage]:
     """Yield a lesson's text cells, folded parts included. Each leads to its place on the lesson's page."""
     notebook = json.loads((NOTEBOOKS / f"{idea.lesson}.ipynb").read_text(encoding="utf-8"))
-    page = f"Lesson {idea.number}: {idea.title}"
+    page = f"{idea.title} (lesson {idea.number})"
     heading = ""
     for cell in notebook["cells"]:
         if cell["cell_type"] != "markdown":

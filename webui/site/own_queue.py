@@ -19,7 +19,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any, NamedTuple, Protocol, TypedDict
 from urllib.parse import parse_qsl, urlsplit
 
-from exercises.course import IDEAS, OWN_QUEUE, PATHS, PAY_ONCE, CourseStep
+from exercises.course import FINALE, FINALE_STORY, IDEAS, OWN_QUEUE, PART_TWO, PATHS, PAY_ONCE, CourseStep
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import save
@@ -275,6 +275,8 @@ class Board:
         done = [f"{key}#task-{tick}" for tick in ticks]
         if state.has_passed:
             done.append(key)
+        if FINALE_STORY in bench.progress().course.watched:
+            done.append(f"exercises/{PART_TWO}#task-{FINALE}")
         undecided = [f"{key}#task-{task}" for task in state.undecided_tasks]
         opened, _status = reply_to(bench, "open", {})
         return {

@@ -8,15 +8,26 @@ visitor's browser, so the interactive pages keep their own views.
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from flask import Blueprint, Flask, render_template, request, url_for
 
-from exercises.course import OWN_QUEUE, OWN_QUEUE_ID, PATHS, CourseStep, Idea
+from exercises.course import (
+    OWN_QUEUE,
+    OWN_QUEUE_ID,
+    PART_TWO,
+    PATHS,
+    WHOLE_COURSE,
+    CoursePath,
+    CourseStep,
+    Idea,
+    part_of,
+)
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, find, folders
 from exercises.grader.judging.in_browser import missing_feature
-from exercises.grader.progress.outlook import steps_of
+from exercises.grader.progress.outlook import exercise_groups, steps_of, titled
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
@@ -26,7 +37,7 @@ from webui.background import Background
 from webui.board.boards import Board
 from webui.board.drawers import TITLES, render_drawer
 from webui.board.story_page import render_story
-from webui.course.map import can_take, step_address
+from webui.course.map import can_take, exercises, step_address
 from webui.course.pages import render_map
 from webui.jupyter.lite import NEEDS
 from webui.reading.outputs import Outputs
@@ -115,16 +126,24 @@ class Site:
         return is_interactive and not self.is_running
 
     def paths(self) -> dict[str, object]:
-        """Return each learning path as JSON values, from which the browser picks the next lesson or task."""
+        """Return each learning path as JSON values, from which next_step.js picks the next lesson or task."""
         paths = {}
         for name, path in PATHS.items():
             steps = [step for step in steps_of(Standing(name).way) if can_take(step)]
             paths[name] = {
+                "title": path.title,
                 "href": url_for("site.path", name=name),
-                "steps": [_as_json(step) for step in steps],
-                "length": sum(step.idea in path.ideas for step in steps),  # the default path's steps go on
+                "endsWith": path.ends_with,
+                "lessons": [_as_json(CourseStep(idea), path) for idea in path.ideas],
+                "steps": [_as_json(step, Standing(name).way) for step in steps],
             }
-        return {"paths": paths, "usual": Standing().path}
+        names = {"usual": Standing().path, "whole": WHOLE_COURSE, "partOne": OWN_QUEUE, "partTwo": PART_TWO}
+        return {"paths": paths, **names}
+
+    def work(self) -> dict[str, str]:
+        """Return the titles of the exercises that the site can check, by short name, in the course's order."""
+        names = [folder.name.partition("_")[0] for folder in chain(*exercise_groups().values())]
+        return {name: exercises()[name].title for name in names if name in self.with_a_page}
 
     def lite_address(self, idea: Idea) -> str:
         """Return the JupyterLite URL of an idea's lesson; empty if the lesson can't run in the browser."""
@@ -139,15 +158,17 @@ class Site:
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={exercise.id}.ipynb"
 
 
-def _as_json(step: CourseStep) -> dict[str, object]:
+def _as_json(step: CourseStep, path: CoursePath) -> dict[str, object]:
     idea = step.idea
     return {
         "key": step.key,
         "href": step_address(step),
-        "name": step.name,
+        "name": titled(step),
+        "exercise": step.exercise,
         "task": step.task,
         "lesson": CourseStep(idea).key,
-        "about": "your own queue" if step.task else f"{step.name} · {idea.minutes} min",
+        "isRequired": idea.is_required,
+        "about": "your own queue" if step.task else f"{part_of(idea, path)} · {idea.minutes} min",
         "teaser": "Write a few lines, and watch them run." if step.task else idea.teaser,
     }
 

@@ -4,7 +4,7 @@ import os
 import threading
 from pathlib import Path
 
-from exercises.course import PAY_ONCE, PAY_ONCE_FOLLOWS
+from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.grader.checking import Original, is_rehearsed, save
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
@@ -171,6 +171,13 @@ class Workbench:
         state = progress.of(self.exercise.id)
         if not state.has_paid_once:
             state.has_paid_once = True
+            save(progress)
+
+    def note_finale(self) -> None:
+        """Record that the learner has played part two's finale to a good end."""
+        progress = self.progress()
+        if FINALE_STORY not in progress.course.watched:
+            progress.course.note_watched(FINALE_STORY)
             save(progress)
 
 

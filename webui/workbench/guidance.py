@@ -10,10 +10,9 @@ from typing import Literal, NamedTuple
 
 from markupsafe import Markup
 
-from exercises.course import OWN_QUEUE, PAY_ONCE, PAY_ONCE_FOLLOWS, CourseStep, Idea, idea_for_task
+from exercises.course import FINALE, OWN_QUEUE, PAY_ONCE, PAY_ONCE_FOLLOWS, CourseStep, Idea, idea_for_task
 from exercises.grader.progress.outlook import after_pass, lesson_before_task, steps_after
 from exercises.grader.progress.progress_file import Progress
-from webui.workbench.part_two.recording import FINALE
 from webui.workbench.parts import FREE_PLAY, Part
 from webui.workbench.playback import FreePlayback, Playback
 from webui.workbench.status import TaskState, TaskStatus

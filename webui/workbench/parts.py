@@ -4,12 +4,21 @@ from collections.abc import Sequence
 from functools import cache, partial
 from typing import NamedTuple
 
-from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, PAY_ONCE, PAY_ONCE_FOLLOWS, Idea, idea_for_task, idea_of
+from exercises.course import (
+    FINALE,
+    OWN_QUEUE_ID,
+    PART_TWO_ID,
+    PAY_ONCE,
+    PAY_ONCE_FOLLOWS,
+    Idea,
+    idea_for_task,
+    idea_of,
+)
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
 from webui.workbench import pay_once
 from webui.workbench.given_types import GivenType
-from webui.workbench.part_two.recording import FINALE, record_step
+from webui.workbench.part_two.recording import record_step
 from webui.workbench.paying import PayingWorld
 from webui.workbench.race import RaceFrame, record_race
 from webui.workbench.revisions import Revision

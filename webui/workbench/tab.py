@@ -8,7 +8,7 @@ import secrets
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 
-from exercises.course import PAY_ONCE, PAY_ONCE_FOLLOWS, CourseStep
+from exercises.course import FINALE, PAY_ONCE, PAY_ONCE_FOLLOWS, CourseStep
 from exercises.grader import ExerciseError
 from exercises.grader.checking import Checked, now
 from exercises.grader.judging.catalogue import Task
@@ -22,7 +22,6 @@ from webui.workbench.bench import Workbench
 from webui.workbench.editing import ChangedElsewhereError
 from webui.workbench.given_types import types_of
 from webui.workbench.guidance import Situation
-from webui.workbench.part_two.recording import FINALE
 from webui.workbench.parts import FREE_PLAY, PartWithScenes
 from webui.workbench.playback import Form, FreePlayback, Playback, after_move, number_in
 from webui.workbench.plays import PlayState
@@ -123,6 +122,8 @@ class Tab:
         if self.form.get("scene") == revision.id:
             playback = after_move(self.form, playback)
             self.bench.note_played(revision, playback.frame)
+            if self.step == FINALE and playback.has_held and not revision.findings().open_tasks:
+                self.bench.note_finale()
         elif pressed == _ALL_BUTTONS and not revision.findings().open_tasks:
             playback = replace(playback, position=len(frames) - 1)  # the learner has come for the last screen
         return playback

@@ -7,7 +7,7 @@ from typing import Any, Literal, NamedTuple
 
 from markupsafe import Markup
 
-from exercises.course import PAY_ONCE, PAY_ONCE_FOLLOWS, Idea
+from exercises.course import FINALE, PAY_ONCE, PAY_ONCE_FOLLOWS, Idea
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.records import Verdict
@@ -23,7 +23,6 @@ from webui.workbench.given_types import GivenType
 from webui.workbench.guidance import Link, Situation
 from webui.workbench.part_two import bad_day
 from webui.workbench.part_two.picture import grown_picture_of
-from webui.workbench.part_two.recording import FINALE
 from webui.workbench.part_two.world import GrownFrame
 from webui.workbench.parts import FREE_PLAY
 from webui.workbench.report import Report

@@ -111,7 +111,8 @@ class Standing:
         """Return the exercise to do after `after`, among those `left`, or None. Names look like "ex03"."""
         current = idea_of(after)
         # Practice exercises build on each other in the order of their lessons' numbers.
-        ideas = _ideas_after(sorted(self.way.ideas, key=lambda idea: idea.number), current)
+        by_number = sorted([*self.way.ideas, *self.way.optional], key=lambda idea: idea.number)
+        ideas = _ideas_after(by_number, current)
         if current is not None:
             ideas.insert(0, current)
         for idea in ideas:

@@ -1,6 +1,7 @@
 """What `jobkit progress` prints: the points in each exercise, and the mistakes that the learner has made."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
+from itertools import chain
 
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
@@ -9,20 +10,22 @@ from exercises.grader.progress.progress_file import ExerciseProgress, Progress
 
 
 def progress_table(
-    exercises: list[Exercise], progress: Progress, rehearsed: Collection[str] = ()
+    groups: Mapping[str, list[Exercise]], progress: Progress, rehearsed: Collection[str] = ()
 ) -> list[Line]:
-    """Return the progress table of all exercises, with totals. Mistakes in `rehearsed` ones aren't named."""
+    """Return the table of exercises under their headings, with totals. Mistakes in `rehearsed` aren't named."""
+    exercises = list(chain(*groups.values()))
     names = {exercise.id: f"{exercise.short} {exercise.title}" for exercise in exercises}
     width = max(map(len, ["exercise", *names.values()])) + 1
     rows = [Line(f"{'exercise':<{width}}{'now':>5}{'best':>6}{'of':>5}  state", "strong")]
     total = 0
-    for exercise in exercises:
-        begun = progress.exercises.get(exercise.id)
-        reached = begun or ExerciseProgress()
-        state = _state_words(exercise, begun)
-        name = names[exercise.id]
-        rows.append(Line(f"{name:<{width}}{reached.points:>5}{reached.best:>6}{exercise.points:>5}  {state}"))
-        total += reached.best
+    for heading, group in groups.items():
+        rows.append(Line(heading, "strong"))
+        for exercise in group:
+            begun = progress.exercises.get(exercise.id)
+            reached = begun or ExerciseProgress()
+            points = f"{reached.points:>5}{reached.best:>6}{exercise.points:>5}"
+            rows.append(Line(f"{names[exercise.id]:<{width}}{points}  {_state_words(exercise, begun)}"))
+            total += reached.best
     possible = sum(exercise.points for exercise in exercises)
     sums = [Line(f"{total} of {possible} points.", "strong"), wins_line(progress.missions)]
     unrehearsed = [exercise for exercise in exercises if exercise.id not in rehearsed]

@@ -16,6 +16,11 @@ document.addEventListener("jobkit:guess", ({ detail }) =>
   record("guess", { question: `story/${detail.story}`, option: detail.option }),
 );
 document.addEventListener("jobkit:finished", ({ detail }) => record("watched", { story: detail.story }));
+// A lesson's second link. Later links to lessons follow that choice.
+document.addEventListener("click", ({ target }) => {
+  const link = target.closest?.("a[data-opens]");
+  if (link) record("lessons", { as: link.dataset.opens });
+});
 
 // Release 2d4f6b3 kept the watched stories in the browser. They move into the progress.
 try {

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import NamedTuple
 
+from exercises.course import FINALE
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.workspace import host
@@ -14,8 +15,6 @@ from webui.workbench.part_two.calls import FEATURES, GrownCalls
 from webui.workbench.part_two.world import GrownWorld
 from webui.workbench.scenes import CANNOT_RUN, POLICY, play, why_it_cannot_run
 from webui.workbench.world import Caption, Frame
-
-FINALE = "day"
 
 
 class Scene(NamedTuple):

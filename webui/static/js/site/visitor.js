@@ -1,5 +1,6 @@
 // A site of files keeps its visitor's progress in the browser: the chosen path, the pages that are done, and the front page's cards.
 
+import { outlook } from "./next_step.js";
 import { TOP } from "./played.js";
 import { parsed, setAside } from "./unreadable.js";
 
@@ -9,6 +10,8 @@ const find = (selector) => document.querySelector(selector);
 /** Return a page's name in the progress, such as "missions/zombie". */
 const nameOf = (address) => new URL(address, location).href.slice(TOP.length).replace(/\.html.*/, "");
 const here = nameOf(location.href);
+/** The map's card as the page was written, with a step. The end of a path replaces it. */
+const STEP_CARD = [...document.querySelectorAll(".continue > :not(footer)")];
 
 const isReadable = (kept) => kept?.version === VERSION && Array.isArray(kept.done) && Array.isArray(kept.undecided ?? []);
 
@@ -41,8 +44,6 @@ const finish = () => change(({ done }) => ({ done: union(done, [here]) }));
 const isDone = (address) => read().done.includes(nameOf(address));
 /** A step of the course has the same key wherever it was done. `Site.paths` lists each path's steps. */
 const isOpen = ({ key }) => !read().done.includes(key);
-/** A task that lacks only a race which this browser can't decide has no tick, but holds up nothing. */
-const isDue = (step) => isOpen(step) && !read().undecided.includes(step.key);
 
 /** Add what a Python reports: a notebook's kernel (lesson/browser.py), or the one that checks an exercise's page. */
 export function note(news) {
@@ -80,39 +81,18 @@ function showPassed(template) {
 
 /** Point a list's button past the items that are done. */
 function showNextInList(button) {
-  const next = find(".listed").querySelector("a.item:not(.done)");
+  const next = find(".listed:not(.optional) a.item:not(.done)");
   if (next) Object.assign(button, { href: next.href, text: `Next: ${next.querySelector("span").firstChild.data.trim()} →` });
   else Object.assign(button, { href: `${TOP}course.html`, text: "Back to the course →" });
 }
 
-/** Return a path in the visitor's order. "Pay once" follows task 3 if the visitor is just there, and else task 8. */
-function inOrder(path) {
-  const place = path.steps.findIndex(({ task }) => task === "pay");
-  if (place < 0) return path;
-  const [taskBefore, pay, nextLesson, nextTask] = path.steps.slice(place - 1);
-  if (!isOpen(taskBefore) && isOpen(nextLesson) && isOpen(nextTask)) return path;
-  const steps = path.steps.filter((step) => step !== pay);
-  steps.splice(steps.findLastIndex(({ key }) => key.startsWith("exercises/ex18#")) + 1, 0, pay);
-  return { ...path, steps };
-}
-
-/** Return the open steps, the next one first, as outlook.py does on a board. */
-function dueSteps({ steps, length }) {
-  const open = steps.filter(isDue);
-  if (length === steps.length && open.every(({ task }) => task)) return []; // such a path ends with its lessons
-  // A lesson without a task, such as the first, holds up no task of a later lesson.
-  const first = open.find((step) => steps.some(({ task, lesson }) => task && lesson === step.lesson));
-  return first?.task ? [first, ...open.filter((step) => step !== first)] : open;
-}
-
-/** Point a lesson's last button to the next open step. A task waits for the tasks before it. */
-function showLessonsEnd(button, { steps, href }) {
-  const place = steps.findIndex(({ key }) => key === here);
-  let next = place < 0 ? undefined : steps.slice(place + 1).find(isOpen);
-  if (next?.task) next = steps.find((step) => step === next || (Number.isInteger(step.task) && isDue(step)));
-  const name = Number.isInteger(next?.task) ? `task ${next.task}` : next?.name;
-  if (next) Object.assign(button, { href: next.href, text: `Finish lesson and open ${name} →` });
-  else Object.assign(button, { href, text: "Finish lesson" });
+/** Point a lesson's last button to the next step, or else to the map. */
+function showLessonsEnd(button, course) {
+  const { step, path, isDone } = outlook(course, read(), here);
+  const name = Number.isInteger(step?.task) ? `task ${step.task}` : step?.name;
+  if (step) return Object.assign(button, { href: step.href, text: `Finish lesson and open ${name} →` });
+  button.href = `${TOP}course.html`;
+  button.text = isDone && path === course.whole ? "Finish the course →" : "Finish lesson";
 }
 
 /** If an exercise's page has opened this lesson, open a task there, where Python is running already. */
@@ -131,11 +111,22 @@ function returnToPage(event) {
   close(); // a browser can ignore `focus`
 }
 
-/** Offer a way past a task that is due: to the next lesson, or to "Pay once". */
-function showSkip(link, [next, ...later]) {
-  const target = next?.task && later.find(({ task }) => !task || task === "pay");
-  link.hidden = !target;
-  if (target) Object.assign(link, { href: target.href, text: `Skip to ${target.name}` });
+/** Offer a way past a task that is due. */
+function showSkip(link, { step, lesson }) {
+  link.hidden = !step?.task || !lesson;
+  if (!link.hidden) Object.assign(link, { href: lesson.href, text: `Skip to ${lesson.name}` });
+}
+
+/** On the course's last screen, show the exercises that have passed, and of a queue the tasks that have. */
+function showBuilt(section, { steps }) {
+  const rows = [...section.querySelectorAll("[data-exercise]")];
+  for (const row of rows) {
+    const tasks = steps.filter(({ exercise, task }) => exercise === row.dataset.exercise && Number.isInteger(task));
+    const passed = tasks.filter((task) => !isOpen(task)).length;
+    row.hidden = !passed && isOpen({ key: `exercises/${row.dataset.exercise}` });
+    if (passed) row.append(`${passed} of ${tasks.length} tasks`);
+  }
+  if (rows.length) find(rows.every(({ hidden }) => hidden) ? "#kept-here" : "#nothing-built").remove();
 }
 
 function fillCard(card, words, button) {
@@ -143,30 +134,38 @@ function fillCard(card, words, button) {
   Object.assign(card.querySelector("a"), button);
 }
 
-/** Point Continue to the task that is due, or else to the first lesson of the visitor's path that isn't finished. */
-function showContinue(path) {
-  const { begun } = read(),
-    due = dueSteps(path),
-    [next] = due,
-    [front, card] = [find(".onward"), find(".continue")];
-  if (front) {
-    front.href = (next ?? path).href;
-    if (begun) front.firstChild.textContent = "Continue ";
-    return;
+/** Point the front page's button to the next step. */
+function showOnward(button, course) {
+  button.href = outlook(course, read()).step?.href ?? `${TOP}course.html`;
+  if (read().begun) button.firstChild.textContent = "Continue ";
+}
+
+/** Fill the map's card with the next step, or with the end of the path. */
+function showContinue(card, course, progress) {
+  const ahead = outlook(course, progress);
+  const { step } = ahead;
+  const link = step && find(`a.item[data-key="${step.key}"]`);
+  const footer = card.querySelector("footer");
+  const hasEnded = ahead.isDone && step?.task !== "pay";
+
+  card.classList.toggle("ended", hasEnded);
+  if (hasEnded) {
+    card.replaceChildren(find(ahead.path === course.whole ? "#course-done" : "#path-done").content.cloneNode(true), footer);
+    if (find("#built")) showBuilt(find("#built"), course.paths[course.whole]);
+    if (step) Object.assign(card.querySelector(".primary"), { href: step.href, text: `Continue with ${step.name} →`, hidden: false });
+  } else {
+    card.replaceChildren(...STEP_CARD.map((part) => part.cloneNode(true)), footer);
+    const title = link.querySelector("span").firstChild.data.trim();
+    const verb = progress.begun ? "Continue" : "Start";
+    fillCard(card, [`Next · ${step.about}`, title, step.teaser], { href: step.href, text: `${step.task ? "Build" : verb} →` });
   }
-  const end = card.querySelector("template"),
-    link = next && find(`a.item[data-key="${next.key}"]`),
-    hasEnded = !next || path.steps.indexOf(next) >= path.length;
-  if (end && hasEnded) {
-    card.classList.add("ended");
-    card.replaceChildren(end.content, card.querySelector("footer"));
-  } else if (end) {
-    const title = link.querySelector("span").firstChild.data.trim(),
-      verb = begun ? "Continue" : "Start";
-    fillCard(card, [`Next · ${next.about}`, title, next.teaser], { href: next.href, text: `${next.task ? "Build" : verb} →` });
-  }
-  if (next && hasEnded) Object.assign(card.querySelector(".primary"), { href: next.href, text: `Go on to ${next.name} →` });
-  showSkip(find("#skip-task"), due);
+  footer.lastElementChild.textContent = course.paths[ahead.path].title;
+  showSkip(find("#skip-task"), ahead);
+  showOnMap(link);
+}
+
+/** Mark the next step's link on the map, and open only its part. */
+function showOnMap(link) {
   for (const part of document.querySelectorAll("[data-folds]")) part.open = part.contains(link ?? null);
   const pill = find(".pill.now");
   find(".idea.next")?.classList.remove("next");
@@ -185,12 +184,14 @@ function keepWorld({ elements }) {
 }
 
 /** Show the next step on the visitor's path. A path's own map keeps to that path, whatever another tab has chosen since. */
-function showNextStep({ paths, usual }) {
+function showNextStep(course) {
+  const { paths, usual } = course;
   const chosen = Object.hasOwn(paths, read().path) ? read().path : usual;
   if (here === "course" && chosen !== usual) return location.replace(paths[chosen].href);
-  if (here.startsWith("paths/")) showContinue(inOrder(paths[here.slice("paths/".length)]));
-  else if (find("#after-lesson")) showLessonsEnd(find("#after-lesson"), inOrder(paths[chosen]));
-  else if (find(".onward, .continue")) showContinue(inOrder(paths[chosen]));
+  const path = here.startsWith("paths/") ? here.slice("paths/".length) : chosen;
+  if (find(".continue")) showContinue(find(".continue"), course, { ...read(), path });
+  else if (find("#after-lesson")) showLessonsEnd(find("#after-lesson"), course);
+  else if (find(".onward")) showOnward(find(".onward"), course);
 }
 
 function show() {

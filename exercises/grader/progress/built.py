@@ -1,0 +1,62 @@
+"""Lists what a learner has built, for the course's last screen: the passed work, and the file of each."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+from exercises.course import PATHS, PAY_ONCE, QUEUE_IDS, WHOLE_COURSE, task_words
+from exercises.grader.judging.answers import PROJECT
+from exercises.grader.judging.catalogue import Exercise, load
+from exercises.grader.progress.outlook import exercise_groups, steps_of
+from exercises.grader.progress.progress_file import Progress
+
+
+class Built(NamedTuple):
+    """A piece of work, and its file or folder in `answers/`; empty if that is missing, as after an import."""
+
+    title: str
+    file: str
+
+
+def built_by(progress: Progress) -> list[Built]:
+    """Return the exercises and tasks that have passed, in the course's order, and then lesson 14's project."""
+    answers = progress.path.parent
+    built = []
+    for exercise in _begun_exercises(progress):
+        title = _title_of_passed_work(exercise, progress)
+        if title:
+            built.append(Built(title, _name_if_present(answers / f"{exercise.id}.py")))
+    if (answers / PROJECT).is_dir():
+        built.append(Built("A project with a server, a store and workers", f"{PROJECT}/"))
+    return built
+
+
+def _begun_exercises(progress: Progress) -> Iterator[Exercise]:
+    for folders in exercise_groups().values():
+        yield from (load(folder) for folder in folders if folder.name in progress.exercises)
+
+
+def _title_of_passed_work(exercise: Exercise, progress: Progress) -> str:
+    """Name what has passed of an exercise; "" if nothing has. Only the learner's own queue counts in part."""
+    if exercise.id not in QUEUE_IDS.values():
+        return exercise.title if progress.has_passed(exercise.id) else ""
+    steps = [step for step in steps_of(PATHS[WHOLE_COURSE]) if step.exercise == exercise.short]
+    done = [step.task for step in steps if progress.has_done(step)]
+    numbers = [task for task in done if isinstance(task, int)]
+    if not numbers:
+        return ""
+    payment = ", and “Pay once”" if PAY_ONCE in done else ""
+    return f"{exercise.title}: {task_words(numbers)} of {len(exercise.tasks)}{payment}"
+
+
+def _name_if_present(file: Path) -> str:
+    return file.name if file.is_file() else ""
+
+
+def built_in_words(progress: Progress) -> tuple[str, list[str]]:
+    """Return a heading and a line for each piece of work, for a terminal or a notebook."""
+    built = built_by(progress)
+    if not built:
+        return "None of your exercises has passed yet. To begin your own queue: jobkit build", []
+    lines = [f"{work.title} ({work.file or 'its file is missing here'})" for work in built]
+    return f"What you've built, in {progress.path.parent.resolve()}:", lines

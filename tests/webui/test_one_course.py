@@ -1,0 +1,255 @@
+"""The notebooks and the board are one course: where a lesson opens, the order of its lists, and its end."""
+
+import json
+import re
+import shutil
+from html import unescape
+from pathlib import Path
+
+import nbformat
+import pytest
+
+from exercises.course import IDEAS, OWN_QUEUE_ID
+from exercises.grader.progress.outlook import outlook
+from exercises.grader.progress.progress_file import Progress
+from tests.released.sources import KEPT
+from tests.webui.course_steps import build_up_to, continues_with, jobkit, lesson
+from tests.webui.next_steps import CASES, Case
+from webui import create_app
+from webui.jupyter.exercise_notebooks import write_contents
+
+JUPYTER = "http://127.0.0.1:8888/lab/tree/"
+PARTS = ["Part one: build a queue", "Part two: your queue grows", "Safe jobs", "In production"]
+LESSONS = ["00 01 02 03 04 05 06", "02b 07 08", "08b 08c", "09 10 11 14", "01b 05b 12 13"]
+MAIN_WAY = " ".join(LESSONS[:-1])
+
+
+@pytest.fixture(autouse=True)
+def own(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("answers").mkdir()
+    return create_app({"WORK_FOLDER": str(tmp_path)}).test_client()
+
+
+@pytest.fixture
+def signed_in(own, monkeypatch):
+    """A browser that has followed the link of `jobkit lab`."""
+    monkeypatch.setenv("JOBKIT_LESSONS", JUPYTER)
+    monkeypatch.setenv("JOBKIT_SIGNED_IN", "today")
+    own.set_cookie("jobkit_signed_in_8000", "today")
+    return own
+
+
+def save(done, path="first"):
+    progress = Case(done, "", "", path).on_a_board()
+    progress.path = Path("answers/progress.json")
+    progress.write()
+
+
+def finish_in_a_notebook(number):
+    progress = Progress.read(Path())
+    progress.course.note_finished(number)
+    progress.write()
+
+
+# -- the next step ----------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.path}: {case.done} / {case.after}")
+def test_the_board_chooses_the_next_step_of_the_table(case):
+    ahead = outlook(case.on_a_board(), IDEAS.get(case.after), can_pay=True)
+    assert (ahead.step.key if ahead.step else "", ahead.is_done) == (case.expected_key, case.is_done)
+
+
+def test_lesson_09_offers_its_exercise_and_a_way_past_it(own):
+    save("..09")
+    assert continues_with(own) == "/build?exercise=ex11"
+    assert "Skip to “Capacity and overload”" in own.get("/course").text
+    assert "Or skip to lesson 10" in jobkit("progress")
+    save("..09", path="interview")
+    assert continues_with(own) == "/lessons/10_capacity_and_overload"
+
+
+# -- where a lesson opens ---------------------------------------------------------------------------------
+
+
+def lesson_links(client, address):
+    """Return a page's links to lessons, without the second choices."""
+    page = re.sub(r'<a class="second-choice".*?</a>', "", client.get(address).text, flags=re.DOTALL)
+    return re.findall(r'href="([^"]*/(?:lessons|tree)/\d\d[^"]*)"', page)
+
+
+WITH_LINKS_TO_LESSONS = [
+    "/",
+    "/course",
+    "/lessons",
+    "/exercises/ex03",
+    "/build?task=1",
+    "/load",
+    "/manual/docs/reference/course",
+]
+
+
+@pytest.mark.parametrize("address", WITH_LINKS_TO_LESSONS)
+def test_every_link_to_a_lesson_follows_the_learners_choice(signed_in, address):
+    build_up_to(0)
+    for choice, beginning in ("notebook", JUPYTER), ("page", "/lessons/"):
+        signed_in.post("/progress/lessons", data={"as": choice})
+        links = lesson_links(signed_in, address)
+        assert links
+        assert all(link.startswith(beginning) for link in links)
+
+
+@pytest.mark.parametrize("address", ["/", "/course"])
+def test_the_course_begins_in_a_notebook_and_offers_the_page_second(signed_in, address):
+    assert lesson_links(signed_in, address)[0] == f"{JUPYTER}00_start_here.ipynb"
+    assert re.search(r'href="/lessons/00_start_here"\s+data-opens="page"', signed_in.get(address).text)
+
+
+def test_the_choice_of_pages_lasts_until_a_lesson_is_finished_in_a_notebook(signed_in):
+    signed_in.post("/progress/lessons", data={"as": "page"})
+    assert continues_with(signed_in) == "/lessons/00_start_here"
+    finish_in_a_notebook("00")
+    assert continues_with(signed_in) == f"{JUPYTER}01_life_of_a_job.ipynb"
+    finish_in_a_notebook("01b")
+    signed_in.post("/progress/finished", data={"lesson": "00"})  # again, on its page
+    assert continues_with(signed_in) == "/lessons/01_life_of_a_job"
+    assert signed_in.post("/progress/lessons", data={"as": "video"}).status_code == 422
+
+
+@pytest.mark.parametrize("lacks", ["Jupyter", "today's sign-in", "a work folder"])
+def test_the_page_comes_first_where_a_notebook_wouldnt_do(signed_in, monkeypatch, lacks):
+    client = create_app().test_client() if lacks == "a work folder" else signed_in
+    client.set_cookie("jobkit_signed_in_8000", "yesterday" if lacks == "today's sign-in" else "today")
+    if lacks == "Jupyter":
+        monkeypatch.delenv("JOBKIT_LESSONS")
+    assert continues_with(client) == "/lessons/00_start_here"
+    assert "second-choice" not in client.get("/course").text
+
+
+@pytest.mark.usefixtures("signed_in")
+def test_a_puzzle_on_a_page_opens_in_jupyter(monkeypatch):
+    ideas = {"puzzle": [("ideas", [("Submit", "pass", "<p>Done</p>")])]}
+    monkeypatch.setattr("webui.app.cached_outputs", lambda _: ideas)
+    client = create_app({"WORK_FOLDER": "."}).test_client()
+    button = rf'class="b primary"\s+href="{JUPYTER}00_start_here.ipynb[^>]*>Solve this puzzle'
+    assert not re.search(button, client.get("/lessons/00_start_here").text)
+    client.set_cookie("jobkit_signed_in_8000", "today")
+    assert re.search(button, client.get("/lessons/00_start_here").text)
+
+
+# -- titles, in one order ---------------------------------------------------------------------------------
+
+
+def contents():
+    write_contents(Path())
+    return nbformat.read("00_contents.ipynb", as_version=4).cells[0].source
+
+
+def test_each_list_of_lessons_has_the_same_parts_and_order(own):
+    own.post("/progress/path", data={"path": "all"})
+    expected = []
+    for part, numbers in zip([*PARTS, "Optional lessons"], LESSONS, strict=True):
+        expected += [part, *(IDEAS[number].title for number in numbers.split())]
+    lists = [
+        own.get("/course").text.partition('class="map')[2],
+        own.get("/lessons").text.partition('id="begin"')[2].partition("</div>")[2],
+        jobkit("progress").partition("Your path")[2],
+        contents().partition("\n## ")[2],
+    ]
+    for text in lists:
+        assert re.search(".*".join(map(re.escape, expected)), unescape(text), re.DOTALL)
+
+
+def test_each_list_of_exercises_has_the_same_parts_and_order(own):
+    expected = [PARTS[0], "ex18", PARTS[1], "ex19", PARTS[2], "ex14", "ex15", "ex16", PARTS[3], "ex11"]
+    lists = [
+        own.get("/exercises").text,
+        jobkit("list"),
+        jobkit("progress"),
+        contents().partition("The exer")[2],
+    ]
+    for text in lists:
+        found = re.findall("|".join([*PARTS, "Optional practice", r"ex\d\d(?=[ <])"]), text)
+        assert found[:12] == [*expected, "Optional practice", "ex01"]
+
+
+@pytest.mark.parametrize(
+    ("path", "number", "part"),
+    [("first", "02b", PARTS[1]), ("first", "13", "Optional lessons"), ("interview", "13", PARTS[3])],
+)
+def test_a_lessons_heading_names_its_part_on_the_learners_map(own, path, number, part):
+    own.post("/progress/path", data={"path": path})
+    assert f"{part} · lesson {number}" in own.get(f"/lessons/{IDEAS[number].lesson}").text
+
+
+def test_the_terminals_list_marks_what_has_passed():
+    build_up_to(None, "ex14")
+    build_up_to(3)
+    assert [line for line in jobkit("list").splitlines() if "done" in line] == [
+        "ex14  Charge and receipt, 20 points (done)"
+    ]
+
+
+def test_the_map_has_a_row_for_tasks_6_and_7_and_one_for_the_finale(own):
+    save("..ex18:5")
+    rows = own.get("/course").text.split('<div class="idea')
+    assert [re.findall(r"/build\?task=(\d)", row) for row in rows[6:8]] == [["5"], ["6", "7"]]
+    assert [row.startswith(" next") for row in rows[6:8]] == [False, True]
+    (finale,) = (row for row in rows if "task=day" in row)
+    assert 'Shortcut: <a href="/lessons/14_your_queue_for_real">' in finale
+
+
+@pytest.mark.parametrize("note", ["", "\nMy own note."])
+def test_the_contents_of_0_9_0_are_replaced_unless_they_were_edited(note):
+    old = json.loads((KEPT / "b2507f08/contents.json").read_text(encoding="utf-8"))
+    old["cells"][0]["source"] += note
+    Path("00_contents.ipynb").write_text(json.dumps(old), encoding="utf-8")
+    assert (contents() == old["cells"][0]["source"]) is bool(note)
+
+
+# -- the last screen --------------------------------------------------------------------------------------
+
+
+def last_screens(own, monkeypatch):
+    monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
+    card = own.get("/course").text.partition('class="continue')[2].partition("<footer")[0]
+    return [unescape(card), jobkit("progress").partition("is done")[2], lesson.finish("14").text]
+
+
+def test_the_last_screen_lists_only_what_has_passed_and_where_it_is(own, monkeypatch, tmp_path):
+    save("..14 -ex19:5 -ex19:6 -ex15 -ex16 -ex11")
+    build_up_to(1, "ex15")
+    Path(f"answers/{OWN_QUEUE_ID}.py").touch()
+    Path("answers/my-queue").mkdir()
+    for screen in last_screens(own, monkeypatch):
+        assert "Build your own queue: tasks 1 to 8 of 8, and “Pay once”" in screen
+        assert "Your queue grows: tasks 1 to 4 of 6" in screen
+        assert "Charge and receipt" in screen
+        assert "A resumable import" not in screen
+        assert re.findall(r"ex\d\d\w+\.py|my-queue/", screen) == [f"{OWN_QUEUE_ID}.py", "my-queue/"]
+        assert str(tmp_path / "answers") in screen
+        assert not re.search("interview|coding round|ex17", screen)
+
+
+def test_the_last_screen_of_a_reader_claims_no_work(own, monkeypatch):
+    save(MAIN_WAY, path="all")
+    assert all("None of your exercises has passed" in screen for screen in last_screens(own, monkeypatch))
+
+
+def test_a_shared_board_ends_the_course_too():
+    shared = create_app().test_client()
+    for number in MAIN_WAY.split():
+        shared.post("/progress/finished", data={"lesson": number})
+    page = shared.get("/course").text
+    assert "“Understand queues” is done" in page
+    assert "This page can't see your exercises" in page
+    assert "Next path" not in page
+
+
+def test_whoever_finished_0_9_0_stays_finished_and_is_offered_lesson_14(own):
+    shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
+    build_up_to(None, "ex19")
+    assert "“Understand queues” is done" in own.get("/course").text
+    assert continues_with(own) == "/lessons/14_your_queue_for_real"
+    assert "One lesson is left, “Your queue, for real” (14): jobkit lab" in jobkit("progress")

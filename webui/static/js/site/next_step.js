@@ -1,0 +1,112 @@
+// Chooses a visitor's next step, as exercises/grader/progress/outlook.py does on a board. One table tests both.
+//
+// `course` comes from `Site.paths`. Each path has its own `lessons`, and the `steps` that this site can offer on
+// it. The default path's steps continue through the whole course. `after` is the key of a lesson that ends now.
+
+const PAY_ONCE = "pay";
+const isNumbered = ({ task }) => Number.isInteger(task);
+
+/** Return the elements before the first one that fails the test. */
+function takeWhile(elements, test) {
+  const end = elements.findIndex((element) => !test(element));
+  return end < 0 ? elements : elements.slice(0, end);
+}
+
+class Visitor {
+  constructor(course, progress, after) {
+    this.course = course;
+    this.whole = course.paths[course.whole];
+    this.chosen = Object.hasOwn(course.paths, progress.path) ? progress.path : course.usual;
+    this.done = new Set([...progress.done, after]);
+    this.undecided = new Set(progress.undecided);
+  }
+
+  isDone = ({ key }) => this.done.has(key);
+  /** A task that lacks only a race which this browser can't decide has no tick, but holds up nothing. */
+  isDue = (step) => !this.isDone(step) && !this.undecided.has(step.key);
+  tasksOf = (name) => this.whole.steps.filter((step) => step.exercise === name && isNumbered(step));
+  hasPassed = (name) => !this.tasksOf(name).some(this.isDue);
+  hasBegun = (name) => !this.tasksOf(name).every(this.isDue);
+  hasRead = (path) => path.lessons.every((lesson) => this.isDone(lesson) || !lesson.isRequired);
+
+  isOpen = (step) => (step.task === PAY_ONCE ? this.isPayOnceDue(step) : this.isDue(step));
+
+  /** "Pay once" follows task 3 until the visitor has moved on, and then task 8. */
+  isPayOnceDue(step) {
+    if (this.isDone(step) || this.hasBegun(this.course.partTwo)) return false;
+    const [taskBefore, , nextLesson, nextTask] = this.whole.steps.slice(this.whole.steps.findIndex(({ key }) => key === step.key) - 1);
+    return this.isDone(nextLesson) || this.isDone(nextTask) ? this.hasPassed(step.exercise) : this.isDone(taskBefore);
+  }
+
+  /** Return the name of the visitor's path. Past part one, the default path becomes the whole course. */
+  pathName(after) {
+    const { paths, usual, whole, partOne, partTwo } = this.course;
+    if (this.chosen !== usual) return this.chosen;
+    if (after && !includes(paths[usual].lessons, after)) return whole;
+    if (!this.tasksOf(partTwo).length) return this.hasRead(this.whole) ? whole : usual;
+    return this.hasBegun(partTwo) && this.hasPassed(partOne) ? whole : usual;
+  }
+
+  /** Return a lesson's first open task. A path without tasks offers it if the visitor's queue has got that far. */
+  taskOfLesson(path, after) {
+    const tasks = this.whole.steps.filter(isNumbered);
+    const open = tasks.filter((task) => !this.isDone(task));
+    const first = open.find(({ lesson }) => lesson === after);
+    const hasGotThatFar = this.isDone(tasks[0] ?? {}) && first === open[0];
+    return path.steps.some(isNumbered) || hasGotThatFar ? first : undefined;
+  }
+
+  /** Return the open work up to the next unfinished lesson, from the lesson `after` or from the beginning. */
+  workDue({ steps }, after) {
+    const place = steps.findIndex(({ key }) => key === after);
+    if (!after) {
+      // A lesson without work, such as the first, holds up no work of a later lesson.
+      steps = steps.filter((step) => steps.some(({ exercise, lesson }) => exercise && lesson === step.lesson));
+    } else if (place >= 0) {
+      steps = [...steps.slice(place + 1), ...steps.slice(0, place).filter(({ task }) => task !== PAY_ONCE)];
+    }
+    return takeWhile(steps.filter(this.isOpen), ({ exercise }) => exercise);
+  }
+
+  /** Nobody lands in the middle of an exercise: a task waits for those before it. */
+  fromFirstOpenTask(step) {
+    if (!step || !isNumbered(step)) return step;
+    return this.whole.steps.find((task) => task.key === step.key || (isNumbered(task) && this.isDue(task)));
+  }
+
+  /** Return a path's first unfinished lesson after the lesson `after`, or else before it. */
+  openLesson({ lessons }, after) {
+    const place = lessons.findIndex(({ key }) => key === after);
+    const later = place < 0 ? lessons.filter(({ key }) => key > after) : lessons.slice(place + 1);
+    return [...later, ...lessons].find((lesson) => !this.isDone(lesson));
+  }
+
+  /** A visitor who has left their path follows the whole course, as long as that has a later lesson. */
+  nextLesson(name, after) {
+    const path = this.course.paths[name];
+    if (after && !includes(path.lessons, after)) {
+      const later = this.whole.lessons.slice(this.whole.lessons.findIndex(({ key }) => key === after));
+      return later.find((lesson) => !this.isDone(lesson)) ?? this.openLesson(path, after);
+    }
+    return this.openLesson(path, after) ?? (name === this.course.usual ? this.openLesson(this.whole, after) : undefined);
+  }
+}
+
+const includes = (steps, wanted) => steps.some(({ key }) => key === wanted);
+
+/** Return the next `step`, the next `lesson`, the name of the visitor's `path`, and whether that `isDone`. */
+export function outlook(course, progress, after = "") {
+  const visitor = new Visitor(course, progress, after);
+  const isDetour = after && !includes([...visitor.whole.lessons, ...course.paths[visitor.chosen].lessons], after);
+  if (isDetour) return outlook(course, { ...progress, done: [...progress.done, after] });
+
+  const name = visitor.pathName(after);
+  const path = course.paths[name];
+  const hasRead = after ? path.lessons.every(visitor.isDone) : visitor.hasRead(path);
+  const isDone = hasRead && visitor.hasPassed(path.endsWith);
+
+  let work = after ? visitor.taskOfLesson(path, after) : undefined;
+  if (!work && (!isDone || name === course.usual)) [work] = visitor.workDue(path, after);
+  const lesson = visitor.nextLesson(name, after);
+  return { step: visitor.fromFirstOpenTask(work) ?? lesson, lesson, path: name, isDone };
+}
