@@ -223,7 +223,7 @@ def test_the_last_screen_lists_only_what_has_passed_and_where_it_is(own, monkeyp
     Path(f"answers/{OWN_QUEUE_ID}.py").touch()
     Path("answers/my-queue").mkdir()
     for screen in last_screens(own, monkeypatch):
-        assert "Build your own queue: tasks 1 to 8 of 8, and “Pay once”" in screen
+        assert "Build your own queue: all 8 tasks, and “Pay once”" in screen
         assert "Your queue grows: tasks 1 to 4 of 6" in screen
         assert "Charge and receipt" in screen
         assert "A resumable import" not in screen

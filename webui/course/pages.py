@@ -190,7 +190,7 @@ def all_exercises() -> str:
 def _entry(name: str, progress: Progress) -> Entry:
     exercise = exercises()[name]
     idea = None if exercise.is_own else idea_of(name)
-    after = f" After the lesson “{idea.title}”" if idea else ""
+    after = f" It follows the lesson “{idea.title}”." if idea else ""
     return Entry(exercise_item(exercise, progress), exercise.summary + after)
 
 

@@ -45,8 +45,10 @@ def _title_of_passed_work(exercise: Exercise, progress: Progress) -> str:
     numbers = [task for task in done if isinstance(task, int)]
     if not numbers:
         return ""
+    total = len(exercise.tasks)
+    tasks = f"all {total} tasks" if len(numbers) == total else f"{task_words(numbers)} of {total}"
     payment = ", and “Pay once”" if PAY_ONCE in done else ""
-    return f"{exercise.title}: {task_words(numbers)} of {len(exercise.tasks)}{payment}"
+    return f"{exercise.title}: {tasks}{payment}"
 
 
 def _name_if_present(file: Path) -> str:
