@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 
 from exercises.grader.judging.case import Case
 
-LONGEST_PROMISE = 120
+LONGEST_PROMISE = 200  # characters; the exercise page cuts a longer headline
 
 Story = Callable[[Case], None]
 """The function of a check."""
@@ -51,14 +51,14 @@ def check(
     """Return a decorator that turns a function taking a `Case` into a `Check`.
 
     Args:
-        promise: The requirement, in one line. The learner reads it first when the check fails.
+        promise: The requirement, in a sentence or two. The learner reads it first when the check fails.
         task: The number of the task that the check belongs to.
         points: The points for passing.
         needs: Checks that must pass first; by name if they are in another file.
         hidden: For a check with hidden inputs, the name of its family, which is all that a report shows.
 
     Raises:
-        ValueError: The promise is empty or longer than a line, or `points` is less than 1.
+        ValueError: The promise is empty or longer than `LONGEST_PROMISE`, or `points` is less than 1.
     """
     if not promise or len(promise) > LONGEST_PROMISE:
         raise ValueError(f"a promise has 1 to {LONGEST_PROMISE} characters, not {len(promise)}: {promise!r}")
