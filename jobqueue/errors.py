@@ -41,7 +41,7 @@ class StaleTokenError(IllegalStateError):
     """The token is not that of the job's current lease.
 
     `reason` is `lease_expired` (the latest token, but its lease has expired), `stale_generation` (a later
-    hand-out has replaced the token, or the job is running under another one) or `wrong_state` (the job isn't
+    delivery has replaced the token, or the job is running under another one) or `wrong_state` (the job isn't
     running, and the token's attempt has ended or the token was never one of this job).
     """
 

@@ -61,7 +61,7 @@ class JitterKind(StrEnum):
 class Jitter:
     """Spreads the retries of jobs that failed together, so that they don't come back together.
 
-    A draw depends only on the seed, the job and the hand-out, not on earlier draws. So every store, replay and
+    A draw depends only on the seed, the job and the delivery, not on earlier draws. So every store, replay and
     branch draws the same. It stays within the cap and is never added on top.
 
     Source: Marc Brooker, "Exponential Backoff And Jitter", AWS Architecture Blog, 2015, for the three kinds.

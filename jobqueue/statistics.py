@@ -26,7 +26,7 @@ class Stats(ShownAsTable):
         oldest_ready_millis_by_band: for how long the oldest ready job has been ready, by band.
         oldest_ready_millis_by_tenant: the same by tenant.
         running: live leases.
-        attempts_started: hand-outs.
+        attempts_started: deliveries.
         attempts_succeeded: those that completed.
         attempts_failed: those that were reported as failed.
         attempts_expired: those whose lease expired.
@@ -34,7 +34,7 @@ class Stats(ShownAsTable):
         dead_ages_millis: for how long each DEAD job has been dead, longest first.
         refused_tokens: reports with a stale token.
         promised_share: each band's part of the slots; empty where the scheduler promises none.
-        actual_share: each band's part of the hand-outs.
+        actual_share: each band's part of the deliveries.
         redrives: how many times a dead letter was redriven.
     """
 

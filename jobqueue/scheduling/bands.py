@@ -20,7 +20,7 @@ LONGEST_CYCLE = 10_000
 
 @dataclass(frozen=True, slots=True)
 class WeightedBands:
-    """A scheduler that shares hand-outs between priority bands: each takes one slot of a cycle.
+    """A scheduler that shares deliveries between priority bands: each takes one slot of a cycle.
 
     A slot whose band has nothing eligible is skipped, so nothing is idle while anything could be done. What is
     *not* promised: a latency (jobs may be of any length), or a bound on waiting while more comes in than goes
@@ -79,7 +79,7 @@ class WeightedBands:
         return BandTurns(self)
 
     def promised_share(self) -> Mapping[str, float]:
-        """Return each band's target share of the hand-outs (0 to 1) while all bands have work."""
+        """Return each band's target share of the deliveries (0 to 1) while all bands have work."""
         return {band: self.cycle.count(band) / len(self.cycle) for band in BANDS}
 
 

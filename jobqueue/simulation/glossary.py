@@ -11,100 +11,205 @@ class Term(NamedTuple):
 
 
 FIELD = {
-    "acknowledge": Term('To report that a job is done; "ack" for short. jobkit calls it `complete`.', "01"),
-    "admission control": Term("The queue refuses new jobs while too many are waiting.", "10"),
-    "aging": Term("A job moves up a band the longer it has been ready, so it can't wait forever.", "07"),
+    "acknowledge": Term(
+        'To tell the queue that a job is done, or "ack" for short. In jobkit, a worker calls `complete`.', "01"
+    ),
+    "admission control": Term("Rejecting new jobs while too many are already waiting.", "10"),
+    "aging": Term(
+        "Moving a job to a higher priority class after it has waited for a while, so that it can't wait "
+        "forever.",
+        "07",
+    ),
     "at least once": Term(
-        "A job is handed out until it succeeds or dies, so it can run more than once. "
-        "If no hand-out reaches a worker, it dies without running.",
+        "The queue keeps delivering a job until it succeeds or runs out of attempts, so the job can run "
+        "more than once. If every delivery is lost on its way to a worker, the job becomes a dead letter "
+        "without ever running.",
         "03",
     ),
     "attempt": Term(
-        "One try at a job, from its hand-out to its end. The retry policy limits their number.", "01"
+        "One try at running a job. It starts when a worker gets the job, and ends when the worker reports"
+        " or the lease expires. The retry policy limits the number of attempts.",
+        "01",
     ),
     "backlog": Term("The jobs that are waiting for a worker.", "10"),
-    "backoff": Term("The wait between a failed attempt and the next. It grows with each failure.", "04"),
-    "backpressure": Term("A full queue tells its producers to slow down, by refusing their jobs.", "10"),
-    "band": Term("A priority class: H is high, N normal, L low.", "07"),
-    "broker": Term("The server that keeps the jobs, such as Redis or RabbitMQ for Celery.", "01b"),
-    "checkpoint": Term("A note of how far a long job got. The next attempt continues from there.", "08b"),
-    "circuit breaker": Term("It stops all calls to a failing service, and tries again later.", "10"),
-    "dead letter": Term("A job that the queue has given up on. It waits for an operator.", "05"),
-    "deadline": Term("The instant from which a job is no longer worth starting.", "05b"),
+    "backoff": Term(
+        "The delay between a failed attempt and the next attempt. The delay grows with each failure.", "04"
+    ),
+    "backpressure": Term("A full queue makes its producers slow down, by rejecting their new jobs.", "10"),
+    "broker": Term("The server that stores the jobs, such as Redis or RabbitMQ for Celery.", "01b"),
+    "checkpoint": Term(
+        "A saved record of a long job's progress, so that the next attempt can continue where the last "
+        "one stopped.",
+        "08b",
+    ),
+    "circuit breaker": Term(
+        "A mechanism that stops all calls to a failing service, and tries again later.", "10"
+    ),
+    "claim": Term(
+        "To take a job for one worker, so that no other worker gets it. In a database, `poll` claims a "
+        "job by updating its row."
+    ),
+    "dead letter": Term(
+        "A job that the queue has stopped retrying. It stays in the queue until a person decides what to "
+        "do with it.",
+        "05",
+    ),
+    "deadline": Term("The time from which a job is no longer worth starting.", "05b"),
+    "delivery": Term(
+        "One occasion on which the queue gives a job to a worker. Each delivery starts a new attempt and "
+        "a new lease.",
+        "03",
+    ),
     "fencing": Term(
-        "Refusing a worker whose token is out of date, so a zombie can't overwrite newer work.", "03"
+        "Rejecting calls from a worker whose token is out of date, so that a zombie can't overwrite newer"
+        " work.",
+        "03",
     ),
     "generation": Term(
-        "How often a job has been handed out. It's the number in a token, and never resets.", "03"
+        "How many times a job has been delivered to a worker. This number is part of each token, and is "
+        "never reset.",
+        "03",
     ),
     "grace period": Term(
         "In a graceful shutdown, the time that a worker gives its running jobs to finish.", "11"
     ),
-    "handler": Term("Your function that does one type of job. Celery calls it a task.", "00"),
-    "heartbeat": Term("A worker renews its lease at regular times, to show that it's still working.", "02b"),
-    "idempotency key": Term(
-        "A name for one operation. The receiver does it once, however often it's asked.", "08b"
+    "handler": Term("The function that you write to run one type of job. Celery calls it a task.", "00"),
+    "heartbeat": Term(
+        "A renewal of a lease that a worker sends at regular intervals, to show that it's still working.", "02b"
     ),
-    "idempotent": Term("Doing it twice has the same effect as doing it once.", "03"),
-    "jitter": Term("Randomness in the backoff, so jobs that failed together don't retry together.", "04"),
-    "job": Term("One piece of work to do later: a type, and a payload.", "00"),
-    "lease": Term("The time for which a worker holds a job. When it expires, others can get the job.", "02"),
-    "outbox": Term("A table of jobs to submit, written in the same transaction as your data.", "08c"),
+    "idempotency key": Term(
+        "A string that identifies one operation, such as a payment. If a system gets the same key several"
+        " times, it performs the operation only once.",
+        "08b",
+    ),
+    "idempotent": Term(
+        "An operation is idempotent if doing it twice has the same effect as doing it once.", "03"
+    ),
+    "jitter": Term(
+        "Random variation in the backoff, so that jobs that failed at the same time don't all retry at "
+        "the same time.",
+        "04",
+    ),
+    "job": Term("A piece of work to be done later. Each job has a type and a payload.", "00"),
+    "lease": Term(
+        "A worker's exclusive, time-limited hold on a job. After the lease expires, another worker can "
+        "get the job.",
+        "02",
+    ),
+    "outbox": Term(
+        "A database table of jobs that still have to be submitted. You add a row to it in the same "
+        "transaction that saves your data.",
+        "08c",
+    ),
     "payload": Term("The data that a job carries for its handler, such as an order's id.", "00"),
-    "permanent failure": Term("An error that no retry can cure. The job becomes a dead letter at once.", "05"),
-    "poison job": Term("A job that fails, or crashes its worker, in every attempt.", "05"),
-    "poll": Term("A worker asks the queue for a job.", "01"),
+    "permanent failure": Term(
+        "An error that retrying can't fix. The job immediately becomes a dead letter.", "05"
+    ),
+    "poison job": Term("A job that fails, or crashes its worker, on every attempt.", "05"),
+    "poll": Term("To ask the queue for the next job. Workers do this in a loop.", "01"),
     "priority": Term(
-        "A job's urgency. In strict order, the ready job with the highest number goes first. In fair order, "
-        "the default of `open_queue`, lower priorities get a share too.",
+        "A number that says how urgent a job is. With strict scheduling, the ready job with the highest "
+        "priority always goes first. With fair scheduling, which `open_queue` uses by default, lower "
+        "priorities also get a share of the workers.",
         "07",
     ),
-    "producer": Term("The program that submits jobs, such as your web app.", "08"),
-    "race condition": Term("A bug that shows only when two threads take their steps in a certain order.", "06"),
-    "ready": Term("A pending job is ready once its time has come. Only ready jobs are handed out.", "01"),
-    "receiver": Term("The system on which a job has its effect, such as a bank or a mail server.", "08"),
-    "redrive": Term("An operator gives a dead letter a new set of attempts.", "05b"),
-    "release": Term("A worker gives a job back to the queue, and the attempt doesn't count.", "11"),
-    "renew": Term("A worker asks for more time before its lease expires.", "02b"),
-    "request key": Term("An idempotency key for a submit: sending it again adds no duplicate job.", "08"),
-    "retry budget": Term("A limit on how many retries run at once, compared with first attempts.", "10"),
-    "retry storm": Term("So many retries at once that they keep a recovering system down.", "10"),
-    "starvation": Term("A job never gets its turn, because others keep going first.", "07"),
-    "sweep": Term(
-        "The queue ends the leases that have expired, and applies the deadlines that have passed.", "02"
+    "producer": Term("A program that submits jobs, such as your web app.", "08"),
+    "race condition": Term(
+        "A bug that appears only when two threads happen to run their steps in a particular order.", "06"
     ),
-    "tenant": Term("A customer who shares the queue with others.", "07"),
-    "token": Term("A lease token names one hand-out, such as J1:2. A worker shows it when it reports.", "02"),
-    "transaction": Term("Changes to a database that take effect together, or not one of them.", "08b"),
+    "ready": Term(
+        "A pending job is ready once its scheduled time has been reached. `poll` returns only ready jobs.", "01"
+    ),
+    "redrive": Term(
+        "To put a dead letter back in the queue with a new set of attempts, usually after fixing the cause.",
+        "05b",
+    ),
+    "release": Term("To give an unfinished job back to the queue, without using up one of its attempts.", "11"),
+    "renew": Term("To ask the queue for more time before a lease expires.", "02b"),
+    "retry budget": Term(
+        "A limit on how many retries may run at the same time, relative to the number of first attempts.", "10"
+    ),
+    "retry storm": Term("A flood of retries that keeps a recovering system overloaded.", "10"),
+    "starvation": Term("A job starves if it never gets a worker, because other jobs always go first.", "07"),
+    "sweep": Term(
+        "The step in which the queue looks for expired leases and missed deadlines, and updates those jobs.",
+        "02",
+    ),
+    "tenant": Term("One of several customers who share a queue.", "07"),
+    "token": Term(
+        "A string, such as J1:2, that identifies one lease on a job. A worker must pass its token when it"
+        " reports.",
+        "02",
+    ),
+    "transaction": Term("A group of changes to a database that take effect together or not at all.", "08b"),
     "visibility timeout": Term(
-        "Another name for a lease: the time for which other workers can't see a job.", "12"
+        "Another name for the length of a lease. During that time, other workers can't get the job.", "12"
     ),
     "worker": Term("A program that takes jobs from the queue and runs their handlers.", "00"),
-    "zombie": Term("A worker that has lost its job and doesn't know it.", "03"),
+    "zombie": Term("A worker that keeps working on a job, unaware that its lease has expired.", "03"),
 }
 """The terms that you'll also meet at work."""
 
 KIT = {
-    "board": Term("The kit's web site, which `make lab` and `jobkit board` serve."),
+    "band": Term("A priority class. The three bands are H (high), N (normal) and L (low).", "07"),
+    "board": Term("jobkit's local website. Start it with `make lab` or `jobkit board`."),
     "check": Term(
-        "One test of your answer to an exercise. It plays a script of calls and compares the results."
+        "One automatic test of your code in an exercise. It calls your code, and compares the results "
+        "with the expected ones."
     ),
     "crash test": Term(
-        "A test that runs your job many times, with a crash or another fault at each step.", "08b"
+        "A test that runs your job many times, injecting a crash or another fault at a different step "
+        "each time.",
+        "08b",
     ),
-    "era": Term("How often a job has been redriven. Attempts count from 1 again in each era."),
-    "free play": Term("A minute in which you try to break your own queue with the front page's buttons."),
-    "guarantee": Term("A promise of the queue that the simulator checks after each event."),
-    "hand-out": Term("One delivery of a job to a worker. It starts an attempt and a lease.", "03"),
-    "known mistake": Term("A wrong idea that an exercise recognises by the checks that fail. It has hints."),
-    "manual clock": Term("A clock that moves only when your code advances it, so nothing has to wait.", "01"),
-    "mission": Term("A puzzle on the board: make a flawed queue break a guarantee in a few moves.", "02b"),
-    "needs a look": Term("In grading, a case that jobkit leaves for the teacher to decide."),
-    "path": Term("A choice of lessons and exercises, in the order in which to take them."),
-    "pay once": Term("The step after task 3 of your own queue: you write a payment that is safe to run twice."),
-    "run": Term("One try of your job in the crash test, with one choice of faults. Reports say `story`."),
-    "story": Term("An animation of one failure, with a question, captions and an answer."),
-    "task": Term("One step of an exercise, with its own checks. In Celery, a task is a handler or a job."),
+    "era": Term(
+        "How many times a job has been redriven. After each redrive, the job's attempts are counted from "
+        "1 again."
+    ),
+    "free play": Term(
+        "A one-minute simulation in which you try to break your own queue, by freezing or crashing its workers."
+    ),
+    "guarantee": Term(
+        "A rule that the queue must never break. The simulator checks every guarantee after each event."
+    ),
+    "hand-out": Term("Another word for a delivery, which you'll see in traces and in some optional exercises."),
+    "known mistake": Term(
+        "A common bug that an exercise recognizes from the checks that fail. Each known mistake comes "
+        "with hints."
+    ),
+    "manual clock": Term(
+        "A clock that moves only when your code advances it, so you never have to wait for real time to pass.",
+        "01",
+    ),
+    "mission": Term(
+        "A challenge on the board. You get a queue with a bug, and try to expose the bug in as few moves "
+        "as possible.",
+        "02b",
+    ),
+    "needs a look": Term("In class grading, the label for a submission that the teacher has to review."),
+    "path": Term("A selection of lessons and exercises, in a recommended order."),
+    "pay once": Term(
+        "The step after task 3 of your own queue, in which you write a payment that is safe to run twice."
+    ),
+    "puzzle": Term("An ungraded problem in a lesson, which you solve by writing a few lines of code."),
+    "receiver": Term("The outside system that a job acts on, such as a bank or an email server.", "08"),
+    "report": Term(
+        "To tell the queue how an attempt ended, by calling `complete` or `fail`. A check's feedback on "
+        "your code is also called a report."
+    ),
+    "request key": Term(
+        "An idempotency key for `submit`. Submitting again with the same key doesn't create a second job.", "08"
+    ),
+    "run": Term(
+        "One execution of your job in the crash test, with one combination of faults. The crash test's "
+        "output calls it a `story`."
+    ),
+    "store": Term("The place where a queue keeps its jobs: memory, an SQLite file or a PostgreSQL database."),
+    "story": Term(
+        "An animation on the board that shows one kind of failure. It starts with a question, and ends "
+        "with the answer."
+    ),
+    "task": Term("One step of an exercise, with its own checks. In Celery, the word means a handler or a job."),
 }
 """The kit's own terms."""
 

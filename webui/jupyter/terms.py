@@ -16,6 +16,7 @@ Mark = Callable[[str, str], str]
 
 _SPELLINGS = {
     "acknowledge": "acknowledg(?:es?|ed|ing|ements?)",
+    "delivery": "deliver(?:y|ies)",
     "job": "jobs?(?! interview)",
     "poison job": "poison (?:job|message)s?",
     "priority": "priorit(?:y|ies)",
