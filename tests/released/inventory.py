@@ -1,8 +1,6 @@
 """Lists what a checkout offers to programs: names with their parameters, modules, flags, routes, pages, extras.
 
-At a release, run it in that release's checkout and keep the list:
-
-    python tests/released/inventory.py > tests/released/offered/COMMIT.txt
+At a release, offers.py adds this list to offered.txt.
 
 A name can be offered if a public module exports it, or if a lesson, an exercise, a saved test or a page of the
 manual imports it; an exported name also in the module that defines it. Of those, the list has the names that
@@ -107,8 +105,8 @@ def names(root):
 
 def offered_earlier(kind, root):
     """Return the names or the modules in the kept lists."""
-    lists = [file.read_text(encoding="utf-8") for file in root.glob("tests/released/offered/*.txt")]
-    return set(re.findall(rf"(?m)^{kind} (\S+)", "".join(lists)))
+    lists = (root / "tests/released/offered.txt").read_text(encoding="utf-8")
+    return set(re.findall(rf"(?m)^{kind} (\S+)", lists))
 
 
 def public(lines, root):

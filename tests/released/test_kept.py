@@ -1,4 +1,7 @@
-"""What users made with a release still works. Each release wrote its own files in kept/; none is edited."""
+"""What users made with a release still works. Each release wrote its own files in kept/; none is edited.
+
+A release has a grade record there only if it differs from the earlier ones.
+"""
 
 import json
 import os
@@ -20,6 +23,7 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, World
 from tests.notebooks.conftest import NOTEBOOKS, WITH_A_PUZZLE, Session, one_address  # noqa: F401 - a fixture
 from tests.notebooks.first_lesson import learner as kernel  # noqa: F401 - a fixture
+from tests.released.copies import COPIES, lessons
 from webui import create_app
 from webui.cli import main
 from webui.live.service import serving_queue
@@ -42,12 +46,6 @@ def releases_with(name):
     return [release for release in RELEASES if (KEPT / release / name).exists()]
 
 
-def lessons(release):
-    """Return the code cells of each lesson, by its name."""
-    parts = ("\n" + read(release, "lessons.txt")).split("\n# lesson ")[1:]
-    return {name: cells for name, *cells in (part.split("\n# cell\n") for part in parts)}
-
-
 def run(release, name):
     session = Session()
     for number, cell in enumerate(lessons(release)[name]):
@@ -55,14 +53,12 @@ def run(release, name):
     return session
 
 
-COPIES = [(release, name) for release in RELEASES for name in lessons(release)]
+# Releases that had the same version of a lesson are tested with the first of them.
+VERSIONS = [(copy.releases[0], copy.name) for copy in COPIES]
 WITH_A_WORKER = {
     ("232a99b3", "00_start_here"): "Ready: Ada.txt",
     ("bb3a49b7", "00_start_here"): "Ready: report-J1.txt",
     ("be4e273b", "00_start_here"): "Ready: report-J1.txt",
-    ("5924fe5d", "00_start_here"): "Ready: report-J1.txt",
-    ("3a5244e2", "00_start_here"): "Ready: report-J1.txt",
-    ("10c8dc71", "00_start_here"): "Ready: report-J1.txt",
     ("b2507f08", "00_start_here"): "Report for Ada",
 }
 
@@ -75,7 +71,7 @@ def test_a_copy_of_the_lesson_with_a_real_worker_runs_in_a_kernel(kernel, releas
         assert "The answer is “1 report, 2 emails”" in said
 
 
-@pytest.mark.parametrize(("release", "name"), [copy for copy in COPIES if copy not in WITH_A_WORKER])
+@pytest.mark.parametrize(("release", "name"), [version for version in VERSIONS if version not in WITH_A_WORKER])
 def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     session = run(release, name)

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.released import inventory
+from tests.released import inventory, offers
 from webui import create_app
 
 ROOT = Path(__file__).parents[2]
-RELEASES = sorted(path.stem for path in (Path(__file__).parent / "offered").glob("*.txt"))
+INVENTORIES = offers.read()
 
 # The two releases disagree, and only one meaning can have the name. CHANGELOG.md says what to do.
 CONFLICTS = {
@@ -22,12 +22,11 @@ CONFLICTS = {
 }
 
 sys.path.insert(0, str(ROOT / "notebooks"))
-pytestmark = pytest.mark.parametrize("release", RELEASES)
+pytestmark = pytest.mark.parametrize("release", INVENTORIES)
 
 
 def offered(release, *kinds):
-    lines = (Path(__file__).parent / "offered" / f"{release}.txt").read_text(encoding="utf-8").splitlines()
-    found = [line.split(" ", 1) for line in lines]
+    found = [line.split(" ", 1) for line in INVENTORIES[release]]
     return [(kind, rest) for kind, rest in found if kind in kinds and (release, rest) not in CONFLICTS]
 
 

@@ -2,11 +2,13 @@
 
 import re
 import tomllib
+from itertools import chain
 
 import pytest
 
 from tests.notebooks.conftest import one_address  # noqa: F401 - a fixture
-from tests.released.sources import KEPT, RELEASES, sources
+from tests.released.copies import lessons
+from tests.released.sources import RELEASES, sources
 from webui.course.questions import find_question
 
 import lesson  # isort: skip - tests.notebooks.conftest puts it on the path
@@ -34,13 +36,17 @@ def questions(release):
                 yield f"{path.stem.partition('_')[0]}/{key}", entry
 
 
+def code_of(release):
+    return "\n".join(chain(*lessons(release).values()))
+
+
 def numbers(text):
     return {float(number.replace(",", "")) for number in re.findall(r"\b\d[\d,]*(?:\.\d+)?", text)}
 
 
 def test_a_question_shows_the_numbers_that_it_had(release):
     """They can move into its picture in `feedback/`. A copy's own picture has them from its run."""
-    cells = (KEPT / release / "lessons.txt").read_text(encoding="utf-8")
+    cells = code_of(release)
     lost = {}
     for name, entry in questions(release):
         if f'"{name}"' in cells and f'predict("{name}").under(' not in cells:
@@ -57,7 +63,7 @@ def test_a_missed_guess_comes_back_with_its_setup(release):
 
 
 def test_a_missed_question_shows_the_flawed_queue_that_it_names(release):
-    cells = (KEPT / release / "lessons.txt").read_text(encoding="utf-8")
+    cells = code_of(release)
     flawed_queues = re.findall(r"class (\w+)\(lesson.TinyQueue\)", cells)
     for name, _ in questions(release):
         question = find_question(name)
