@@ -322,7 +322,7 @@ def test_progress_says_which_mistakes_were_met() -> None:
     said = jobkit("progress").output.partition("\nYour path")[0]
     assert said.endswith(
         "\nPromises that you have seen broken: 2. Mistakes that you have met: 2.\n"
-        "  ex03  The lease expires one millisecond late\n"
+        "  ex03  A lease expires one millisecond late\n"
         "  ex03  A late failure still counts\n"
     )
 

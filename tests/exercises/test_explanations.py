@@ -28,7 +28,7 @@ def report_on(*edits, last="says_why"):
 
 def test_a_proved_slip_shows_its_line_and_no_harmless_one_of_its_kind():
     report = report_on(("job.last_error = error", "unused = 1,\n        job.last_error = error,"))
-    assert "The mistake in your code: A comma" in report
+    assert "The mistake in your code: A trailing comma" in report
     assert "job.last_error = error, repaired job.last_error = error Hint" in report
     assert "got last_error ('lease expired',)" in report
     assert "unused" not in report
@@ -36,7 +36,8 @@ def test_a_proved_slip_shows_its_line_and_no_harmless_one_of_its_kind():
 
 def test_a_likeness_is_only_a_common_cause():
     report = report_on(('"lease expired")', '"expired")'))
-    assert "A common cause of this failure: The wrong error text. Check whether" in report
+    title = "An expired lease records the wrong error message"
+    assert f"A common cause of this failure: {title}. Check whether" in report
     assert "mistake in your code" not in report
     assert "state survives" not in report
 

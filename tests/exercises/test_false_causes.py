@@ -167,4 +167,4 @@ def test_a_token_that_repeats_gets_its_cause_and_a_hint(short, check, source, ri
     exercise = replace(exercise, misconceptions=exercise.misconceptions[:1])
     report = report_text(grade(exercise, changed(source, (right, wrong))), exercise)
     assert "The same token was issued twice." in report
-    assert "Hint 1 of 3: What is your token made of?" in report
+    assert "Hint 1 of 3: Look at how you build a token." in report

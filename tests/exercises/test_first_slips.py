@@ -243,7 +243,7 @@ def test_a_report_shows_the_exception_and_a_repair_at_the_end_of_a_long_line():
     )
     report = report_text(grade(changed(STARTER, (SUBMIT, line))), EXERCISE)
     assert "submit stops with an error. NameError" in report
-    assert "The mistake in your code: The enum's name is missing" in report
+    assert "The mistake in your code: An enum member is missing its class name" in report
     assert "status=JobStatus.PENDING)" in report
 
 

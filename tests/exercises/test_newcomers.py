@@ -47,7 +47,7 @@ def test_a_right_refusal_with_another_error_is_called_a_refusal() -> None:
     """Not "it believes whoever calls": the call was refused."""
     _, words = reported(newcomers.ASSERTION)
     assert "got AssertionError: not yours" in words
-    assert "Your queue refuses the call, and that's right. But it raises something other" in words
+    assert "Your queue was right to reject the call, but it raised a different exception" in words
     assert "believes" not in words
 
 
@@ -72,7 +72,7 @@ def test_a_forgotten_reason_costs_only_the_checks_for_the_reason() -> None:
     assert result.named(Verdict.FAIL) == ["says_why", "reason_at_once"]
     assert result.named(Verdict.SKIPPED) == ["success_leaves_traces", "any_story"]
     assert (result.points, result.possible) == (35, 39)
-    assert "nobody can see why the attempt failed" in words
+    assert "That field should say why the attempt failed" in words
 
 
 @pytest.mark.parametrize(

@@ -216,7 +216,7 @@ def test_a_repair_of_a_changed_line_names_the_cause_with_its_hints():
     slipped = changed(after_task(4), ("token != job.token", "token is not job.token"))
     report = check(after_task(3), slipped)
     assert "has passed before" in report
-    assert "The mistake in your code: Equal values are compared with `is`." in report
+    assert "The mistake in your code: Values are compared with `is` instead of `==`." in report
     assert "Hint 1 of 3: Find each `is`" in report
     assert "Hint for task" not in report
 

@@ -406,7 +406,7 @@ def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
         (
             1,
             changed(1, "job.status = JobStatus.SU", "job.status == JobStatus.SU"),
-            "code: == stands where = is",
+            "code: An assignment uses == instead of =",
         ),
         (3, changed(3, 'f"T{self.hand_outs}"', "worker_id"), r"(\d+) of 13 checks pass .* \1 passing"),
         (8, "def x(:", "Your queue can't start. Python cannot read the file"),
