@@ -26,8 +26,8 @@ CHECKS = (
         points=1,
         inputs=ONE,
         judge="charged_once",
-        promise="The customer is charged the order's cents.",
-        about="One order, and nothing goes wrong.",
+        promise="When nothing goes wrong, your job must charge the customer the order's amount.",
+        about="Ada places one order, and nothing goes wrong.",
     ),
     JOB.check(
         "equal_orders",
@@ -36,8 +36,11 @@ CHECKS = (
         needs=("happy_path",),
         inputs=[*ONE, (18, "ada", 1200), (19, "bo", 1200)],
         judge="charged_once",
-        promise="Each order is charged, even if another one looks the same.",
-        about="ada orders the same thing twice, and bo orders it too. Then ids and names are alike.",
+        promise="If two orders have the same customer and amount, your job must still charge both orders.",
+        about=(
+            "Ada places two orders for the same amount, and Bo places a third. "
+            "A second run has orders with similar ids, names and amounts."
+        ),
         also=(Also(ALIKE),),
     ),
     JOB.check(
@@ -48,8 +51,8 @@ CHECKS = (
         inputs=ONE,
         judge="charged_once",
         faults=CRASHES,
-        promise="The customer pays exactly once, wherever the worker crashes.",
-        about="The worker dies, and another one runs the job from its first line.",
+        promise="If the worker crashes at any step, the customer must still be charged exactly once.",
+        about="The worker crashes, and another worker runs the job again from its first line.",
     ),
     JOB.check(
         "charged_after_an_error",
@@ -59,8 +62,8 @@ CHECKS = (
         inputs=ONE,
         judge="charged_once",
         faults=ERRORS,
-        promise="The customer pays exactly once, whichever call fails.",
-        about="A call raises. The job can't tell whether it went through.",
+        promise="If any call raises an exception, the customer must still be charged exactly once.",
+        about="One call raises an exception, and your job can't tell whether that call took effect.",
     ),
     JOB.check(
         "charged_with_a_zombie",
@@ -71,8 +74,8 @@ CHECKS = (
         judge="charged_once",
         faults=ZOMBIES,
         max_switches=2,
-        promise="The customer pays exactly once, even if two workers run the job.",
-        about="A worker freezes, and carries on after another one has taken the job.",
+        promise="If two workers run the same job, the customer must still be charged exactly once.",
+        about="A worker freezes, and then continues after another worker has taken over the job.",
     ),
     JOB.check(
         "booked",
@@ -81,8 +84,14 @@ CHECKS = (
         needs=("equal_orders",),
         inputs=[*TWO, (19, "bo", 700)],
         judge="booked_once",
-        promise="Each order has a row in payments, and adds to what its customer has spent.",
-        about="Three orders of two customers, and nothing goes wrong. Then a name can be any text.",
+        promise=(
+            "For each order, your job must commit a row to the payments table "
+            "and add the amount to the customer's total."
+        ),
+        about=(
+            "Two customers place three orders, and nothing goes wrong. "
+            "A second run has unusual names, such as O'Hara."
+        ),
         also=(Also(NAMES),),
     ),
     JOB.check(
@@ -93,8 +102,11 @@ CHECKS = (
         inputs=ONE,
         judge="booked_once",
         faults=CRASHES,
-        promise="The order is booked exactly once, wherever the worker crashes.",
-        about="A crash rolls back what isn't committed, and the retry finds the rest.",
+        promise="If the worker crashes at any step, the payment must still be recorded exactly once.",
+        about=(
+            "The worker crashes. "
+            "Its uncommitted writes are rolled back, but the retry sees everything that was committed."
+        ),
     ),
     JOB.check(
         "booked_after_an_error",
@@ -104,8 +116,11 @@ CHECKS = (
         inputs=ONE,
         judge="booked_once",
         faults=ERRORS,
-        promise="The order is booked exactly once, whichever call fails.",
-        about="A statement or a commit raises, with or without its effect. The database can stay down.",
+        promise="If any call raises an exception, the payment must still be recorded exactly once.",
+        about=(
+            "An SQL statement or a commit raises an exception, before or after taking effect. "
+            "The database may stay down for the rest of the attempt."
+        ),
         also=(outage(ONE),),
     ),
     JOB.check(
@@ -117,8 +132,11 @@ CHECKS = (
         judge="booked_once",
         faults=ZOMBIES,
         max_switches=1,
-        promise="Each order is booked exactly once, even if two workers run at the same time.",
-        about="A worker freezes. Another one books ada's next order, and then the frozen one's.",
+        promise="If two workers run at the same time, each payment must still be recorded exactly once.",
+        about=(
+            "A worker freezes during Ada's first order. "
+            "Another worker runs the jobs for both of her orders, and the frozen worker wakes up."
+        ),
     ),
     JOB.check(
         "one_receipt",
@@ -127,8 +145,11 @@ CHECKS = (
         needs=("booked",),
         inputs=TWO,
         judge="one_receipt",
-        promise="Each order gets a receipt, after its payment is committed.",
-        about="Two orders, and nothing goes wrong. Then a name can be any text.",
+        promise=(
+            "When nothing goes wrong, your job must send one receipt for "
+            "each order, after the payment is committed."
+        ),
+        about="Ada places two orders, and nothing goes wrong. A second run has unusual names, such as O'Hara.",
         also=(Also(NAMES),),
     ),
     JOB.check(
@@ -139,8 +160,11 @@ CHECKS = (
         inputs=ONE,
         judge="receipt_sent",
         faults=CRASHES,
-        promise="The receipt is never lost, wherever the worker crashes.",
-        about="The worker dies, perhaps between the commit and the mail. Another order can run meanwhile.",
+        promise="If the worker crashes at any step, the customer must still get a receipt.",
+        about=(
+            "The worker crashes, for example between the commit and mail.send(). "
+            "The job for another order may run before the retry."
+        ),
         also=(Also([*ONE, (18, "ada", 1200)], CRASHES),),
     ),
     JOB.check(
@@ -151,8 +175,11 @@ CHECKS = (
         inputs=ONE,
         judge="receipt_sent",
         faults=ERRORS,
-        promise="The receipt is never lost, whichever call fails.",
-        about="A call raises, perhaps the one to the mail server. A service can stay down.",
+        promise="If any call raises an exception, the customer must still get a receipt.",
+        about=(
+            "One call, such as mail.send(), raises an exception. "
+            "The service that failed may stay down for the rest of the attempt."
+        ),
         also=(outage(ONE),),
     ),
 )
