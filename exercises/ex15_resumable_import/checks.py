@@ -26,8 +26,8 @@ CHECKS = (
         points=1,
         inputs=ROWS[:4],
         judge="imported",
-        promise="The table holds the file's rows, in order.",
-        about="A file of two pages, and nothing goes wrong.",
+        promise="When the job completes, the sales table must contain exactly the file's rows, in order.",
+        about="The file has two pages, and nothing goes wrong.",
     ),
     JOB.check(
         "short_pages",
@@ -36,8 +36,13 @@ CHECKS = (
         needs=("happy_path",),
         inputs=[*ROWS[:2], "break", *ROWS[2:6]],
         judge="imported",
-        promise="Every row is imported, even after a short page.",
-        about="The first page has only two rows, and more follow. A file can also be empty, or long.",
+        promise=(
+            "If a page in the middle of the file has fewer than 3 rows, your job must still import every row."
+        ),
+        about=(
+            "The first page has only two rows, but the file continues after that page. "
+            "Other runs have an empty file and a long file."
+        ),
         also=(
             Also([]),
             Also([ODD[0], "break", *ODD[1:], *LONG]),
@@ -50,8 +55,8 @@ CHECKS = (
         needs=("happy_path",),
         inputs=[ROWS[0], ROWS[0], ROWS[1], ROWS[0]],
         judge="imported",
-        promise="Equal rows are separate sales.",
-        about="The same tea is sold three times. Then whole pages are equal.",
+        promise="If the file has identical rows, your job must import all of them as separate sales.",
+        about="The file has three identical rows for tea. In a second run, whole pages are identical.",
         also=(Also([ROWS[0]] * 7),),
     ),
     JOB.check(
@@ -62,8 +67,11 @@ CHECKS = (
         inputs=ROWS[:5],
         judge="imported",
         faults=CRASHES,
-        promise="Each row is imported exactly once, wherever the worker crashes.",
-        about="A crash rolls back what isn't committed, and the retry finds the rest.",
+        promise="If the worker crashes at any step, each row must still be imported exactly once.",
+        about=(
+            "The worker crashes. "
+            "Its uncommitted rows are rolled back, but the retry sees every row that was committed."
+        ),
     ),
     JOB.check(
         "after_an_error",
@@ -73,8 +81,11 @@ CHECKS = (
         inputs=ROWS[:5],
         judge="imported",
         faults=ERRORS,
-        promise="Each row is imported exactly once, whichever call fails.",
-        about="Any call fails, with or without its effect. The source or the database can stay down.",
+        promise="If any call fails, each row must still be imported exactly once.",
+        about=(
+            "One call fails, before or after taking effect. "
+            "The file or the database may stay unavailable for the rest of the attempt."
+        ),
         also=(outage(ROWS[:4]),),
     ),
     JOB.check(
@@ -86,8 +97,8 @@ CHECKS = (
         judge="imported",
         faults=ZOMBIES,
         max_switches=1,
-        promise="Each row is imported exactly once, even if two workers run the job.",
-        about="A worker freezes, and carries on after another one has taken the job.",
+        promise="If two workers run the same job, each row must still be imported exactly once.",
+        about="A worker freezes, and then continues after another worker has taken over the job.",
     ),
     JOB.check(
         "resumes",
@@ -97,8 +108,11 @@ CHECKS = (
         inputs=ROWS[:7],
         judge="resumed",
         faults=CRASHES,
-        promise="A retry goes on from where the last attempt got to.",
-        about="The worker crashes in a file of three pages. Then the pages are short.",
+        promise="After a crash, the retry must resume the import and reread at most one page.",
+        about=(
+            "The worker crashes while importing a file of three pages. "
+            "In a second run, the pages have fewer than 3 rows."
+        ),
         also=(Also([ROWS[0], "break", ROWS[1], "break", *ROWS[2:4]], CRASHES),),
     ),
     JOB.check(
@@ -111,8 +125,8 @@ CHECKS = (
         faults=CRASHES,
         max_faults=2,
         max_stories=250,
-        promise="A third attempt goes on from where the second got to.",
-        about="The worker that resumed the import crashes too.",
+        promise="If the second attempt crashes too, the third attempt must also reread at most one page.",
+        about="The first worker crashes, and the worker that resumes the import crashes too.",
     ),
     JOB.check(
         "stops_at_a_shutdown",
@@ -121,8 +135,14 @@ CHECKS = (
         needs=("resumes",),
         inputs=[*ROWS[:3], "shutdown", *ROWS[3:]],
         judge="stopped_in_time",
-        promise="At a shutdown the job stops, and the next attempt finishes the import.",
-        about="context.cancelled turns true while a page is read, and several more follow.",
+        promise=(
+            "When the worker shuts down, your job must read at most one more "
+            "page, and a retry must finish the import."
+        ),
+        about=(
+            "While your job is reading a page, context.cancelled becomes True. "
+            "The file has several more pages after that page."
+        ),
         also=tuple(Also([*LONG[:rows], "shutdown", *LONG[rows : rows + 9]]) for rows in (5, 9, 16)),
     ),
     JOB.check(
@@ -133,7 +153,7 @@ CHECKS = (
         inputs=ROWS,
         judge="zombie_stopped",
         faults=ZOMBIES,
-        promise="A worker that has lost its lease stops importing.",
-        about="A worker freezes, and wakes up with context.cancelled true.",
+        promise="If a worker has lost its lease, that worker must stop importing after at most one more page.",
+        about="A worker freezes until its lease expires. When the worker wakes up, context.cancelled is True.",
     ),
 )

@@ -126,7 +126,7 @@ def test_a_checkpoint_before_the_commit_gets_its_cause_and_its_deciding_steps():
     assert "A  context.checkpoint('3') -> True\n  A  crashes before db.commit" in report
     assert "B  source.read(3)" in report
     assert "more steps" in report
-    assert "The checkpoint is ahead of the table." in report
+    assert "The retry skips rows that were never committed." in report
     assert "7  context.checkpoint(str(start))" in report
     assert "Hint 1 of 3" in report
 

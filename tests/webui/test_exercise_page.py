@@ -247,7 +247,7 @@ def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
         start += len(page)
     db.commit()
 """
-    assert "Your code doesn't do this yet: Each row" in page.run(source)
+    assert "Your code doesn't do this yet: If the worker crashes at any step, each row" in page.run(source)
     assert 'class="caption run"' in page.html
     assert "Press Run again" in page.html
     assert "common cause" in page.run(source).lower()
