@@ -31,8 +31,8 @@ CHECKS = (
         task=1,
         points=1,
         inputs=[FIRST],
-        promise="The CRM gets the change's email.",
-        about="One new contact, and nothing goes wrong.",
+        promise="When nothing goes wrong, your job must write the change's email address to the CRM.",
+        about="There is one change, for a contact that the CRM doesn't know yet, and nothing goes wrong.",
     ),
     check(
         "in_order",
@@ -40,8 +40,14 @@ CHECKS = (
         points=1,
         needs=("happy_path",),
         inputs=[OLD, NEW, ("bo", 2, "bo@home")],
-        promise="Each contact ends with its newest change.",
-        about="Two changes of ada with a gap between their versions, then one of bo. Case and spaces count.",
+        promise=(
+            "When the jobs run in order, each contact must end up with the "
+            "email address from its newest change."
+        ),
+        about=(
+            "Ada's versions 9 and 12 run in order, followed by a change for Bo. "
+            "A second run has names and addresses whose capital letters and spaces must be kept."
+        ),
         also=(Also([OLD, ("Ada", 2, "Ada@Home"), ("O'Hara ", 3, " o+h@x"), ("ada", 10, "Ada@old")]),),
     ),
     check(
@@ -50,8 +56,10 @@ CHECKS = (
         points=1,
         needs=("in_order",),
         inputs=[NEW, OLD, MID],
-        promise="An older change that arrives late changes nothing, and its job completes.",
-        about="The newest of three changes runs first. Versions can be large.",
+        promise="If an older change arrives late, your job must complete without overwriting the newer change.",
+        about=(
+            "The job for the newest of three changes runs first. A second run has very large version numbers."
+        ),
         also=(Also([OLD, ("ada", 2**60, "ada@mid"), ("ada", 2**60 + 1, "ada@new"), FIRST]),),
     ),
     check(
@@ -60,8 +68,14 @@ CHECKS = (
         points=1,
         needs=("out_of_order",),
         inputs=[OLD, ("ada", 12, "ada@old"), MID],
-        promise="The newest change wins, even if it has an earlier email again.",
-        about="ada changes her email, and changes it back. The change in between runs last.",
+        promise=(
+            "If the newest change sets an email address that the contact "
+            "had before, that change must still win."
+        ),
+        about=(
+            "Ada changes her address in version 10, and changes it back in version 12. "
+            "The job for version 10 runs last."
+        ),
     ),
     check(
         "after_a_fault",
@@ -70,8 +84,11 @@ CHECKS = (
         needs=("out_of_order",),
         inputs=[OLD, NEW],
         faults=CRASHES + ERRORS,
-        promise="The newest change wins, wherever a worker crashes or a call fails.",
-        about="A job is retried, and its retry goes behind the other job. The CRM can stay down.",
+        promise="If a worker crashes or a call fails at any step, the newest change must still win.",
+        about=(
+            "One of two jobs is interrupted, and its retry may run after the other job. "
+            "The CRM may stay down for the rest of an attempt."
+        ),
         also=(outage([NEW]),),
     ),
     check(
@@ -81,8 +98,11 @@ CHECKS = (
         needs=("out_of_order",),
         inputs=[OLD, NEW],
         faults=ZOMBIES,
-        promise="A zombie never overwrites a newer change.",
-        about="The older job freezes, and wakes up when the newer one is complete.",
+        promise="If a worker freezes and wakes up later, it must not overwrite a newer change.",
+        about=(
+            "The worker with the older change freezes, and wakes up after the "
+            "job for the newer change has completed."
+        ),
     ),
     check(
         "two_writers",
@@ -92,8 +112,11 @@ CHECKS = (
         inputs=[OLD, NEW, MID],
         faults=ZOMBIES,
         max_switches=2,
-        promise="The newest change wins, however two workers interleave.",
-        about="A zombie writes between two calls of another job.",
+        promise=(
+            "If two workers run at the same time, the newest change must "
+            "win, whatever order their calls happen in."
+        ),
+        about="A frozen worker wakes up, and writes to the CRM between two of another worker's calls.",
     ),
     check(
         "many_writers",
@@ -106,8 +129,13 @@ CHECKS = (
             ("ada", 20, "ada@new"),
             ("ada", 18, "ada@late"),
         ],
-        promise="The newest change wins, however often its write is refused.",
-        about="Others write many older changes, each right before a write of yours. A late job follows.",
+        promise=(
+            "If other workers write just before your job many times in a row, the newest change must still win."
+        ),
+        about=(
+            "Just before each of your job's writes, another worker writes an older change. "
+            "Afterward, the job for one more old change runs late."
+        ),
         also=(Also([*(("ada", n, f"ada@{n}") for n in range(1, 33)), "rivals", ("ada", 100, "ada@new"), OLD]),),
     ),
     check(
@@ -117,8 +145,13 @@ CHECKS = (
         needs=("an_older_zombie", "after_a_fault"),
         inputs=[*(("ada", n, f"ada@{n}") for n in (1, 2, 3, 4, 5, 15)), "rivals", NEW],
         faults=ERRORS,
-        promise="A write that is repeated after an error or a refusal never overwrites a newer change.",
-        about="Writes fail or are refused. Right before the next one, another worker writes a newer change.",
+        promise=(
+            "If your job tries again after a failed or rejected write, it must not overwrite a newer change."
+        ),
+        about=(
+            "Your job's writes raise an exception or are rejected. "
+            "Just before your job tries again, another worker writes a newer change."
+        ),
     ),
     check(
         "deleted",
@@ -126,8 +159,10 @@ CHECKS = (
         points=1,
         needs=("in_order",),
         inputs=[OLD, DELETION, ("bo", 2, "bo@old", True), ("bo", 3, "bo@new")],
-        promise="A deleted contact has no email, until a newer change gives it one.",
-        about="ada is deleted. bo is deleted, and then added again.",
+        promise=(
+            "After a deletion, the contact's email must be None until a newer change adds the contact again."
+        ),
+        about="One change deletes Ada. Another change deletes Bo, and a newer change then adds Bo again.",
     ),
     check(
         "stays_deleted",
@@ -137,8 +172,11 @@ CHECKS = (
         inputs=[OLD, DELETION],
         faults=CRASHES + ERRORS + ZOMBIES,
         max_switches=1,
-        promise="A deletion wins over an older change, whichever job runs last.",
-        about="A job is retried, frozen or refused while the contact is deleted.",
+        promise="If a deletion is the newest change, the contact must stay deleted, whichever job runs last.",
+        about=(
+            "The jobs for a deletion and an older change both run. "
+            "One of those jobs is retried, freezes or has its write rejected."
+        ),
         also=(
             outage([OLD, "rivals", DELETION]),
             Also([FIRST, OLD, "rivals", DELETION, MID]),
@@ -151,8 +189,14 @@ CHECKS = (
         points=1,
         needs=("stays_deleted", "changed_back"),
         inputs=[FIRST, ("ada", 5, "ada@first", True), DELETION, OLD],
-        promise="A second deletion wins over the change before it.",
-        about="ada is deleted, added and deleted again. The job that adds her runs last.",
+        promise=(
+            "If a contact is deleted twice, a change from between the two "
+            "deletions must not bring the contact back."
+        ),
+        about=(
+            "Version 5 deletes Ada, version 9 adds her again, and version 11 deletes her again. "
+            "The job for version 9 runs last."
+        ),
         also=(Also([("ada", 5, "ada@first", True), "rivals", DELETION, MID]),),
     ),
     check(
@@ -162,8 +206,11 @@ CHECKS = (
         needs=("deleted", "an_older_zombie"),
         inputs=[DELETION, NEW],
         faults=CRASHES + ZOMBIES,
-        promise="An older deletion never removes a newer change.",
-        about="A job is retried, frozen or refused while the contact is added again.",
+        promise="If an older deletion arrives late, it must not remove the email address from a newer change.",
+        about=(
+            "One change deletes Ada, and a newer change adds her again. "
+            "One of the jobs is retried, freezes or has its write rejected."
+        ),
         also=(
             Also([DELETION, "rivals", NEW]),
             Also([FIRST, NEW, "rivals", DELETION]),
