@@ -74,6 +74,28 @@ def test_a_pinned_board_fits_a_laptop_and_leaves_the_keys_to_the_notebook(lab):
 
 
 @pytest.mark.weekly
+def test_a_pinned_board_hides_no_code(lab):
+    lab.write(f"{NEW_QUEUE}board(queue)  # {'a long line ' * 20}")
+    lab.run(0)
+    lab.page.get_by_role("button", name="Pin beside the cells").click()
+    board = lab.page.locator(".jobkit-pinned")
+    line = lab.page.locator(".cm-line", has_text="a long line")
+    expect(line).to_have_css("white-space", "break-spaces")
+    line_box = line.bounding_box()
+    assert line_box["x"] + line_box["width"] <= board.bounding_box()["x"]
+
+    lab.page.set_viewport_size({"width": 800, "height": 1100})
+    expect(board).to_be_hidden()
+    expect(lab.page.locator(".jp-Notebook")).to_have_css("max-width", "none")
+    expect(lab.page.get_by_role("button", name="Unpin the board")).to_have_count(0)
+    expect(lab.inline.locator("#step")).to_be_visible()
+
+    lab.page.set_viewport_size({"width": 1366, "height": 1100})
+    expect(board).to_be_visible()
+    expect(lab.page.locator(".jp-Notebook iframe")).to_be_hidden()
+
+
+@pytest.mark.weekly
 def test_interrupt_stops_a_hanging_handler_and_its_fix_can_use_a_cells_connection(lab):
     lab.write(
         f"def work(context):\n    while True: print('still here'){NEW_QUEUE}board(queue, handler=work)",

@@ -87,8 +87,7 @@ signal.onabort = () => themeObserver.disconnect();
 // A board that a cell has just made takes the pinned one's place.
 if (panel && Number(box.dataset.madeAt) > Number(panel.dataset.newestBoard ?? 0)) {
   panel.dataset.newestBoard = box.dataset.madeAt;
-  const pinsItself = box.matches(".jobkit-pins-itself") && innerWidth >= 760; // as in frame.css
-  if (pinsItself || (pinned() && !isPinned())) pin();
+  if (box.matches(".jobkit-pins-itself") || (pinned() && !isPinned())) pin();
 }
 announcePin();
 connect();
