@@ -75,6 +75,7 @@ def test_the_first_visit_shows_a_lesson_and_the_board(tmp_path: Path) -> None:
     dock = space["data"]["layout-restorer:data"]["main"]["dock"]
     assert dock["widgets"] == ["notebook:lessons/00_start_here.ipynb", "server-proxy:server-proxy:jobkit"]
     assert dock["currentIndex"] == 0
+    assert space["data"]["layout-restorer:data"]["left"]["collapsed"]
     assert space["data"][dock["widgets"][1]]["data"]["url"] == "http://127.0.0.1:8000/"
 
 
@@ -90,6 +91,27 @@ def test_later_visits_find_their_own_tabs(tmp_path: Path, has_board: bool) -> No
     later = workspace(file.parent)[1]["data"]
     assert later["mine"] == 1
     assert ("http://127.0.0.1:8001/" in json.dumps(later)) == has_board
+
+
+@pytest.mark.parametrize(
+    ("panels", "is_closed"),
+    [(["filebrowser"], True), (["filebrowser", "running-sessions"], False)],
+    ids=["as 0.9.0 wrote it", "as JupyterLab saves it"],
+)
+def test_a_stored_file_browser_stays_open_unless_nobody_has_visited(tmp_path, panels, is_closed):
+    file, space = workspace(write_workspace(tmp_path, "", "/"))
+    left = {"collapsed": False, "visible": True, "current": "filebrowser", "widgets": panels}
+    space["data"]["layout-restorer:data"]["left"] = left
+    file.write_text(json.dumps(space), encoding="utf-8")
+
+    _, later = workspace(write_workspace(tmp_path, "", "/"))
+    assert later["data"]["layout-restorer:data"]["left"]["collapsed"] == is_closed
+
+
+def test_a_workspace_that_was_reset_stays_empty(tmp_path):
+    file, _ = workspace(write_workspace(tmp_path, "", "/"))
+    file.write_text('{"data": {}}', encoding="utf-8")
+    assert workspace(write_workspace(tmp_path, "", "/"))[1] == {"data": {}}
 
 
 def test_a_learners_notebook_beside_the_kits_is_no_lesson(tmp_path):

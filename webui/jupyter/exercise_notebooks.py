@@ -51,7 +51,7 @@ You write one queue, a few lines at a time, and break it after each step.
 Run the next two cells with Shift+Enter. The first pins a page beside them, with your task, its picture and its
 checks. The second is your answer: each run saves it as `answers/{name}.py`, and restarts that page.
 
-Ctrl+Enter runs a cell and stays in it. Ctrl+B hides the list of files, which gives the page more room."""
+Ctrl+Enter runs a cell and stays in it. If the file browser is open, Ctrl+B closes it to make more room."""
 _TRY = """\
 ## Try it
 

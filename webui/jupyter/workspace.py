@@ -14,6 +14,10 @@ _BOARD_TAB = f"server-proxy:server-proxy:{NAME}"  # the tab that the launcher's 
 _LAYOUT = "layout-restorer:data"
 _FILE_NAME = "default-37a8.jupyterlab-workspace"  # JupyterLab's own name for the workspace that opens at /lab
 
+_CLOSED_SIDEBAR = {"collapsed": True, "visible": True, "widgets": ["filebrowser"]}
+# What 0.9.0 wrote before a first visit. After a visit, JupyterLab has listed all of the sidebar's panels.
+_UNVISITED_SIDEBAR = {"collapsed": False, "visible": True, "current": "filebrowser", "widgets": ["filebrowser"]}
+
 
 def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
     """Write JupyterLab's workspace, and return its folder. Only a first visit gets the default tabs.
@@ -33,6 +37,8 @@ def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
     except (OSError, ValueError, KeyError, TypeError):  # there is none yet, or it's damaged
         data = _first_visit(lessons_path)
         workspace = {"data": data, "metadata": {"id": "default"}}
+    if _LAYOUT in data and data[_LAYOUT].get("left") == _UNVISITED_SIDEBAR:
+        data[_LAYOUT]["left"] = _CLOSED_SIDEBAR
     if _BOARD_TAB in data:  # unless the learner has closed its tab; a saved URL can have an old port
         board = {"id": f"server-proxy:{NAME}", "title": "jobkit home", "url": board_url, "newBrowserTab": False}
         data[_BOARD_TAB] = {"data": board}
@@ -41,14 +47,13 @@ def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
 
 
 def _first_visit(lessons_path: str) -> dict[str, Any]:
-    """Return a workspace in JupyterLab's own format: the file browser, the first lesson and the board."""
+    """Return a workspace in JupyterLab's own format: the first lesson, the board, and a closed file browser."""
     lesson_tab = f"notebook:{lessons_path}{FIRST_LESSON}"
     tabs = {"type": "tab-area", "currentIndex": 0, "widgets": [lesson_tab, _BOARD_TAB]}
-    left = {"collapsed": False, "visible": True, "current": "filebrowser", "widgets": ["filebrowser"]}
     return {
         _LAYOUT: {
             "main": {"dock": tabs, "current": lesson_tab},
-            "left": left,
+            "left": _CLOSED_SIDEBAR,
             "relativeSizes": [0.22, 0.78, 0],
         },
         lesson_tab: {"data": {"path": f"{lessons_path}{FIRST_LESSON}", "factory": "Notebook"}},
