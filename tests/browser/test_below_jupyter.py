@@ -53,6 +53,9 @@ def test_the_tile_opens_a_tab_whose_editor_stores_no_key(tab, tmp_path):
         board.get_by_role("link", name="Lesson 01").click()
         tab.wait_for_selector(".jp-Notebook")
         assert tab.evaluate("window.isNotReloaded")
+        # The column and the wrapped lines are for `jobkit lab` only.
+        expect(tab.locator(".jp-Cell").first).to_have_css("max-width", "none")
+        expect(tab.locator(".jp-CodeCell .cm-content").first).to_have_css("white-space", "pre")
 
         tab.context.clear_cookies()
         board.click("#run")

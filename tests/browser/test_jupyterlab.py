@@ -141,8 +141,34 @@ def test_shift_enter_goes_on_and_arrows_drag(page: Page, browser: Browser, jupyt
         expect(later.locator(".jobkit-still:visible")).to_contain_text(["the retry could start?", "Drawn: 4"])
 
 
-def test_jobkit_lab_has_the_board_in_a_tab(browser, tmp_path):
-    """The second start finds the tabs that JupyterLab has saved, and a board on another port."""
+def check_the_column(page):
+    cell = page.locator(".jp-CodeCell:visible").first
+    expect(cell).to_have_css("width", "896px")
+    assert cell.bounding_box()["x"] == (1366 - 896) / 2
+    expect(cell.locator(".cm-content")).to_have_css("white-space", "break-spaces")
+
+    cell.evaluate("cell => cell.insertAdjacentHTML('beforeend', '<iframe src=/missions/first_life>')")
+    expect(cell).to_have_css("width", "1152px")
+
+    page.keyboard.press("Shift+R")  # outputs beside their cells
+    expect(cell).to_have_css("max-width", "none")
+
+
+def open_the_file_browser(page):
+    def saves_it(response):
+        return "api/workspaces" in response.url and '"current":"filebrowser"' in (
+            response.request.post_data or ""
+        )
+
+    with page.expect_response(saves_it):
+        page.get_by_role("tab", name="File Browser").click()
+
+
+def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(browser, tmp_path, monkeypatch):
+    """The second start finds the layout that JupyterLab has saved, custom CSS, and a board on another port."""
+    own_settings = tmp_path / "own settings"
+    own_settings.mkdir()
+    monkeypatch.setenv("JUPYTER_CONFIG_DIR", str(own_settings))
     lessons = tmp_path / "answers" / "lessons"
     copy_lessons(lessons)
     for start in ("first", "second"):
@@ -152,10 +178,20 @@ def test_jobkit_lab_has_the_board_in_a_tab(browser, tmp_path):
             listen("127.0.0.1", 0) as sock,
             serving(create_app(), sock),
             lab.jupyter(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, tmp_path, scratch) as links,
-            browser.new_page() as page,
+            browser.new_page(viewport={"width": 1366, "height": 768}) as page,
         ):
             page.set_default_timeout(120_000)
-            page.goto(links.lessons)
+            page.goto(links.lessons.replace("/lab?", "/lab/tree/lessons/00_start_here.ipynb?"))
+            page.get_by_text("(ipykernel) | Idle").wait_for()
+            if start == "first":
+                expect(page.locator("#filebrowser")).to_be_hidden()
+                check_the_column(page)
+                open_the_file_browser(page)
+                (own_settings / "jupyter_lab_config.py").write_text("c.LabApp.custom_css = True")
+            else:
+                expect(page.locator("#filebrowser")).to_be_visible()
+                expect(page.locator(".jp-Cell").first).to_have_css("max-width", "none")
+
             page.get_by_role("tab", name="jobkit home").click()
             board = page.frame_locator(".jp-ServerProxy iframe")
             expect(board.get_by_role("link", name="Start the course").first).to_be_visible(timeout=60_000)

@@ -20,7 +20,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.answers import FOLDER
 from webui.jupyter.copies import NOTEBOOKS
-from webui.jupyter.lab_settings import EXTENSIONS, prepended, settings
+from webui.jupyter.lab_settings import EXTENSIONS, LAB_EXTENSIONS, prepended, settings
 from webui.jupyter.proxy import ADDRESS_VARIABLE, LESSONS_VARIABLE, SIGN_IN_PATH, SIGNED_IN_VARIABLE
 from webui.jupyter.workspace import write_workspace
 
@@ -121,6 +121,7 @@ def _command(root: Path, port: int | None) -> list[str]:
         f"--ServerApp.root_dir={root}",
         "--ServerApp.jpserver_extensions=webui.jupyter.sign_in=True",
         f"--LabApp.extra_labextensions_path={EXTENSIONS}",
+        f"--LabApp.extra_labextensions_path={LAB_EXTENSIONS}",
     ]
 
 

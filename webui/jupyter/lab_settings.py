@@ -1,4 +1,4 @@
-"""Settings for the JupyterLab of `jobkit lab`: no news, the system's theme, line numbers, terminals, and tabs.
+"""Settings for the JupyterLab of `jobkit lab`: no news, the system's theme, readable cells, terminals, tabs.
 
 They go into a temporary folder, which Jupyter reads in addition to the user's own settings.
 """
@@ -13,13 +13,22 @@ from webui.jupyter.proxy import SIGN_IN_PATH
 EXTENSIONS = Path(__file__).with_name("extensions")
 """The folder with the kit's extension of JupyterLab, which shares two browser tabs with the board."""
 
+LAB_EXTENSIONS = Path(__file__).with_name("lab_extensions")
+"""The folder with the extension that shows cells in a column. Unlike `EXTENSIONS`, a hub never loads it."""
+
 # Starts a terminal's shell in the work folder ($1), with the folder of the `jobkit` program ($2) on the PATH.
 _TERMINAL = 'cd "$1"; PATH="$2:$PATH"; export PATH; exec "${SHELL:-/bin/sh}"'
 
+_NOTEBOOK = "@jupyterlab/notebook-extension:tracker"
+
 DEFAULTS = {
     "@jupyterlab/apputils-extension:themes": {"adaptive-theme": True},  # like the board
-    "@jupyterlab/notebook-extension:tracker": {"codeCellConfig": {"lineNumbers": True}},  # reports cite them
+    _NOTEBOOK: {"codeCellConfig": {"lineNumbers": True}},  # reports cite them
 }
+"""The defaults that `jobkit lab` and the static site share."""
+
+# The column fits about 100 characters, and some starters have longer lines.
+_LAB_DEFAULTS = DEFAULTS | {_NOTEBOOK: {"codeCellConfig": {"lineNumbers": True, "lineWrap": True}}}
 
 
 def settings(folder: Path, work: Path, board_url: str = "") -> dict[str, str]:
@@ -38,7 +47,7 @@ def settings(folder: Path, work: Path, board_url: str = "") -> dict[str, str]:
         "jobkitSignIn": SIGN_IN_PATH,
     }
     (lab_config / "page_config.json").write_text(json.dumps(page_config), encoding="utf-8")
-    (lab_config / "default_setting_overrides.json").write_text(json.dumps(DEFAULTS), encoding="utf-8")
+    (lab_config / "default_setting_overrides.json").write_text(json.dumps(_LAB_DEFAULTS), encoding="utf-8")
 
     scripts_folder = str(Path(sys.executable).parent)
     if os.name == "posix":
