@@ -91,7 +91,7 @@ def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
         feature = missing_feature(exercise)
         assert (f"This exercise needs {feature}" if feature else f"%%exercise {exercise.short}") in text
         assert "jobkit build" not in text
-    assert "takes the oldest" in (tmp_path / "ex18_your_own_queue.ipynb").read_text()
+    assert "must pick the oldest" in (tmp_path / "ex18_your_own_queue.ipynb").read_text()
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,7 @@ FILE = AnswerFile.of(EXERCISE, Path())
 MAX_FOR_MIN = ("at + min(backoff", "at + max(backoff")
 SLIP = "job.run_at = at + max(backoff, self.policy.max_backoff_millis)"
 PASSED_BEFORE = "Task 2 has passed before. This check still passes on the version that first passed task 3."
-HINT_FOR_TASK_4 = "Hint for task 4, backoff: Write one method"
+HINT_FOR_TASK_4 = "Hint for task 4, backoff: Write a helper method"
 GUESSES = ("common cause", "Common causes", "Hint 1", "no single known mistake", "What the check is about")
 
 
@@ -145,7 +145,7 @@ PAY = "SEEN = set()\ndef pay(bank, lease):\n    bank.pay(lease)\n"
 )
 def test_writing_pay_is_no_attempt_at_the_next_task(edited, is_an_attempt):
     with_a_typo = f"{after_task(3)}def pay(:"
-    assert ("A failed job doesn't wait" in check(after_task(3), with_a_typo, edited)) == is_an_attempt
+    assert ("retried without a backoff" in check(after_task(3), with_a_typo, edited)) == is_an_attempt
 
 
 @pytest.mark.slow

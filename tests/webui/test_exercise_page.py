@@ -201,7 +201,7 @@ def test_only_an_edit_on_a_tasks_own_page_is_an_attempt_at_it(work, step, is_an_
     page.run(after_task(3))
     page.run(after_task(3).replace("hand_outs", "tokens_made"))
     page.visit(task=4)
-    assert ("A failed job doesn't wait" in page.result()) == is_an_attempt
+    assert ("retried without a backoff" in page.result()) == is_an_attempt
 
 
 def test_a_still_page_gets_content_only_after_a_change(work):
