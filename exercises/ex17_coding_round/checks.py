@@ -43,11 +43,14 @@ CHECKS = (
 @check(
     task=3,
     points=1,
-    promise="A complete or a fail that had to wait for another call uses the time after the wait.",
+    promise=(
+        "If complete() or fail() has to wait for another thread, the call must use the time at which the wait "
+        "ended."
+    ),
     needs=("one_report", "time_while_waiting"),
 )
 def report_after_waiting(case: Case) -> None:
-    """Each clock reading adds a second. While A reports on J1, B submits J2 and views J1.
+    """A reports on J1 while B makes calls and the clock runs. A's report must not use an outdated time.
 
     J2's run_at tells the time of B's submit. If B then sees J1 RUNNING, A's report comes later than that.
     """

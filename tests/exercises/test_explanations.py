@@ -87,7 +87,9 @@ def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost(
     source = exercise.text("solution.py").replace("(-job.priority, job.run_at, job.number)", "job.number")
     (check,) = runner.run(exercise, source.encode(), Path("answer.py"), copies=False).checks
     assert "J7" not in " ".join(check.trace)
-    assert check.about == "The best ready job goes first: priority, then run_at, then order."
+    assert check.about == (
+        "poll() must pick a ready job by highest priority, then earliest run_at, then first submitted."
+    )
     assert play_check(exercise, source, "best_first").question.startswith("The check's script, cut down")
 
 

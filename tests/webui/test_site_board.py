@@ -289,7 +289,7 @@ def test_after_a_crash_the_races_wait_for_check_again(tmp_path):
     tab = Tab(tmp_path, after_task(7), has_jspi=True, trouble="crash")
     assert "Python crashed" in tab.settled(8)
     tab.move(8, "move=check")
-    assert "exactly one gets it" in tab.move(8)
+    assert "exactly one of the workers must get the job" in tab.move(8)
 
 
 @pytest.mark.slow

@@ -222,8 +222,11 @@ def with_due_leases(races: tuple[Check, ...], queue: AnswerClass) -> tuple[Check
     stricter = replace(
         own_hand_out,
         run=run,
-        promise="When a lease expires during another call, the job's next worker gets and keeps its own lease.",
-        about="Time passes, a lease lasts 1 ms, and B polls for that job while A's call hasn't returned yet.",
+        promise=(
+            "If a lease expires while another thread is in the middle of a call, the job's next worker must "
+            "get a lease of its own and keep that lease."
+        ),
+        about="A lease expires during A's call, while B polls. The job's next worker must keep its new lease.",
     )
     return tuple(stricter if race is own_hand_out else race for race in races)
 

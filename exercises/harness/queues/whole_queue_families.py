@@ -23,11 +23,11 @@ FAMILIES = SharedChecks()
 @FAMILIES.check(
     task=1,
     points=1,
-    promise="A list of dead letters stays as it was returned.",
+    promise="A list that dead_letters() has returned must not change when the jobs change later.",
     needs=("dead_and_back",),
 )
 def list_stays(case: Case, kind: type[WholeQueue]) -> None:
-    """A caller keeps the list of dead letters, J1 and J2. Redriving J1 must not change that list."""
+    """The check keeps the list of dead letters and then redrives J1. The list must still show J1 as DEAD."""
     queue = kind(case, most=1)
     for _ in range(2):
         queue.submit()
@@ -73,12 +73,15 @@ def run_hidden(
 @FAMILIES.check(
     task=2,
     points=3,
-    promise="Hidden family 'order': a poll returns the best ready job.",
+    promise=(
+        "Hidden family 'order': poll() must pick among the ready jobs by highest priority, then earliest "
+        "run_at, then first submitted."
+    ),
     hidden="order",
     needs=("happy_path",),
 )
 def order(case: Case, kind: type[WholeQueue]) -> None:
-    """Workers poll more than ten jobs with mixed priorities and run_ats, some equal and some in the future."""
+    """Sixteen jobs have random priorities and run_at times. Each poll must pick the right ready job."""
 
     def script(queue: WholeQueue, chance: random.Random) -> None:
         early = chance.choice((0, chance.randint(10, 900)))
@@ -100,12 +103,15 @@ def order(case: Case, kind: type[WholeQueue]) -> None:
 @FAMILIES.check(
     task=2,
     points=3,
-    promise="Hidden family 'ends': a lease is valid before its end and expired at it, in every call.",
+    promise=(
+        "Hidden family 'ends': a lease must be valid until just before its expiry time, and must expire "
+        "exactly at that time, whichever method is called next."
+    ),
     hidden="ends",
     needs=("happy_path",),
 )
 def ends(case: Case, kind: type[WholeQueue]) -> None:
-    """Each method in turn is the first one called at the instant when a lease expires."""
+    """The check calls each method exactly when a lease expires. Each result must follow the task's rules."""
 
     def script(queue: WholeQueue, chance: random.Random) -> None:
         lease = chance.randint(100, 900)
@@ -136,12 +142,15 @@ def ends(case: Case, kind: type[WholeQueue]) -> None:
 @FAMILIES.check(
     task=2,
     points=3,
-    promise="Hidden family 'backoff': each retry waits exactly as long as the rule says.",
+    promise=(
+        "Hidden family 'backoff': after each failure or expired lease, the job must wait for exactly the "
+        "right backoff."
+    ),
     hidden="backoff",
     needs=("happy_path",),
 )
 def backoff(case: Case, kind: type[WholeQueue]) -> None:
-    """A job fails or loses its lease many times. Workers poll 1 ms before each retry is due, and when it is."""
+    """A job fails or its lease expires nine times. Each retry must be ready on time, not 1 ms sooner."""
 
     def script(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
@@ -164,12 +173,14 @@ def backoff(case: Case, kind: type[WholeQueue]) -> None:
 @FAMILIES.check(
     task=2,
     points=2,
-    promise="Hidden family 'tokens': only the latest hand-out's token counts.",
+    promise=(
+        "Hidden family 'tokens': the queue must accept a report only with the token of the job's current lease."
+    ),
     hidden="tokens",
     needs=("happy_path",),
 )
 def tokens(case: Case, kind: type[WholeQueue]) -> None:
-    """Workers report with expired, made-up and other jobs' tokens, also within 1 ms and after a redrive."""
+    """Workers report with old tokens, made-up tokens and other jobs' tokens. The queue must reject them all."""
 
     def script(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
@@ -221,12 +232,15 @@ def renewals(case: Case, kind: type[WholeQueue]) -> None:
 @FAMILIES.check(
     task=2,
     points=2,
-    promise="Hidden family 'dead letters': which jobs are dead, in which order, and what a redrive does.",
+    promise=(
+        "Hidden family 'dead letters': jobs must become DEAD after their last allowed attempt, dead_letters() "
+        "must list them in order, and retry_dead() must redrive them."
+    ),
     hidden="dead letters",
     needs=("happy_path",),
 )
 def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
-    """Eleven jobs become dead letters by failure or expiry. Some are redriven, and then fail again."""
+    """Eleven jobs become DEAD, and four are redriven and fail again. The dead letters must stay in order."""
 
     def script(queue: WholeQueue, chance: random.Random) -> None:
         for _ in range(11):
@@ -255,12 +269,15 @@ def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
 @FAMILIES.check(
     task=2,
     points=1,
-    promise="Hidden family 'cancelling': only jobs that no worker holds, and for good.",
+    promise=(
+        "Hidden family 'cancelling': cancel() must accept only PENDING jobs, and a cancelled job must never "
+        "run."
+    ),
     hidden="cancelling",
     needs=("happy_path",),
 )
 def cancelling(case: Case, kind: type[WholeQueue]) -> None:
-    """Cancelling works on PENDING jobs, even during a backoff, but not on RUNNING, SUCCEEDED or DEAD ones."""
+    """cancel() must accept a job that is waiting for a retry, and reject a RUNNING, SUCCEEDED or DEAD job."""
 
     def script(queue: WholeQueue, chance: random.Random) -> None:
         for _ in range(3):
@@ -291,7 +308,7 @@ YEAR_MILLIS = 365 * 24 * 3_600_000
 @FAMILIES.check(
     task=2,
     points=2,
-    promise="Hidden family 'anything': in any script, each answer follows the rules.",
+    promise="Hidden family 'anything': in any sequence of calls, every result must follow the rules.",
     hidden="anything",
     needs=(
         "run_at_as_given",
@@ -315,7 +332,7 @@ YEAR_MILLIS = 365 * 24 * 3_600_000
     ),
 )
 def anything(case: Case, kind: type[WholeQueue]) -> None:
-    """The check runs many scripts. Compare each step of this one with the rules of the task.
+    """The check tried many sequences of calls, and this one failed. Compare each step with the task's rules.
 
     The full script stays hidden. A report shows only a shrunken version, with other times.
     """

@@ -52,11 +52,11 @@ ILLEGAL = "refused with IllegalStateError"
 @RACES.check(
     task=3,
     points=1,
-    promise="Whatever two threads do at the same time, neither waits for the other forever.",
+    promise="When two threads call any two methods at the same time, the threads must never deadlock.",
     needs=("happy_path",),
 )
 def no_deadlock(case: Case, queue: AnswerClass) -> None:
-    """Two threads call each pair of methods at the same time, and must never deadlock.
+    """Two threads call each pair of methods at the same time. Both calls must always finish.
 
     Each pair runs from two states: with two jobs running and one pending, and with a single dead job.
     """
@@ -90,7 +90,10 @@ def _call_of_each_method(queue: AnswerClass, job_id: str, poll_index: int) -> di
 @RACES.check(
     task=3,
     points=3,
-    promise="Of two workers that poll for one job at the same time, exactly one gets it.",
+    promise=(
+        "When two workers poll at the same time and only one job is ready, exactly one of the workers must "
+        "get the job."
+    ),
     needs=("happy_path",),
 )
 def one_job_two_workers(case: Case, queue: AnswerClass) -> None:
@@ -102,19 +105,27 @@ def one_job_two_workers(case: Case, queue: AnswerClass) -> None:
 @RACES.check(
     task=3,
     points=2,
-    promise="Of two reports with one token, only the first is accepted.",
+    promise=(
+        "When two threads report on a job at the same time with the same token, the queue must accept exactly "
+        "one of the reports."
+    ),
     needs=("happy_path",),
 )
 def one_report(case: Case, queue: AnswerClass) -> None:
-    """One thread completes a job while another fails it with the same token. One must be refused."""
+    """One thread calls complete() while another calls fail() with the same token. One call must be rejected."""
     race = Race(before=J1_RUNNING, a=(COMPLETE,), b=(FAIL,))
     allowed = either_way(NOTHING, f"refused with {queue.error}")
     require_results(case, queue, race, allowed, label="both accepted")
 
 
-@RACES.check(task=3, points=1, promise="Two submits at the same time give two ids.", needs=("happy_path",))
+@RACES.check(
+    task=3,
+    points=1,
+    promise="When two threads call submit() at the same time, their jobs must get different ids.",
+    needs=("happy_path",),
+)
 def two_submits(case: Case, queue: AnswerClass) -> None:
-    """Two threads submit at the same time. One must get the id J1 and the other J2."""
+    """Two threads call submit() at the same time. One thread must get the id J1, and the other must get J2."""
     race = Race(a=(SUBMIT,), b=(SUBMIT,))
     require_results(case, queue, race, either_way("J1", "J2"), label="one id twice")
 
@@ -122,11 +133,14 @@ def two_submits(case: Case, queue: AnswerClass) -> None:
 @RACES.check(
     task=3,
     points=1,
-    promise="A job that has an id can be handed out: a submit is one step.",
+    promise=(
+        "submit() must be atomic: as soon as a job has its id, another thread's poll must be able to get that "
+        "job."
+    ),
     needs=("happy_path",),
 )
 def submitted_at_once(case: Case, queue: AnswerClass) -> None:
-    """Two jobs are submitted at the same time. A poll after one of them gets J1."""
+    """Two threads each submit a job at the same time, and one of them then polls. That poll must return J1."""
     race = Race(a=(SUBMIT,), b=(SUBMIT, poll("B")), max_attempts=2)
     allowed = [Results(a="J1", b=GETS_J1), Results(a="J2", b=GETS_J1)]
     require_results(case, queue, race, allowed, label="seen half done")
@@ -135,11 +149,14 @@ def submitted_at_once(case: Case, queue: AnswerClass) -> None:
 @RACES.check(
     task=3,
     points=1,
-    promise="A job that fails while another worker polls backs off: that worker gets the next one.",
+    promise=(
+        "If a job fails while another thread is in the middle of poll(), that poll must not return the failed "
+        "job before its backoff has passed."
+    ),
     needs=("one_job_two_workers",),
 )
 def fails_in_between(case: Case, queue: AnswerClass) -> None:
-    """There are two jobs. B gets one and fails it, and A gets the other one."""
+    """Two jobs are ready. While A polls, B gets one job and calls fail(). A must get the other job."""
     fail_own_job = Call("B fails it", "fail", (Take("B", 0, "job_id"), Take("B", 0, "token"), "disk full"))
     race = Race(before=(SUBMIT, SUBMIT), a=(poll("A"),), b=(poll("B"), fail_own_job), backoff=1_000)
     allowed = [Results(a=GETS_J1, b=NOTHING), Results(a=GETS_J2, b=NOTHING)]
@@ -149,11 +166,14 @@ def fails_in_between(case: Case, queue: AnswerClass) -> None:
 @RACES.check(
     task=3,
     points=1,
-    promise="A worker gets nothing only if no job is ready, whatever others report meanwhile.",
+    promise=(
+        "poll() may return None only if no job is ready, even while other threads are calling complete() or "
+        "fail()."
+    ),
     needs=("one_job_two_workers",),
 )
 def seen_and_had(case: Case, queue: AnswerClass) -> None:
-    """A must get J2 while B completes J1. And if B sees J1 PENDING while A fails it, B's poll must get J1."""
+    """A must get J2 while B completes J1. In a second race, if B sees a failed J1 as PENDING, B must get J1."""
     race = Race(before=(*J1_RUNNING, SUBMIT), a=(poll("A"),), b=(COMPLETE,))
     require_results(case, queue, race, [Results(a=GETS_J2, b=NOTHING)], label="nothing while one is ready")
 
@@ -169,9 +189,17 @@ def _b_gets_the_job_that_it_saw_pending(seen: Seen) -> Wrong | None:
     return crash(seen, "seen half done")
 
 
-@RACES.check(task=3, points=1, promise="A job is cancelled or handed out, never both.", needs=("happy_path",))
+@RACES.check(
+    task=3,
+    points=1,
+    promise=(
+        "When one thread cancels a job while another thread polls, the job must be either cancelled or "
+        "leased, but never both."
+    ),
+    needs=("happy_path",),
+)
 def cancel_or_poll(case: Case, queue: AnswerClass) -> None:
-    """A cancels J1 while B polls. Either the cancel is refused, or the poll gets nothing."""
+    """A cancels J1 while B polls. Either cancel() must raise an error, or B's poll must return None."""
     race = Race(before=(SUBMIT,), a=(CANCEL,), b=(poll("B"),))
     allowed = [Results(a=NOTHING, b=NOTHING), Results(a=ILLEGAL, b=GETS_J1)]
     require_results(case, queue, race, allowed, label="both accepted")
@@ -180,11 +208,14 @@ def cancel_or_poll(case: Case, queue: AnswerClass) -> None:
 @RACES.check(
     task=3,
     points=1,
-    promise="A dead job is redriven once, and nobody sees it half done.",
+    promise=(
+        "retry_dead() must be atomic: two threads must not both redrive the same job, and no thread may see a "
+        "job that is only partly reset."
+    ),
     needs=("happy_path",),
 )
 def back_once(case: Case, queue: AnswerClass) -> None:
-    """One thread redrives a dead job while another redrives it too, polls, or lists the dead letters."""
+    """A redrives J1 while B redrives it, polls or lists the dead letters. B must never see J1 partly reset."""
     redrive = partial(Race, before=J1_DEAD, a=(RETRY_DEAD,), max_attempts=1)
     require_results(case, queue, redrive(b=(RETRY_DEAD,)), either_way(NOTHING, ILLEGAL), label="both accepted")
 
@@ -239,11 +270,11 @@ def _tokens_differ(seen: Seen) -> Wrong | None:
 @RACES.check(
     task=3,
     points=2,
-    promise="A call that had to wait for another one uses the time after the wait, not before it.",
+    promise="If a call has to wait for another thread, the call must use the time at which the wait ended.",
     needs=("happy_path",),
 )
 def time_while_waiting(case: Case, queue: AnswerClass) -> None:
-    """Two threads call the queue while each clock reading adds a second. Neither can use an outdated time."""
+    """Two threads call the queue, and the clock gains 1 s on every read. Neither may use an outdated time."""
     # With a time from before both submits, A's poll takes J1 for not yet ready, and gets J2.
     urgent = Call("submit mail, priority 1", "submit", ("mail", "", 1, None))
     long_ready = Call("submit mail, run_at 0", "submit", ("mail", "", 0, 0))
@@ -290,27 +321,43 @@ def _ready_before_it_is_handed_out(seen: Seen) -> Wrong | None:
     return Wrong("J1 is ready before it is handed out", found, "handed out before its run_at")
 
 
-@RACES.check(task=3, points=1, promise="A read shows a job before a change or after it.", needs=("happy_path",))
+@RACES.check(
+    task=3,
+    points=1,
+    promise=(
+        "When one thread calls view() while another thread changes the job, the view must show the job either "
+        "before or after the whole change."
+    ),
+    needs=("happy_path",),
+)
 def whole_view(case: Case, queue: AnswerClass) -> None:
-    """B views J1 while A polls. The view must be PENDING with 0 attempts, or RUNNING with 1."""
+    """B views J1 while A polls. The view must show PENDING with 0 attempts, or RUNNING with 1 attempt."""
     race = Race(before=(SUBMIT,), a=(poll("A"),), b=(VIEW,))
     allowed = [Results(a=GETS_J1, b="PENDING, attempts 0"), Results(a=GETS_J1, b="RUNNING, attempts 1")]
     require_results(case, queue, race, allowed, label="half a change")
 
 
 @RACES.check(
-    task=3, points=1, promise="The dead letters can be listed while jobs come in.", needs=("happy_path",)
+    task=3,
+    points=1,
+    promise="dead_letters() must work correctly while another thread is submitting a job.",
+    needs=("happy_path",),
 )
 def list_and_submit(case: Case, queue: AnswerClass) -> None:
-    """B lists the dead letters while A submits a job. The list must be empty, and neither call can raise."""
+    """B calls dead_letters() while A submits a job. The list must be empty, and neither call may raise."""
     race = Race(before=(SUBMIT,), a=(SUBMIT,), b=(DEAD_LETTERS,))
     require_results(case, queue, race, [Results(a="J2", b="a list of 0")], label="broken off")
 
 
 @RACES.check(
-    task=3, points=1, promise="Two threads that only look don't disturb each other.", needs=("whole_view",)
+    task=3,
+    points=1,
+    promise=(
+        "When two threads only read from the queue at the same time, both threads must get the right result."
+    ),
+    needs=("whole_view",),
 )
 def two_readers(case: Case, queue: AnswerClass) -> None:
-    """One thread views J1 while another lists the dead letters. Both must get the right result."""
+    """One thread calls view() while another calls dead_letters(). Both threads must get the right result."""
     race = Race(before=(SUBMIT,), a=(VIEW,), b=(DEAD_LETTERS,))
     require_results(case, queue, race, [Results(a="PENDING, attempts 0", b="a list of 0")], label="broken off")
