@@ -41,7 +41,7 @@ CHECKS = (
         ),
         about=(
             "The first page has only two rows, but the file continues after that page. "
-            "Other runs have an empty file and a long file."
+            "The check also runs your job on an empty file and on a long file."
         ),
         also=(
             Also([]),

@@ -75,7 +75,7 @@ FIELD = {
     ),
     "handler": Term("The function that you write to run one type of job. Celery calls it a task.", "00"),
     "heartbeat": Term(
-        "A renewal of a lease that a worker sends at regular intervals, to show that it's still working.", "02b"
+        "A call that a worker makes at regular intervals to renew its lease and show that it's alive.", "02b"
     ),
     "idempotency key": Term(
         "A string that identifies one operation, such as a payment. If a system gets the same key several"
@@ -186,7 +186,7 @@ KIT = {
         "as possible.",
         "02b",
     ),
-    "needs a look": Term("In class grading, the label for a submission that the teacher has to review."),
+    "needs a look": Term("When a teacher grades students' work, the label for a submission to review."),
     "path": Term("A selection of lessons and exercises, in a recommended order."),
     "pay once": Term(
         "The step after task 3 of your own queue, in which you write a payment that is safe to run twice."
