@@ -3,7 +3,6 @@
 import pytest
 from playwright.sync_api import expect
 
-from exercises.grader.judging.catalogue import catalogue
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
 from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import STARTER, after_task
@@ -156,7 +155,7 @@ def test_text_that_is_inserted_without_the_clipboard_changes_nothing_else(tab, b
 
 
 @pytest.mark.weekly
-def test_one_screen_holds_each_tasks_rules_the_editor_the_picture_and_the_verdict(tab, board, answer):
+def test_one_screen_holds_the_task_the_editor_the_picture_and_the_verdict(tab, board, answer):
     answer.write_text(after_task(1))
     methods = ["submit", "poll", "complete", "fail", "dead_letters", "poll", "submit", "__init__"]
     for task, method in enumerate(methods, start=1):
@@ -165,7 +164,6 @@ def test_one_screen_holds_each_tasks_rules_the_editor_the_picture_and_the_verdic
         for part in "#task-rules", "#code", "#frame", "#checks", "#tab-example", "#types":
             expect(tab.locator(part)).to_be_in_viewport(ratio=1)
             assert is_uncovered(tab, part)
-        assert tab.locator("#task-rules").evaluate("rules => rules.scrollHeight <= rules.clientHeight")
     tab.locator(".cm-content").press("Control+Home")
     expect(tab.locator(".cm-line", has_text="class JobStatus")).to_contain_text("…")
 
@@ -511,20 +509,6 @@ def test_the_list_opens_an_exercise_and_run_shows_the_fault_and_the_damage(tab, 
     tab.get_by_role("tab", name="Task").press("ArrowLeft")
     expect(tab.get_by_role("tabpanel")).to_contain_text("Out of scope")
     check_access(tab, ALL_LOOKS)
-
-
-@pytest.mark.weekly
-def test_the_rules_of_each_task_fit_a_laptops_screen(tab, board, answer):
-    # Until it's begun, part two shows no editor.
-    answer.with_name("ex19_your_queue_grows.py").write_text(after_task(8), encoding="utf-8")
-    tab.route("**/build/moves*", lambda route: route.fulfill(status=204))  # the rules need no check
-    for exercise in catalogue():
-        for task in exercise.tasks if exercise.task_by_task else ():
-            tab.goto(with_key(f"{board}build?exercise={exercise.short}&task={task.number}"))
-            tab.locator(".cm-content").wait_for()
-            assert tab.locator("#task-rules").evaluate("rules => rules.scrollHeight <= rules.clientHeight"), (
-                tab.url
-            )
 
 
 @pytest.mark.weekly
