@@ -75,4 +75,4 @@ def wake_a_zombie(board):
     board.get_by_role("button", name="Play").click()
     board.get_by_text("Now wake A.").wait_for()
     board.get_by_role("button", name="Wake").click()
-    board.get_by_text("A is refused").wait_for()
+    board.get_by_text("A is rejected").wait_for()

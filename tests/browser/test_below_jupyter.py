@@ -112,10 +112,10 @@ def test_only_a_hubs_page_rests_after_ten_idle_minutes(tab, prefix, rests):
         tab.wait_for_event("request")
         tab.clock.set_fixed_time(601)
         if rests:
-            expect(tab.locator("#lost")).to_contain_text("resting")
+            expect(tab.locator("#lost")).to_contain_text("nobody was using it")
             tab.keyboard.press("Shift")
         tab.wait_for_event("request")
-        expect(tab.locator("#lost")).not_to_contain_text("resting")
+        expect(tab.locator("#lost")).not_to_contain_text("nobody was using it")
 
 
 @pytest.mark.parametrize(

@@ -72,7 +72,7 @@ def run(page):
 def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(tab, board, answer):
     tab.goto(with_key(f"{board}build"))
     for method, code in TASK_1.items():
-        expect(tab.locator("#caption")).to_contain_text(f"Your {method} is still to write")
+        expect(tab.locator("#caption")).to_contain_text(f"You haven't implemented {method} yet")
         expect(tab.locator("#task-rules li.run code").first).to_have_text(method)
         expect(tab.locator(".cm-line.run")).to_contain_text(f"task 1: {method}")
         expect(tab.locator(".cm-line.run")).to_be_in_viewport()
@@ -80,7 +80,7 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
         tab.keyboard.type(code)
         run(tab)
         if method in {"view", "poll"}:  # the scene waits for a press before it polls
-            expect(tab.locator("#caption")).to_contain_text("Can three workers get them?")
+            expect(tab.locator("#caption")).to_contain_text("Can three workers get them from your queue?")
             tab.get_by_role("button", name="Start workers").click()
     expect(tab.locator("#verdict")).to_contain_text("Task 1 passes")
     assert "key" not in tab.url
@@ -93,9 +93,9 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
     run(tab)
     expect(tab.locator(".cm-line.dead")).to_have_text("def x(:")
     expect(tab.locator("#step-1")).to_contain_text("✓")
-    expect(tab.get_by_text("from an earlier version")).to_be_in_viewport()
+    expect(tab.get_by_text("Dashed tasks passed")).to_be_in_viewport()
     tab.get_by_role("button", name="Go back").click()
-    tab.get_by_role("button", name="As it first passed task 1").click()
+    tab.get_by_role("button", name="First version that passed task 1").click()
     expect(tab.locator("#verdict")).to_contain_text("Task 1 passes")
     assert answer.read_text() == passed
     assert answer.with_suffix(".backup-1.py").read_text() == f"{passed}def x(:"
@@ -110,7 +110,7 @@ def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, a
     tab.click("#step-4")
     answer.write_text(after_task(4).replace("at + min(", "at + max("))
 
-    expect(tab.locator("#verdict")).to_have_text("A check of task 2 fails now")
+    expect(tab.locator("#verdict")).to_have_text("A check from task 2 now fails")
     expect(tab.locator("#failing-step")).to_contain_text("next_run_at 65.0 s")
     listed = tab.locator(".changed li", has_text="at + max(")
     expect(tab.locator(".hint")).to_be_in_viewport(ratio=1)
@@ -127,7 +127,7 @@ def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, a
 def test_the_repair_of_a_slip_is_in_sight(tab, board, answer):
     answer.write_text(after_task(3).replace("self.hand_outs = 0", "hand_outs = 0"))
     tab.goto(with_key(f"{board}build?task=1"))
-    expect(tab.get_by_text("Repaired: self.hand_outs = 0")).to_be_in_viewport(ratio=1)
+    expect(tab.get_by_text("Corrected: self.hand_outs = 0")).to_be_in_viewport(ratio=1)
     expect(tab.locator(".cm-line.dead")).to_have_text("hand_outs = 0")
 
 
@@ -190,7 +190,7 @@ def test_two_tabs_share_one_draft_which_survives_a_reload(tab, board, answer):
 
 @pytest.mark.weekly
 @pytest.mark.parametrize(
-    ("choice", "saved", "kept"), [("Load the file", "theirs", "mine"), ("Save this text", "mine", "theirs")]
+    ("choice", "saved", "kept"), [("Load the file", "theirs", "mine"), ("Save my edits", "mine", "theirs")]
 )
 def test_an_edit_from_elsewhere_is_shown_and_beside_a_draft_both_are_kept(  # noqa: PLR0917
     tab, board, answer, choice, saved, kept
@@ -239,7 +239,7 @@ def test_the_text_of_a_deleted_file_stays_in_the_editor(tab, board, answer):
     tab.goto(with_key(f"{board}build"))
     expect(tab.locator("#verdict")).to_contain_text("0 of 5")
     answer.unlink()
-    expect(tab.locator("#code-state")).to_contain_text("The file is gone")
+    expect(tab.locator("#code-state")).to_contain_text("Your file is missing")
     tab.reload()
     tab.locator(".cm-content").click()
     run(tab)
@@ -253,7 +253,7 @@ def test_a_file_that_comes_back_unchanged_is_no_conflict(tab, board, answer):
     type_at_the_end(tab, "b")
     expect(tab.locator("#verdict")).to_contain_text("0 of 5")
     away = answer.rename(answer.with_name("away"))
-    expect(tab.locator("#code-state")).to_contain_text("The file is gone")
+    expect(tab.locator("#code-state")).to_contain_text("Your file is missing")
     away.rename(answer)
     expect(tab.locator("#code-state")).to_have_text("Not saved yet")
     run(tab)
@@ -336,13 +336,13 @@ def test_after_a_restart_the_tab_keeps_its_draft_for_its_own_folder(tab, answer,
         type_at_the_end(tab, "# mine")
     port = int(board.removesuffix("/").rpartition(":")[2])
     tab.get_by_role("button", name="Run", exact=True).click()
-    expect(tab.locator("#code-problem")).to_contain_text("The board doesn't respond")
+    expect(tab.locator("#code-problem")).to_contain_text("The jobkit server isn't responding")
 
     second = tab.context.new_page()
     with own_board(tmp_path / "other", port):
         second.goto(with_key(f"{board}build"))
         expect(second.locator("#code-state")).to_have_text("Saved")
-        expect(tab.locator("#code-problem")).to_contain_text("another folder")
+        expect(tab.locator("#code-problem")).to_contain_text("a different folder")
 
     with own_board(tmp_path, port):
         tab.reload()
@@ -359,7 +359,7 @@ def test_without_storage_the_editor_saves_and_warns_of_a_draft(tab, board, answe
     tab.add_init_script("Object.defineProperty(window, 'localStorage', { get() { throw new Error('no') } })")
     tab.goto(with_key(f"{board}build"))
     type_at_the_end(tab, "# mine")
-    expect(tab.locator("#code-problem")).to_contain_text("can't keep unsaved text")
+    expect(tab.locator("#code-problem")).to_contain_text("can't keep unsaved edits")
     run(tab)
     expect(tab.locator("#code-problem")).to_be_hidden()
     assert answer.read_text() == f"{STARTER}# mine"
@@ -369,7 +369,7 @@ def test_without_storage_the_editor_saves_and_warns_of_a_draft(tab, board, answe
 @pytest.mark.parametrize("fragment", ["", "#key=of-an-earlier-board"])
 def test_without_the_key_the_page_says_how_to_get_the_editor(tab, board, fragment):
     tab.goto(f"{board}build{fragment}")
-    expect(tab.get_by_text("To type in this page, open the link")).to_be_in_viewport()
+    expect(tab.get_by_text("To edit your code on this page, open the link")).to_be_in_viewport()
     expect(tab.get_by_role("button", name="Create my file")).to_be_visible()
     expect(tab.locator("#editor")).to_be_hidden()
 
@@ -457,7 +457,7 @@ def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_breaks_it_in_free_pl
     check_access(tab, ALL_LOOKS)
 
     tab.set_viewport_size(LAPTOP)
-    tab.get_by_role("link", name="Free play: try to break it").click()
+    tab.get_by_role("link", name="Try to break it in free play").click()
     tab.locator("#worker-A[data-state=working] #freeze-A").click()
     tab.locator("#freeze-A.nudge").click()
     expect(tab.locator("#card-zombie")).to_have_class("ok")
@@ -475,7 +475,7 @@ def test_pay_is_not_added_while_a_draft_cannot_be_saved(tab, board, answer):
     answer.write_text(after_task(4), encoding="utf-8")
     expect(tab.locator("#conflict")).to_be_visible()
     tab.get_by_role("button", name="Add it to my file").click()
-    expect(tab.locator("#code-problem")).to_contain_text("Save your text first")
+    expect(tab.locator("#code-problem")).to_contain_text("Save your edits first")
     expect(tab.locator(".cm-content")).to_contain_text("MINE = True")
     assert answer.read_text(encoding="utf-8") == after_task(4)
 
@@ -495,7 +495,7 @@ def test_the_list_opens_an_exercise_and_run_shows_the_fault_and_the_damage(tab, 
     tab.set_viewport_size(window)
     tab.goto(with_key(f"{board}exercises"))
     tab.get_by_role("link", name="A resumable import").click()
-    expect(tab.locator("#code-state")).to_have_text("Not begun")
+    expect(tab.locator("#code-state")).to_have_text("Not started")
     tab.locator(".cm-content").press("Control+a")
     tab.keyboard.insert_text(COUNTS_THEN_APPENDS)
     tab.locator("#run").click()

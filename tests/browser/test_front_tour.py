@@ -82,7 +82,7 @@ def test_in_a_low_window_the_caption_covers_nothing(page, site, size):
 def test_a_click_on_the_job_in_a_workers_hand_follows_it(page, site):
     open_after(page, site, "pause")
     page.locator("#worker-A .hand .chip").click()
-    expect(page.locator("#standing")).to_contain_text("Worker A has it")
+    expect(page.locator("#standing")).to_contain_text("Worker A is running")
 
 
 def test_the_pages_own_ticks_are_held_too(page, site):

@@ -25,7 +25,7 @@ pytestmark = pytest.mark.weekly
 
 
 def test_without_the_extension_the_board_is_shared(jupyter):
-    assert "it runs nobody's code" in ask(f"{jupyter}jobkit/build")[2]
+    assert "doesn't run your code" in ask(f"{jupyter}jobkit/build")[2]
     assert ask(f"{jupyter}api/jobkit/editor-key", b"")[0] == 404
 
 
@@ -60,7 +60,7 @@ def test_the_tile_opens_a_board_that_plays(page: Page, jupyter: str, complaints:
     page.locator(".jp-LauncherCard", has_text="jobkit home").click(timeout=60_000)
     board = page.frame_locator(".jp-ServerProxy iframe")
     board.get_by_role("button", name="Freeze").first.click(timeout=60_000)
-    board.get_by_role("link", name="Watch why").click(timeout=60_000)
+    board.get_by_role("link", name="Watch a").click(timeout=60_000)
     board.locator("#stage.set [data-worker]").first.wait_for()
     stage = board.locator("#stage")
     board.locator("#next").click()

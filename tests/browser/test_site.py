@@ -432,7 +432,7 @@ def test_the_first_run_asks_the_browser_to_keep_the_storage(new_context, lite_to
     page = new_context().new_page()
     page.add_init_script("window.asked = 0; navigator.storage.persist = async () => window.asked++")
     page.goto(f"{lite_top}/build/ex01.html")
-    expect(page.locator("#code-state")).to_have_text("Not begun")
+    expect(page.locator("#code-state")).to_have_text("Not started")
     assert page.evaluate("asked") == 0
     page.click("#run")
     page.wait_for_function("asked === 1")

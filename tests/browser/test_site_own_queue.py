@@ -141,7 +141,7 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     expect(tab.locator("#still-open")).to_have_count(0)
     file = downloaded(tab, "#hand-in")
     expect(tab.locator("#go-on")).to_have_js_property("href", f"{top}/lessons/02b_heartbeats.html")
-    tab.get_by_role("link", name="Free play: try to break it").click()
+    tab.get_by_role("link", name="Try to break it in free play").click()
     tab.get_by_role("button", name="Freeze").first.click()
     expect(tab.get_by_role("button", name="Wake")).to_be_visible()
 
@@ -333,12 +333,12 @@ def test_storage_that_is_cleared_or_fills_up_under_the_open_page_loses_no_code(t
     type_in(tab, after_task(2))
     tab.evaluate(FILL_STORAGE)
     tab.click("#run")
-    shows(tab, "#code-state", "Not kept")
+    shows(tab, "#code-state", "Not stored")
     tab.reload()
     assert downloaded(tab) == after_task(2)
 
     run(tab, after_task(3))
-    shows(tab, "#code-state", "Not kept")
+    shows(tab, "#code-state", "Not stored")
     tab.evaluate(
         "Object.keys(localStorage).forEach((key) => /^filler/.test(key) && localStorage.removeItem(key))"
     )

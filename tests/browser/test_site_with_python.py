@@ -35,7 +35,7 @@ def test_a_zombie_pays_twice_and_a_mission_is_won_with_one_start_of_python(visit
     check_access(page, ALL_LOOKS)
     page.set_viewport_size({"width": 1280, "height": 844})
     assert loads_of_python() == 0
-    expect(page.locator("#caption")).to_contain_text("This is a still picture")
+    expect(page.locator("#caption")).to_contain_text("The queue isn't running yet")
     expect(page.locator("#pause")).to_have_text("Play")
     page.set_viewport_size({"width": 1366, "height": 600})
     assert is_uncovered(page, "#pause")
@@ -80,7 +80,7 @@ def test_when_the_browser_ends_python_a_click_says_so_and_the_cards_stay(visitor
     devtools.send("ServiceWorker.stopAllWorkers")
     page.locator("#pause").click()
     expect(page.get_by_role("progressbar")).to_be_visible()
-    expect(page.locator("#caption")).to_contain_text("You keep your cards", **STARTED)
+    expect(page.locator("#caption")).to_contain_text("The fixes that you unlocked", **STARTED)
     expect(page.get_by_role("progressbar")).to_be_hidden()
     expect(page.locator("[data-found=zombie]")).to_be_visible()
 

@@ -27,12 +27,12 @@ def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own
     page.set_viewport_size({"width": 683, "height": 768})
     page.goto(f"{own_site}/build")
     page.get_by_role("button", name="Create my file").click()
-    expect(caption).to_contain_text("Your submit is still to write")
+    expect(caption).to_contain_text("You haven't implemented submit yet")
     expect(caption).to_contain_text("Open answers/ex18_your_own_queue.py in your editor")
 
     answer.write_text(after_task(1), encoding="utf-8")
     page.get_by_role("link", name="Next task").click()
-    page.get_by_text("Hint: a first step").click()
+    page.get_by_text("Hint: where to start").click()
     page.get_by_role("button", name="Crash A").click()
     expect(caption).to_contain_text("J1 is stuck")
     expect(page.locator(".hint")).to_have_attribute("open", "")
@@ -44,9 +44,9 @@ def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own
     answer.write_text(after_task(2), encoding="utf-8")
     expect(caption).to_contain_text("The checks pass")
     page.get_by_role("button", name="Crash A").click()
-    expect(caption).to_contain_text("Your queue took J1 back")
+    expect(caption).to_contain_text("Your queue took job J1 back")
     check_access(page, [*ALL_LOOKS, ("light", 683)])
-    page.get_by_role("link", name="Go on to task 3").click()
+    page.get_by_role("link", name="Continue to task 3").click()
     expect(page.get_by_role("button", name="Freeze A")).to_be_visible()
 
 
@@ -55,10 +55,10 @@ def test_a_slow_board_is_not_called_unreachable_until_a_request_fails(page, own_
     page.goto(f"{own_site}/build")
     with page.expect_request("**/build/moves*"):
         page.route("**/build/moves*", lambda route: held.append(route))  # noqa: PLW0108
-    expect(page.get_by_text("Waiting for the board")).to_be_visible()
+    expect(page.get_by_text("Waiting for the server")).to_be_visible()
 
     held[0].abort()
-    expect(page.get_by_text("The board doesn't respond")).to_be_visible()
+    expect(page.get_by_text("The jobkit server isn't responding")).to_be_visible()
     page.unroute_all(behavior="ignoreErrors")
     for route in held[1:]:
         route.continue_()

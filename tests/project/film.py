@@ -101,7 +101,7 @@ def play(page, site, clock):
     camera.pointer = (camera.box["width"] * 0.82, camera.box["height"] * 0.1)  # clear of the words that come
     camera.wait_for("can't undo a payment")
     camera.wait(4000)
-    camera.press("+ A broken job")
+    camera.press("Add broken job")
     camera.wait_for("A dead letter")
     camera.shoot(600)  # the jobs come to rest
     return camera.frames, still
@@ -173,7 +173,7 @@ def photograph_build(page, file):
         page.goto(f"{site}/build?task=3#key=film")
         for button in "Freeze A", "Wake A":
             page.get_by_role("button", name=button).click()
-        page.get_by_role("link", name="Go on").wait_for()
+        page.get_by_role("link", name="Continue to").wait_for()
         page.evaluate(SETTLE)
         Image.open(BytesIO(page.locator("main").screenshot())).save(file, quality=90)
 

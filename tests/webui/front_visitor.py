@@ -42,7 +42,7 @@ class Visitor:
         self.post("tick")
         played = self.world
         for _ in range(seconds * 1000 // TICK - 1):
-            played.caption.spotlight = ""  # as "Carry on" does
+            played.caption.spotlight = ""  # as "Continue" does
             played.tick()
         self.post("tick")
 
@@ -65,8 +65,8 @@ class Visitor:
     @property
     def life(self):
         """The followed job's spans, as a screen reader gets them, without its waits in the line."""
-        spans = re.search(r'aria-label="Its life([^"]*)"', self.html)[1].split(", ")[1:]
-        return [span for span in spans if not span.startswith("in line")]
+        spans = re.search(r'aria-label="Timeline([^"]*)"', self.html)[1].split(", ")[1:]
+        return [span for span in spans if not span.startswith("ready")]
 
     @property
     def followed(self):

@@ -173,9 +173,13 @@ def test_an_unchanged_text_leaves_mixed_line_endings_alone(editor):
 @pytest.mark.parametrize(
     ("content", "text", "said"),
     [
-        (b"# Zo\xeb\n", "# Zoë\n# →\n", "Line 2 has '→', which the file's encoding, cp1252, lacks."),
-        (b"x = 1\n", "x = '\ud83d'\n", "Line 1 has '\\ud83d'"),
-        (b"# Zo\xeb\n", "\n# →\n", "Line 2 has '→'"),
+        (
+            b"# Zo\xeb\n",
+            "# Zoë\n# →\n",
+            "Line 2 contains '→', which can't be saved in the file's encoding, cp1252.",
+        ),
+        (b"x = 1\n", "x = '\ud83d'\n", "Line 1 contains '\\ud83d'"),
+        (b"# Zo\xeb\n", "\n# →\n", "Line 2 contains '→'"),
     ],
 )
 def test_a_character_that_the_encoding_lacks_is_named(editor, content, text, said):
@@ -232,7 +236,7 @@ def test_an_edit_from_elsewhere_during_the_save_is_not_overwritten(editor, monke
 def test_a_tab_of_another_work_folder_saves_nothing(editor):
     base = editor.open(b"first\n")["version"]
     response = editor.ask("save", text="mine\n", base=base, path="/elsewhere/answers/ex18.py")
-    assert "another folder" in response.json["problem"]
+    assert "a different folder" in response.json["problem"]
     assert editor.file.read_bytes() == b"first\n"
 
 
@@ -332,7 +336,7 @@ def test_each_earlier_text_has_a_title(editor):
     editor.answer.keep_first_pass(2, b"passed\n")
     editor.answer.back_up(b"typed\n")
     assert [earlier["title"] for earlier in editor.open()["earlier"]] == [
-        "As it first passed task 2",
+        "First version that passed task 2",
         "Backup 1",
     ]
 

@@ -49,7 +49,7 @@ def jobkit(*arguments):
 def test_a_starter_a_known_mistake_and_a_right_answer_get_their_verdicts(work, name):
     need_server_for(find(name))
     page = Page(work, name, task=len(find(name).tasks))
-    assert re.search(r"is still to write.*Hint: a first step", page.result())
+    assert re.search(r"You haven't implemented.*Hint: where to start", page.result())
     assert 'id="figure"' not in page.html
 
     mistake = next(known for known in page.exercise.misconceptions if known.forms)
@@ -114,7 +114,7 @@ def test_the_given_types_have_a_tables_columns():
 
 def test_a_look_at_a_new_exercise_leaves_nothing_and_run_begins_it(work):
     page = Page(work, "ex08")
-    assert "Your poll is still to write" in page.result()
+    assert "You haven't implemented poll yet" in page.result()
     assert list(work.iterdir()) == []
 
     page.edit("save", text=page.exercise.text("starter.py"), base="")
@@ -177,11 +177,11 @@ def test_a_run_shows_the_tabs_failure_first_and_says_why_the_report_then_changes
     early = words(page.html)
     may_go_on.set()
     assert re.search(
-        r"Looking for the cause… 1 of 81 checks have run\..* Expected: .* Got: .* The calls", early
+        r"Looking for the cause… 1 of 81 checks have run\..* Expected: .* Got: .* Calls made", early
     )
     assert "✓" not in early
-    assert "The first failure that you saw was in task 4. But task 1 doesn't pass" in page.result()
-    assert "that you saw was in task" not in page.run(too_long)
+    assert "A moment ago, this page showed a failure in task 4. Task 1 doesn't pass" in page.result()
+    assert "showed a failure in task" not in page.run(too_long)
 
 
 @pytest.mark.parametrize("name", ["ex01", "ex18"])
@@ -191,7 +191,7 @@ def test_an_emptied_answer_gets_the_way_back_and_no_hint(work, name):
     result = page.run("")
     assert re.search(r"Your answer has no code\..* press Go back below the editor", result)
     assert "Your file can't be checked" in result
-    assert re.findall(r"Hint|The calls of|Line \d|write it", result) == []
+    assert re.findall(r"Hint|Calls made by|Line \d|Implement the task", result) == []
 
 
 @pytest.mark.slow
@@ -215,7 +215,7 @@ def test_a_still_page_gets_content_only_after_a_change(work):
     page.file.write_text("def (")
     assert "Python cannot read" in page.post("watch") or "Checking…" in page.html
     page.file.unlink()
-    assert "Your file is gone" in page.result()
+    assert "Your file is missing" in page.result()
     until(lambda: page.post("watch") == "")
 
 
@@ -232,9 +232,9 @@ def test_the_verdict_is_there_before_the_picture(work, monkeypatch):
     may_draw.set()
     assert "Expected: a job of band N" in words(meanwhile)
     assert 'id="ticker"' in meanwhile
-    assert "Looking at this run…" in meanwhile
-    assert "L waits" in page.result()
-    assert "Looking at" not in page.html
+    assert "Drawing this run…" in meanwhile
+    assert "L has jobs waiting" in page.result()
+    assert "Drawing this" not in page.html
 
 
 @pytest.mark.slow
@@ -247,9 +247,9 @@ def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
         start += len(page)
     db.commit()
 """
-    assert "Your code doesn't do this yet: If the worker crashes at any step, each row" in page.run(source)
+    assert "Your code doesn't pass this check yet: If the worker crashes at any step" in page.run(source)
     assert 'class="caption run"' in page.html
-    assert "Press Run again" in page.html
+    assert "press Run again" in page.html
     assert "common cause" in page.run(source).lower()
 
 
@@ -267,7 +267,7 @@ def test_prints_show_after_a_pass_and_stay_text(work):
     page.run(
         f"{right('ex01')}old = WaitingRoom.best\nWaitingRoom.best = lambda *a: print('<blink>') or old(*a)"
     )
-    assert "&lt;blink&gt;" in page.html.partition("Your prints")[2]
+    assert "&lt;blink&gt;" in page.html.partition("Your code printed this")[2]
 
 
 @pytest.mark.slow
@@ -325,7 +325,10 @@ def test_a_shared_board_has_only_the_text():
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "said"),
-    [("exercise=ex49", "There is no exercise"), ("exercise=ex08&task=pay", "ex08 has 1, 2, 3, 4.")],
+    [
+        ("exercise=ex49", "There is no exercise"),
+        ("exercise=ex08&task=pay", "The steps of ex08 are 1, 2, 3, 4."),
+    ],
 )
 def test_a_wrong_address_says_what_there_is(work, query, said):
     response = create_app({"WORK_FOLDER": str(work)}).test_client().get(f"/build?{query}")

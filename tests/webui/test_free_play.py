@@ -53,29 +53,31 @@ def player():
 @pytest.mark.slow
 def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survived(player):
     player.save(with_pay(KEYED))
-    assert player.do(*ZOMBIE).startswith("ok: J1 was sent again, and is paid once. The bank knew the key 'J1'")
-    assert player.has_read(": A has become a zombie. Your poll gave J1 to")
+    assert player.do(*ZOMBIE).startswith(
+        "ok: Invoice J1 was sent again, but paid only once. The bank had already seen the key 'J1'"
+    )
+    assert player.has_read(": Worker A became a zombie. Your `poll` gave job J1 to")
     assert player.plays.goals == {"zombie"}
 
     player.do(*RESCUE[:-1])
-    assert player.has_read("dead: Your view said that J")
+    assert player.has_read("dead: Your `view` said that job J")
     assert player.plays.goals == {"zombie"}
     player.do(RESCUE[-1])
-    assert player.has_read("ok: You rescued J")
+    assert player.has_read("ok: You rescued invoice J")
     assert player.plays.goals == {"zombie", "rescue"}
 
     ending = player.do("crash B", "restart B", "submit broken", 40)
     survived = "1 crash, 1 zombie, 1 outage and 1 broken job"
-    assert ending == f"ok: This run survived {survived}. The bank paid 33 invoices: 0 paid twice, 0 unpaid."
+    assert ending == f"ok: Your queue survived {survived}. The bank paid 33 invoices: 0 paid twice, 0 unpaid."
     assert player.state.is_over
 
     player.save(with_pay("bank.pay(lease)"))
     assert player.state.is_replaying
     assert player.do(12).startswith(
-        "dead: J1 is paid twice, with no key."
+        "dead: Without a key, invoice J1 was paid twice."
     )  # the replayed "bank off" doesn't hide that
     assert player.plays.goals == {"zombie", "rescue", "twice"}
-    assert re.match(f"dead: The minute is over: . paid twice, 0 unpaid. This run met {survived}", player.do(50))
+    assert re.match(f"dead: The minute is over: . paid twice, 0 unpaid. This run had {survived}", player.do(50))
 
 
 @pytest.mark.parametrize(
@@ -84,24 +86,35 @@ def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survive
         slow(
             with_pay(KEYED),
             (),
-            ": The minute is over: 0 paid twice, 0 unpaid. No job met any trouble in this run.",
+            ": The minute is over: 0 paid twice, 0 unpaid. Nothing went wrong in this run.",
         ),
         slow(
             with_pay(KEYED),
             ("bank off",),
-            "run: .* 0 paid twice, 33 unpaid. This run met 1 outage. At its end, your view had 33 DEAD.",
+            (
+                "run: .* 0 paid twice, 33 unpaid. This run had 1 outage. "
+                "Unfinished jobs, according to your `view`: 33 DEAD."
+            ),
         ),
         slow(with_pay("bank.pay(lease, key=1)"), (), "dead: The minute is over: 0 paid twice, 32 unpaid."),
-        (with_pay(KEYED), ("tick", "freeze A", 2, "play", "tick", "wake A"), "ok: This run survived 1 zombie."),
+        (
+            with_pay(KEYED),
+            ("tick", "freeze A", 2, "play", "tick", "wake A"),
+            "ok: Your queue survived 1 zombie.",
+        ),
         slow(
-            with_pay("bank.pay(lease)"), (1, "freeze A"), "run: .* met 1 zombie. A still had a job at the end."
+            with_pay("bank.pay(lease)"), (1, "freeze A"), "run: .* had 1 zombie. A still had a job at the end."
         ),
         slow(
             with_pay("bank.pay(lease)"), (1, "freeze A", 58, "wake A"), "run: .* A still had a job at the end."
         ),
-        slow(with_pay(KEYED), ("crash A", "crash B", "crash C"), "run: .* unpaid. At its end, your view had"),
         slow(
-            after_task(1), (1, "crash A"), "run: .* 1 unpaid. This run met 1 crash. .* your view had 1 RUNNING."
+            with_pay(KEYED),
+            ("crash A", "crash B", "crash C"),
+            "run: .* unpaid. Unfinished jobs, according to your `view`:",
+        ),
+        slow(
+            after_task(1), (1, "crash A"), "run: .* 1 unpaid. This run had 1 crash. .* your `view`: 1 RUNNING."
         ),
         slow(
             with_pay(KEYED, after_task(2)),
@@ -129,21 +142,25 @@ def test_only_a_run_that_met_trouble_and_came_through_is_praised(player, source,
 @pytest.mark.parametrize(
     ("source", "moves", "said"),
     [
-        slow(after_task(0), (), "run: Your submit is still to write."),
-        slow(after_task(2), ("bank off", 1), "run: Your fail is still to write."),
-        slow(after_task(4), ("redrive",), "run: Your dead_letters is still to write."),
-        (after_task(1), (1, "crash A", 8), "dead: J1 got stuck."),
-        (after_task(2), ZOMBIE, "dead: Your queue didn't refuse a zombie."),
-        (after_task(3), (1, "crash A", 7), ": Your poll gave J1 to"),
+        slow(after_task(0), (), "run: You haven't implemented `submit` yet."),
+        slow(after_task(2), ("bank off", 1), "run: You haven't implemented `fail` yet."),
+        slow(after_task(4), ("redrive",), "run: You haven't implemented `dead_letters` yet."),
+        (after_task(1), (1, "crash A", 8), "dead: Job J1 got stuck."),
+        (after_task(2), ZOMBIE, "dead: Your queue didn't reject a zombie."),
+        (after_task(3), (1, "crash A", 7), ": Your `poll` gave job J1 to"),
         (
             after_task(3),
             ("freeze B", "freeze C", 2, "play", "tick", "tick", "crash A", "restart A", 7),
-            "dead: J1 is paid twice, with no key. A called",
+            "dead: Without a key, invoice J1 was paid twice. Worker A called",
         ),
-        (after_task(5), ("redrive",), ": Your dead_letters returned no job."),
-        (after_task(5), ("submit broken", 8, "redrive"), ": Your retry_dead accepted J2. Somebody has fixed 1"),
-        (with_pay("bank.pay(lease, key=1)"), (4,), "dead: J2 is unpaid. The bank knew the key 1 from J1"),
-        slow(with_pay("while True: pass"), (3,), "dead: Your pay didn't return."),
+        (after_task(5), ("redrive",), ": Your `dead_letters` returned no jobs."),
+        (after_task(5), ("submit broken", 8, "redrive"), ": Your `retry_dead` accepted J2. Someone repaired 1"),
+        (
+            with_pay("bank.pay(lease, key=1)"),
+            (4,),
+            "dead: Invoice J2 was never paid. The bank ignored the payment, because invoice J1",
+        ),
+        slow(with_pay("while True: pass"), (3,), "dead: Your `pay` didn't return."),
         slow("def (", (1,), "dead: Your queue can't start. Python cannot read the file"),
     ],
     ids=lambda value: value[:30] if isinstance(value, str) and "\n" not in value else "",
@@ -157,7 +174,7 @@ def test_a_caption_says_what_the_calls_returned(player, source, moves, said):
 @pytest.mark.slow
 def test_no_job_is_called_stuck_while_nobody_polls(player):
     player.save(after_task(3))
-    assert player.do(1, "crash A", "crash B", "crash C", 10).startswith(": You crashed C.")
+    assert player.do(1, "crash A", "crash B", "crash C", 10).startswith(": You crashed worker C.")
 
 
 @pytest.mark.slow
@@ -174,7 +191,7 @@ def test_an_invoice_is_lost_only_once_its_zombie_can_no_longer_pay_it(player):
 def test_lesser_news_leaves_time_to_read_a_result(player):
     player.save(with_pay("bank.pay(lease, key=1)", after_task(3)))  # nearly every invoice is a result
     player.do(1, "crash A", "restart A", "play", *["tick"] * 40)
-    assert not player.has_read(": Your poll gave J1")
+    assert not player.has_read(": Your `poll` gave job J1")
     assert len([out for out in player.state.frame.hand_outs if out.lease.job_id == "J1"]) == 2
 
 
@@ -185,14 +202,14 @@ def test_a_replay_slows_down_for_a_result(player):
     assert player.state.frame.now == 600
     player.do(11, "play")
     before = player.state.frame.now
-    assert player.do("tick").startswith("ok: J1 was sent again")
+    assert player.do("tick").startswith("ok: Invoice J1 was sent again")
     assert player.state.frame.now == before + 200
 
 
 @pytest.mark.slow
 def test_different_keys_do_not_count_as_a_removed_key(player):
     player.save(with_pay("bank.pay(lease, key=lease.token)"))
-    assert player.do(*ZOMBIE).startswith("dead: J1 is paid twice.")
+    assert player.do(*ZOMBIE).startswith("dead: Invoice J1 was paid twice.")
     assert player.plays.goals == {"zombie"}
 
 
@@ -255,9 +272,11 @@ def test_no_folder_outlives_its_run(player, tmp_path, monkeypatch):
         player.plays.named(str(name))
     assert list(tmp_path.iterdir()) == []
 
-    assert player.do("tick") == ": This run has been stopped. Only 3 tabs can play at once."
+    assert (
+        player.do("tick") == ": This run was stopped. Only 3 browser tabs can run free play at the same time."
+    )
     assert list(tmp_path.iterdir()) == []
-    assert "Three workers run" in player.do("again")
+    assert "Three workers use" in player.do("again")
 
 
 @pytest.mark.slow
@@ -266,9 +285,9 @@ def test_the_page_names_what_a_goal_needs_and_keeps_a_goal_over_a_reload(tmp_pat
     tab.save(after_task(3))
     tab.post()
     tab.post("pause")
-    tab.wait_for("This needs")
-    assert re.findall(r"This needs task (\d)", words(tab.html)) == ["5"]
-    assert "Your file has no pay yet" in words(tab.html)
+    tab.wait_for("first pass")
+    assert re.findall(r"first pass task (\d)", words(tab.html)) == ["5"]
+    assert "Your file has no pay function yet" in words(tab.html)
 
     for move in "step", "freeze A", *["step"] * 6, "wake A", "step", "step", "show J1":
         tab.post(move)
@@ -285,4 +304,4 @@ def test_the_last_step_and_free_play_need_no_process(player, monkeypatch):
     monkeypatch.setattr(watchdog, "_ticks", timer_ticks)
     assert ending_of(frames_of(with_pay(KEYED))).startswith(HAS_HELD)
     player.save(with_pay(KEYED))
-    assert player.do(*ZOMBIE, 60).startswith("ok: This run survived 1 zombie.")
+    assert player.do(*ZOMBIE, 60).startswith("ok: Your queue survived 1 zombie.")

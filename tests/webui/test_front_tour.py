@@ -43,7 +43,7 @@ def test_somebody_who_only_obeys_cures_all_six_and_sees_each_gain_and_cost(visit
             visitor.world.run(hesitation)
             (move,) = visitor.nudged
             visitor.press(move)
-        if "You broke it six ways" in visitor.caption:
+        if "You broke the queue in six ways" in visitor.caption:
             break
 
     assert visitor.green == set(TROUBLES)
@@ -115,7 +115,7 @@ def test_the_storm_and_its_replay_take_the_same_time_of_at_most_eight_seconds(vi
     seconds = visitor.wait_for_hold()
     visitor.press(visitor.offer, "again")
     began = visitor.world.clock.now()
-    visitor.wait_for("the bank is back")
+    visitor.wait_for("the bank is up again")
     assert (visitor.world.clock.now() - began) / 1000 == seconds <= 8
 
 
@@ -123,7 +123,7 @@ def test_the_storm_and_its_replay_take_the_same_time_of_at_most_eight_seconds(vi
 def test_the_breakers_replay_ends_with_the_held_invoices_paid(visitor):
     discover(visitor, "storm")
     visitor.press(visitor.offer, "again")
-    visitor.wait_for("the bank is back")
+    visitor.wait_for("the bank is up again")
     held = visitor.world.queue.list_jobs(status="PENDING", type="invoice")
     visitor.wait_for_hold()
     assert {visitor.world.queue.view(job.id).status for job in held} == {"SUCCEEDED"}
@@ -136,7 +136,7 @@ def test_fail_fast_loses_a_job_that_a_retry_saved(visitor):
     first_queue = visitor.world.queue
     visitor.press(visitor.offer, "again")
     visitor.wait_for_hold()
-    lost = re.search(r"so did photo (J\d+)", visitor.caption)[1]
+    lost = re.search(r"So did photo (J\d+)", visitor.caption)[1]
     assert (first_queue.view(lost).status, first_queue.view(lost).attempts) == ("SUCCEEDED", 2)
     assert visitor.world.queue.view(lost).status == "DEAD"
 
@@ -166,7 +166,7 @@ def test_interfering_ends_the_comparison_and_looking_does_not(visitor, trouble, 
     discover(visitor, trouble)
     visitor.press(visitor.offer, "again")
     visitor.post(move)
-    assert ("ended the replay" in visitor.caption) != is_compared
+    assert ("interrupted the replay" in visitor.caption) != is_compared
     visitor.world.run(100)
     visitor.post("tick")
     assert bool(visitor.comparison) == is_compared
@@ -192,7 +192,7 @@ def test_a_queue_with_too_long_a_past_is_not_replayed(visitor, monkeypatch, boun
     discover(visitor, "dead")
     visitor.press(visitor.offer)
     assert ("again" in visitor.moves, visitor.world.journal.moves) == (False, [])
-    assert visitor.caption == "Fail fast: on. Now submit a broken job."
+    assert visitor.caption == "Fail fast: on. Now add a broken job."
 
 
 def test_a_returning_visitor_sees_no_half_comparison(visitor):
@@ -256,34 +256,36 @@ def claims(visitor):
     html, moves = visitor.html, visitor.moves
     text = " ".join(re.sub(r"<[^>]*>", "", html.partition('id="caption"')[0]).split())
     faces = dict(re.findall(r'aria-label="Worker (\w)"[^>]*data-state="(\w+)"', html))
-    hands = {who: job for job, who in re.findall(r"Follow (J\d+), in (\w)'s hand", html)}
+    hands = {who: job for job, who in re.findall(r"Follow (J\d+), which (\w) is working on", html)}
     rate = re.search(r'value="rate (\d)"\s+aria-pressed="true"', html)[1]
     is_down, is_blocked = "bank on" in moves, 'id="breaker"' in html
     return {
         r"(\w) is frozen": lambda who: faces[who] == "frozen",
         r"([ABC]) (?:crashed\.|crashed, but|is still down)": lambda who: faces[who] == "crashed",
-        r"^(\w) .*(?:Watch its lease|hasn't expired)": lambda who: f"{who} has " in text,
-        r"(\w) wakes up and": lambda who: who in hands and f"freeze {who}" in moves,
-        r"(J\d+) back, but (\w) doesn't": lambda job, who: (faces[who], hands[who]) == ("zombie", job),
+        r"^Worker (\w) .*(?:Watch its lease|worker's lease|hasn't expired)": lambda who: f"{who} has " in text,
+        r"(\w) woke up, and": lambda who: who in hands and f"freeze {who}" in moves,
+        r"worker (\w) doesn't know .* (J\d+) back": lambda who, job: (
+            (faces[who], hands[who]) == ("zombie", job)
+        ),
         r"[Nn]ow wake ([ABC])": lambda who: f"wake {who}" in moves,
         r"[Rr]estarts? ([ABC])": lambda who: f"restart {who}" in moves,
         r"(J\d+), then (\w) paid it again": lambda job, who: f"{job} paid again {who}" in text,
-        r"Paid once. (\w) sent invoice (J\d+)": lambda who, job: f"{job} ignored {who}" in text,
-        r"(\w) crashed, and (J\d+) was stuck for (\S+)": lambda who, job, time: (
+        r"ignored (\w)'s payment of invoice (J\d+)": lambda who, job: f"{job} ignored {who}" in text,
+        r"(\w) crashed, (J\d+) was stuck for (\S+)": lambda who, job, time: (
             faces[who] != "crashed" or f"{job} was stuck {time}" in text
         ),
         r"A dead letter|No more retries": lambda: visitor.counts["dead"] > 0,
         r"The bank is (?:still )?down|switch the bank on": lambda: is_down,
-        r"The bank is up|switch the bank off": lambda: not is_down,
+        r"^The bank is up|Now the bank is up|switch the bank off": lambda: not is_down,
         r"A retry storm": lambda: is_down and not is_blocked,
-        r"No storm": lambda: is_down and is_blocked,
-        r"A backlog|The line keeps growing": lambda: rate == "5" and visitor.counts["pending"] > 7,
-        r"The line stops growing": lambda: "turned away" in text and "cure backlog off" in moves,
-        r"^(?:About )?(\d) jobs? a second": lambda said: said == rate,
+        r"No retry storm": lambda: is_down and is_blocked,
+        r"A backlog|The backlog keeps growing": lambda: rate == "5" and visitor.counts["pending"] > 7,
+        r"The backlog stopped growing": lambda: " rejected" in text and "cure backlog off" in moves,
+        r"^(?:About )?(\d) jobs? arrives? per second": lambda said: said == rate,
         r"No new jobs": lambda: rate == "0",
-        r"let 5 jobs": lambda: rate != "5",
+        r"raise the rate to 5": lambda: rate != "5",
         r": (on|off)\.": lambda state: not visitor.offer.endswith(state),
-        r"[Ss]witch th\w+ cure on": lambda: visitor.offer.endswith(" on"),
+        r"[Ss]witch th\w+ fix on": lambda: visitor.offer.endswith(" on"),
         r"Press Try again": lambda: "again" in moves,
         r"press Next|Next restarts": lambda: "next" in moves,
         r"^(?:Next|Start here):": lambda: not is_down and "crashed" not in faces.values(),

@@ -69,16 +69,16 @@ def test_cells_make_a_zombie_whose_call_is_refused(notebook, queue, clock, call,
     assert page.jobs_at("line") == ["J1"]
     lease = queue.poll("Zora", 5000)
     clock.advance(4999)
-    assert "Zora has mail J1 lease ends in 0.001 s" in page.press()
+    assert "Zora has mail J1 expires in 0.001 s" in page.press()
     clock.advance(1)
-    assert "ran out, unnoticed" in page.press()
+    assert "expired, unnoticed" in page.press()
     clock.advance(1000)
     queue.poll("B")
     assert "Zora's lease expired J1 went to B Zora is a zombie" in page.press()
 
     with pytest.raises(JobQueueError):
         getattr(queue, call)("J1", lease.token, *([1] if call == "renew" else []))
-    assert f"“{words}” Zora is refused" in page.press()
+    assert f"“{words}” Zora is rejected" in page.press()
 
 
 def random_call(chance, queue, clock, leases):
@@ -197,7 +197,7 @@ def test_a_board_that_nobody_looks_at_keeps_few_events_and_still_shows_an_old_le
     queue.submit_many(["mail"] * 2 * MOST_EVENTS)
     assert len(page.watch.events) == 500
     assert "Zora has parcel J1" in page.press("show J1")
-    assert "Its life, running" in page.html
+    assert "Timeline, running" in page.html
 
 
 @pytest.mark.parametrize(("attempts", "is_drawn"), [(MOST_ATTEMPTS, True), (MOST_ATTEMPTS + 1, False)])
@@ -277,7 +277,7 @@ def test_a_zombies_second_run_is_called_that_whether_or_not_it_hurts(notebook, q
     page.press("step", "freeze A")
     page.play_until("Now wake A.")
     page.press("wake A")
-    text = page.play_until("A is refused")
+    text = page.play_until("A is rejected")
     assert f"A second run of charge() for J1. B got 1 charged, then A got {charges} charged." in text
     assert 'class="caption ghost"' in page.html
     assert page.watch.is_paused

@@ -59,7 +59,7 @@ def test_workers_finish_a_job_after_each_task(notebook, new_queue, task):
 def test_a_correct_queue_rejects_the_zombie_without_a_warning(notebook, new_queue, source):
     page = Page(notebook, mirror_of(new_queue(source)[1]), 2, greet)
     texts = [page.press(move) for move in ZOMBIE]
-    assert "A is refused" in texts[-1]
+    assert "A is rejected" in texts[-1]
     assert not any("Check your queue" in text for text in texts)
 
 

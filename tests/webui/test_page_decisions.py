@@ -119,12 +119,12 @@ SETBACK = CloserLook(since_task=2, setback_in=3)
         (situation("ex17 1", 2, ended=99), "diagnosing", "A check fails. Looking for the cause…"),
         (situation("ex18 2", 1, UNLOADABLE), "unloadable", "Your file can't be checked"),
         (situation("ex18 2", 2), "failing", "0 of 5 checks pass"),
-        (situation("ex18 2", 1), "blocked", "First, task 1 has to pass"),
-        (situation("ex18 pay", 3), "blocked", "First, task 3 has to pass"),
-        (situation("ex18 3", 2, closer_look=SETBACK), "setback", "A check of task 2 fails now"),
+        (situation("ex18 2", 1), "blocked", "Task 1 must pass first"),
+        (situation("ex18 pay", 3), "blocked", "Task 3 must pass first"),
+        (situation("ex18 3", 2, closer_look=SETBACK), "setback", "A check from task 2 now fails"),
         (situation("ex18 2", 3), "passed", "✓ Task 2 passes"),
         (situation("ex18 8", 8, UNDECIDED), "undecided", "Task 8 is undecided"),
-        (situation("ex18 8"), "passed", "✓ You have built a job queue"),
+        (situation("ex18 8"), "passed", "✓ You've built a job queue"),
         (situation("ex19 6"), "passed", "✓ Task 6 passes"),
         (situation("ex08 4"), "passed", "✓ All tasks pass"),
         (situation("ex17 1"), "passed", "✓ All tasks pass"),
@@ -143,29 +143,29 @@ def is_not_ex14(step):
     ("given", "link"),
     [
         (situation("ex18 1", 1), None),
-        (situation("ex18 1", 2), "Go on to task 2"),
-        (situation("ex18 1", 2, finished=["01"]), "Go on to lesson 02"),
+        (situation("ex18 1", 2), "Continue to task 2"),
+        (situation("ex18 1", 2, finished=["01"]), "Continue to lesson 02"),
         (situation("ex18 1", 2, finished=["01"], ended=5), None),
-        (situation("ex18 1", 2, finished=["01", "02"]), "Go on to task 2"),
-        (situation("ex18 3", 4, finished=["03"]), "Go on to “Pay once”"),
-        (situation("ex18 3", 4, finished=["03"], has_paid_once=True), "Go on to lesson 04"),
-        (situation("ex18 pay", 4, finished=["03"]), "Go on to lesson 04"),
-        (situation("ex18 pay", 4), "Go on to task 4"),
+        (situation("ex18 1", 2, finished=["01", "02"]), "Continue to task 2"),
+        (situation("ex18 3", 4, finished=["03"]), "Continue to “Pay once”"),
+        (situation("ex18 3", 4, finished=["03"], has_paid_once=True), "Continue to lesson 04"),
+        (situation("ex18 pay", 4, finished=["03"]), "Continue to lesson 04"),
+        (situation("ex18 pay", 4), "Continue to task 4"),
         (situation("ex18 pay", 4, ended=30), None),
-        (situation("ex18 pay", 1), "Go on to task 1"),
-        (situation("ex18 4", 5), "Go on to task 5"),
-        (situation("ex18 8"), "Go on to “Pay once”"),
-        (situation("ex18 8", 8, UNDECIDED), "Go on to “Pay once”"),
+        (situation("ex18 pay", 1), "Continue to task 1"),
+        (situation("ex18 4", 5), "Continue to task 5"),
+        (situation("ex18 8"), "Continue to “Pay once”"),
+        (situation("ex18 8", 8, UNDECIDED), "Continue to “Pay once”"),
         (situation("ex18 8", has_paid_once=True), "Finish part one"),
-        (situation("ex18 pay", finished=PARTS_ONE_AND_TWO[:7]), "Go on to part two →"),
+        (situation("ex18 pay", finished=PARTS_ONE_AND_TWO[:7]), "Continue to part two →"),
         (situation("ex18 play", 8), None),
         (situation("ex19 1", ended=0, file=FileState.WAITS_FOR_PART_ONE), "Go to part one"),
-        (situation("ex19 3", 4), "Go on to task 4"),
-        (situation("ex19 6"), "Finale: a bad day"),
-        (situation("ex19 day"), "Go on to lesson 08b →"),
-        (situation("ex19 day", finished=["08b"]), "Go on to ex14 →"),
-        (situation("ex19 day", finished=["08b"], can_take=is_not_ex14), "Go on to ex15 →"),
-        (situation("ex19 day", can_take=lambda _: False), "Back to the course →"),
+        (situation("ex19 3", 4), "Continue to task 4"),
+        (situation("ex19 6"), "Start the finale"),
+        (situation("ex19 day"), "Continue to lesson 08b →"),
+        (situation("ex19 day", finished=["08b"]), "Continue to ex14 →"),
+        (situation("ex19 day", finished=["08b"], can_take=is_not_ex14), "Continue to ex15 →"),
+        (situation("ex19 day", can_take=lambda _: False), "Return to the course →"),
         (situation("ex08 1", 2), "Next task"),
         (situation("ex08 4", ended=999), None),
         (situation("ex08 4"), "Next exercise"),
@@ -184,28 +184,53 @@ def test_where_a_page_leads(given, link):
         (situation("ex18 2", 3), scene("opening"), "*Freeze A", ""),
         (situation("ex18 2", 3), scene("waiting"), "*Freeze A", "✓ The checks pass. Press the button"),
         (situation("ex18 2", 3), scene("playing"), "", ""),
-        (situation("ex18 2", 3), scene("held"), "*Go on to task 3, Freeze A", ""),
-        (situation("ex18 2", 3), scene("failed"), "*Go on to task 3, Freeze A", ""),
+        (situation("ex18 2", 3), scene("held"), "*Continue to task 3, Freeze A", ""),
+        (situation("ex18 2", 3), scene("failed"), "*Continue to task 3, Freeze A", ""),
         (situation("ex18 2", 2), scene("waiting"), "*Freeze A", ""),
-        (situation("ex18 2", 2), scene("held"), "Freeze A", "That holds, but a check below doesn't pass"),
-        (situation("ex18 2", 2), scene("failed"), "Freeze A", "The checks below say more."),
-        (situation("ex18 2", 2, STUB), scene("failed"), "Freeze A", "Read the rule, write it, and"),
-        (situation("ex18 2", 1), scene("failed"), "Freeze A", "Task 1 has to pass first."),
+        (
+            situation("ex18 2", 2),
+            scene("held"),
+            "Freeze A",
+            "Your queue handled this case, but a check below doesn't pass",
+        ),
+        (situation("ex18 2", 2), scene("failed"), "Freeze A", "See the checks below for details."),
+        (situation("ex18 2", 2, STUB), scene("failed"), "Freeze A", "Implement the task, then"),
+        (situation("ex18 2", 1), scene("failed"), "Freeze A", "Task 1 must pass first."),
         (situation("ex18 2", 2, ended=6), scene("failed"), "Freeze A", ""),
-        (situation("ex18 8", 8, UNDECIDED), Playback(scene_id="id"), "*Go on to “Pay once”", "You can go on"),
+        (
+            situation("ex18 8", 8, UNDECIDED),
+            Playback(scene_id="id"),
+            "*Continue to “Pay once”",
+            "You can continue",
+        ),
         (situation("ex18 1", ended=0, file=FileState.MISSING), Playback(), "*Create my file", ""),
         (situation("ex18 pay", 4), scene("waiting"), "*Freeze A", ""),
-        (situation("ex18 pay", 4), scene("replaying"), "", "Replaying your presses…"),
-        (situation("ex18 pay", 4), scene("failed"), "Replay", "Add pay to your file"),
-        (situation("ex18 pay", 4, in_cell=True), scene("failed"), "Replay", "Add pay to your cell"),
+        (situation("ex18 pay", 4), scene("replaying"), "", "Replaying your actions…"),
+        (situation("ex18 pay", 4), scene("failed"), "Replay", "Add the pay function to your file"),
+        (
+            situation("ex18 pay", 4, in_cell=True),
+            scene("failed"),
+            "Replay",
+            "Add the pay function to your cell",
+        ),
         (situation("ex18 pay", 4, has_pay=True), scene("failed"), "Replay", "Change your pay"),
-        (situation("ex18 pay", 3), scene("failed"), "Replay", "This step needs tasks 1 to 3."),
-        (situation("ex18 pay", 4, ended=30), scene("held"), "Replay", "Checking the rest of your queue…"),
-        (situation("ex18 pay", 4, finished=["03"]), scene("held"), "*Go on to lesson 04, Replay", ""),
+        (
+            situation("ex18 pay", 3),
+            scene("failed"),
+            "Replay",
+            "Tasks 1 to 3 must pass before you can do this step.",
+        ),
+        (situation("ex18 pay", 4, ended=30), scene("held"), "Replay", "Running your queue's remaining checks…"),
+        (situation("ex18 pay", 4, finished=["03"]), scene("held"), "*Continue to lesson 04, Replay", ""),
         (situation("ex18 pay"), scene("held"), "", ""),
         (situation("ex18 play"), free_play(), "Start over", ""),
         (situation("ex18 play"), free_play(presses=MOST_PRESSES - 1), "Replay, Start over", ""),
-        (situation("ex18 play"), free_play(presses=MOST_PRESSES), "Replay, Start over", "That was this minute"),
+        (
+            situation("ex18 play"),
+            free_play(presses=MOST_PRESSES),
+            "Replay, Start over",
+            "You've reached the limit",
+        ),
         (situation("ex18 play"), free_play(presses=1, is_replaying=True), "Replay, Start over", "Replaying"),
         (situation("ex18 play"), free_play(is_over=True), "*Start over", ""),
         (situation("ex19 1", ended=0, file=FileState.MISSING), Playback(), "*Copy my queue", ""),
@@ -217,8 +242,8 @@ def test_where_a_page_leads(given, link):
             "*Go to part one",
             "",
         ),
-        (situation("ex19 2", 2), scene("held"), "Freeze A", "The checks below say more."),
-        (situation("ex19 day", 6), scene("held"), "Replay", "The checks below say more."),
+        (situation("ex19 2", 2), scene("held"), "Freeze A", "See the checks below for details."),
+        (situation("ex19 day", 6), scene("held"), "Replay", "See the checks below for details."),
         (situation("ex19 day"), scene("held"), "Replay", ""),
         (situation("ex08 1", 1), Playback(), "", ""),
         (situation("ex08 1", 2), Playback(), "*Next task", ""),
@@ -243,13 +268,13 @@ def test_the_buttons_and_the_advice(html_of, given, playback, buttons, advice):
     ("given", "headline"),
     [
         (situation("ex19 2", 3), "The end."),
-        (situation("ex19 2", ended=0), "This run went well."),
-        (situation("ex19 2", 2, ended=0, early=2), "This run went well, but a check doesn't pass."),
-        (situation("ex19 2", 2), "This run went well, but a check doesn't pass."),
+        (situation("ex19 2", ended=0), "This simulation went well."),
+        (situation("ex19 2", 2, ended=0, early=2), "This simulation went well, but a check doesn't pass."),
+        (situation("ex19 2", 2), "This simulation went well, but a check doesn't pass."),
         (situation("ex19 2", ended=0, file=FileState.CHECKS_PART_ONE), "Checking part one…"),
         (
             situation("ex19 2", ended=0, file=FileState.WAITS_FOR_PART_ONE),
-            "First, part one has to pass its checks.",
+            "Part one must pass its checks first.",
         ),
         (situation("ex18 2", 2), "The end."),
     ],
@@ -261,8 +286,8 @@ def test_a_good_end_of_part_two_waits_for_the_checks(given, headline):
 @pytest.mark.parametrize(
     ("more", "sentence"),
     [
-        ({}, "Lesson 08b shows how to make the job itself safe."),
-        ({"finished": ["08b"]}, "In ex14, you make a job itself safe."),
+        ({}, "Lesson 08b shows how to write a job that is safe to run twice."),
+        ({"finished": ["08b"]}, "In ex14, you'll write a job that is safe to run twice."),
         ({"finished": ["08b"], "can_take": lambda step: not step.exercise}, ""),
     ],
 )
@@ -288,7 +313,7 @@ def test_a_tab_is_ticked_only_by_checks_in_their_turn_or_by_an_earlier_version(g
 def test_an_early_failure_has_its_values_and_calls_but_no_cause_or_hint(html_of, place):
     shown = words(html_of(situation(place, 3, ended=0, early=3)))
     assert "Expected: J1. Got: None." in shown
-    assert "The calls of the failing check submit -> J1 ✕ A polls -> None" in shown
+    assert "Calls made by the failing check submit -> J1 ✕ A polls -> None" in shown
     assert "Hint" not in shown
     assert "What the check is about" not in shown
     assert "Hint" in html_of(situation(place, 3))
@@ -306,11 +331,14 @@ def test_an_early_failure_gives_way_to_one_in_an_earlier_task():
         ("handed_out_again", ""),
         (
             "says_why",
-            "The first failure that you saw was in another check. This one is the better place to start.",
+            "A moment ago, this page showed a different failing check. Start with the check below instead.",
         ),
         (
             "waits",
-            "The first failure that you saw was in task 4. But task 2 doesn't pass either, so start there.",
+            (
+                "A moment ago, this page showed a failure in task 4. "
+                "Task 2 doesn't pass either, so fix that task first."
+            ),
         ),
     ],
 )
@@ -328,14 +356,14 @@ def test_a_report_says_why_it_is_about_another_check_than_the_first(first_shown,
         (situation("ex14 1", ended=6), "Checking the later tasks…"),
         (
             situation("ex14 1", 1, {"verdict": Verdict.STOPPED}, ended=1),
-            "1 of 12 checks have run. One was stopped",
+            "1 of 12 checks have run. A check hit a limit",
         ),
         (situation("ex14 3"), ""),
     ],
 )
 def test_the_page_counts_the_checks_while_they_run(given, note):
     shown = view_of(given, revision=object()).progress_note
-    assert shown.partition(" at a limit")[0] == note
+    assert shown.partition(" and was stopped")[0] == note
 
 
 @pytest.mark.parametrize(
@@ -366,21 +394,21 @@ PROVED = replace(DIAGNOSIS, repaired=(RepairedLine(SourceLine(3, "poll", "a == b
     ],
 )
 def test_the_line_that_returned_is_in_view_unless_a_repair_names_a_better_one(html_of, given, is_shown):
-    unfolded = words(html_of(given)).partition("The calls of the failing check")[0]
+    unfolded = words(html_of(given)).partition("Calls made by the failing check")[0]
     assert ("The last call returned here: Line 7: return None" in unfolded) == is_shown
 
 
 @pytest.mark.parametrize(
     ("given", "hints"),
     [
-        (situation("ex18 2", 2), ["Hint: a first step"]),
+        (situation("ex18 2", 2), ["Hint: where to start"]),
         (situation("ex18 2", 2, diagnosis=DIAGNOSIS), ["Hint 1 of 2", "Hint 2 of 2"]),
         (situation("ex18 2", 2, hints=False), []),
         (situation("ex18 2", 1, UNLOADABLE), []),
         (situation("ex18 3", 2, closer_look=SETBACK), ["Hint for task 3"]),
-        (situation("ex18 2", 2, closer_look=SETBACK), ["Hint: a first step"]),
+        (situation("ex18 2", 2, closer_look=SETBACK), ["Hint: where to start"]),
         (situation("ex18 8", 2, closer_look=CloserLook(since_task=8, setback_in=8)), []),
-        (situation("ex08 4", 2, closer_look=CloserLook(since_task=4, setback_in=4)), ["Hint: a first step"]),
+        (situation("ex08 4", 2, closer_look=CloserLook(since_task=4, setback_in=4)), ["Hint: where to start"]),
     ],
 )
 def test_which_hints_a_report_has(given, hints):

@@ -69,13 +69,13 @@ def bars(frames, title):
 
 
 TROUBLES = {
-    "1": "J1 was handed out 3 times, and is DEAD.",
-    "2": "L starves.",
-    "3": "Ann was served 6 times while Cy got no turn.",
-    "4": "The bank fell over 4 times.",
-    "5": "Ann's order 7 is paid twice.",
-    "6": "Your queue has lost 5 of 5 jobs.",
-    "day": "6 of 6 troubles did harm.",
+    "1": "Job J1 started 3 times, and is now DEAD.",
+    "2": "The low-priority jobs starve.",
+    "3": "Ann got 6 turns while Cy got none.",
+    "4": "The bank crashed 4 times.",
+    "5": "Ann's order 7 was paid twice.",
+    "6": "Your queue lost 5 of 5 jobs.",
+    "day": "Your queue didn't handle 6 of 6 problems.",
 }
 
 
@@ -96,21 +96,21 @@ def test_each_design_holds_in_both_acts_below_its_own_trouble(step):
 
 
 WRONG_IDEAS = {
-    "1 renewals_pile_up": "Frozen A keeps J2 until 5.2 s after its last heartbeat.",
-    "1 anybody_renews": "Your renew didn't refuse the zombie.",
-    "2 idles_on_an_empty_band": "A worker stood idle beside waiting jobs.",
-    "2 one_step_when_borrowing": "N took L's turn. Up to there, your last polls served NNLNNN.",
-    "3 turns_lose_their_place": "Bo was served 5 times while Cy got no turn.",
-    "3 fewest_turns_first": "Cy was served 3 times while Ann got no turn.",
-    "4 same_jitter_for_all": "The herd stays together. 200 of 200",
-    "4 capped_after_the_draw": "At the cap, the herd is back.",
-    "4 jitter_without_a_cap": "One of 200 failed invoices got a wait of",
-    "5 equal_content_is_a_repeat": "Ann's order 8 is never paid.",
-    "5 key_ends_with_its_job": "Ann's order 7 is paid twice.",
-    "5 keys_of_all_tenants": "Bo's order 7 is never paid.",
-    "6 success_not_written": "J4 came back.",
-    "6 ids_start_over": "Your submit returned J1 twice.",
-    "6 tokens_start_over": "Your poll gave out one token twice.",
+    "1 renewals_pile_up": "Worker A's lease expires 5.2 s after its last heartbeat.",
+    "1 anybody_renews": "Your `renew` didn't reject the zombie.",
+    "2 idles_on_an_empty_band": "A worker was idle while jobs were waiting.",
+    "2 one_step_when_borrowing": "Band N took band L's turn. Your `poll` returned jobs in the order NNLNNN,",
+    "3 turns_lose_their_place": "Bo got 5 turns while Cy got none.",
+    "3 fewest_turns_first": "Cy got 3 turns while Ann got none.",
+    "4 same_jitter_for_all": "Too many jobs retry together. 200 of 200",
+    "4 capped_after_the_draw": "At the maximum backoff, too many jobs retry together.",
+    "4 jitter_without_a_cap": "One of 200 failed invoices got a retry delay of",
+    "5 equal_content_is_a_repeat": "Ann's order 8 was never paid.",
+    "5 key_ends_with_its_job": "Ann's order 7 was paid twice.",
+    "5 keys_of_all_tenants": "Bo's order 7 was never paid.",
+    "6 success_not_written": "Job J4 ran again.",
+    "6 ids_start_over": "Your `submit` returned J1 twice.",
+    "6 tokens_start_over": "Your `poll` returned the same token twice.",
 }
 
 
@@ -124,21 +124,26 @@ def test_a_tempting_wrong_idea_fails_in_the_scene(idea):
 
 
 ODD_ANSWERS = {
-    "Your renew returned another token.": (
+    "Your `renew` returned a different token.": (
         "1",
         "renew",
         "return dataclasses.replace(inherited(), token='new')",
     ),
-    "No poll has returned J2 again.": (
+    "Your `poll` never returned job J2 for a retry.": (
         "1",
         "renew",
         "lease = inherited()",
         "method(*args[:2], 99_000)",
         "return dataclasses.replace(lease, lease_until=self.time.now() + args[2])",
     ),
-    "N took H's turn.": ("2", "__init__", "options['cycle'] = 'HNL'", "inherited()"),
-    "Your __init__ raised AssertionError.": ("6", "__init__", "assert not options.get('store')", "inherited()"),
-    "Your queue has forgotten J1.": ("6", "complete", "inherited()", "del self.store[args[0]]"),
+    "Band N took band H's turn.": ("2", "__init__", "options['cycle'] = 'HNL'", "inherited()"),
+    "Your `__init__` raised `AssertionError`.": (
+        "6",
+        "__init__",
+        "assert not options.get('store')",
+        "inherited()",
+    ),
+    "Your queue forgot job J1.": ("6", "complete", "inherited()", "del self.store[args[0]]"),
 }
 
 
@@ -175,7 +180,7 @@ def test_the_cycle_shows_what_each_poll_served_and_what_it_skipped():
 
 def test_the_album_waits_only_once_both_mails_have_bars_and_marks_their_arrival():
     frames = frames_of(right("ex19"), "3")
-    pause = next(position for position, frame in enumerate(frames) if frame.button == "One at a time")
+    pause = next(position for position, frame in enumerate(frames) if frame.button == "Send more emails")
     now = picture_at(frames, pause)["runs"][-1]
     assert {bar.words for bar in now.bars if bar.end - bar.start >= 800} == {"Ann", "Bo", "Cy"}
     assert now.arrivals == {1400: ["Bo", "Cy"]}
@@ -212,7 +217,7 @@ def test_no_jitter_that_meets_the_text_loses(wait):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("width", "headline"), [(100, "The waits differ"), (101, "The retries are spread out")]
+    ("width", "headline"), [(100, "The delays differ"), (101, "The retries are spread out")]
 )
 def test_waits_within_a_tenth_of_a_second_are_not_called_spread_out(width, headline):
     source = drawing(f"950 + next(draws) % {width + 1}") + "draws = iter(range(9999))"
@@ -223,9 +228,9 @@ def test_waits_within_a_tenth_of_a_second_are_not_called_spread_out(width, headl
 def test_a_tiny_jitter_loses_its_scene_and_the_day():
     source = drawing("backoff + next(draws) % 6") + "draws = iter(range(9999))"
     assert ending(source, "4").startswith(
-        "dead: The herd stays together. 200 of 200 retries come within 10 ms."
+        "dead: Too many jobs retry together. 200 of 200 retries come within 10 ms,"
     )
-    assert ending(source, "day").endswith("Still needed: jitter.")
+    assert ending(source, "day").endswith("Your queue still needs these fixes: jitter.")
 
 
 @pytest.mark.slow
@@ -233,18 +238,22 @@ def test_jitter_on_top_that_is_then_capped_spreads_only_the_first_retry():
     source = right("ex19").replace(
         "random.randint(0, wait)", "min(wait + random.randint(0, wait), self.policy.max_backoff_millis)"
     )
-    assert ending(source, "4").startswith("dead: At the cap, the herd is back. 200 of 200")
+    assert ending(source, "4").startswith(
+        "dead: At the maximum backoff, too many jobs retry together. 200 of 200"
+    )
 
 
 @pytest.mark.slow
 def test_a_first_wait_is_held_to_its_own_backoff_and_not_to_the_cap():
-    assert ending(drawing("2001"), "4").endswith("Its backoff is 1000 ms, so a wait is from 0 to 2000 ms.")
+    assert ending(drawing("2001"), "4").endswith(
+        "The backoff is 1000 ms, so the delay must be from 0 to 2000 ms."
+    )
 
 
 @pytest.mark.slow
 def test_three_equal_waits_by_chance_do_not_lose_the_day():
     source = drawing("next(first_draws, real.randint(0, backoff))") + "first_draws = iter([500] * 3)"
-    assert frames_of(source, "day")[-1].notes.outcomes["A herd"] == ("equal waits, only by chance", True)
+    assert frames_of(source, "day")[-1].notes.outcomes["A retry herd"] == ("equal delays, only by chance", True)
 
 
 @pytest.mark.slow
@@ -268,19 +277,24 @@ WITHOUT_ONE_CURE = {
 @pytest.mark.slow
 @pytest.mark.parametrize("cure", WITHOUT_ONE_CURE)
 def test_the_finale_names_each_missing_cure_and_no_other(cure):
-    assert ending(WITHOUT_ONE_CURE[cure], "day").endswith(f"troubles did harm. Still needed: {cure}.")
+    assert ending(WITHOUT_ONE_CURE[cure], "day").endswith(
+        f"problems. Your queue still needs these fixes: {cure}."
+    )
 
 
 @pytest.mark.slow
 def test_the_finale_loses_a_job_that_only_submit_could_have_saved():
     saves_late = overriding("submit", "job_id = inherited()", "self.store.pop(job_id, None)", "return job_id")
-    assert ending(saves_late, "day") == "dead: 1 of 6 troubles did harm. Still needed: a store."
+    assert (
+        ending(saves_late, "day")
+        == "dead: Your queue didn't handle 1 of 6 problems. Your queue still needs these fixes: a store."
+    )
 
 
 @pytest.mark.slow
 def test_the_finale_pays_with_the_learners_function():
     assert ending(right("ex19") + STUB, "day").startswith(
-        "dead: Your queue held, but the bank has 1 paid twice"
+        "dead: Your queue worked, but the payments are wrong: 1 paid twice"
     )
     by_amount = KEYED_PAY.replace("job_id", "payload")
     assert "0 paid twice, 4 unpaid" in ending(right("ex19") + by_amount, "day")
@@ -313,19 +327,19 @@ def test_part_two_waits_for_part_one_and_then_begins_as_its_copy(tmp_path):
     part_one = Page(tmp_path, "ex18")
     part_one.run(right("ex18").replace("now >= job.lease_until", "now > job.lease_until"))
     page.post("start")
-    assert "First, part one has to pass its checks." in page.result()
+    assert "Part one must pass its checks first." in page.result()
     assert not page.file.exists()
 
     part_one.run(right("ex18"))
     finished = Progress.read(tmp_path).of(part_one.exercise.id)
     assert "Copy my queue" in page.result()
     part_one.file.write_text("An edit that no check has seen")
-    assert "First, part one" in page.result()
+    assert "Part one must pass" in page.result()
 
     part_one.file.write_text(right("ex18"))
     copy = page.edit("open", creates="yes")["text"]
     assert copy.partition("\n")[2] == right("ex18").partition("\n")[2]
-    assert "Read the rule, write it" in play_to_the_end(page)
+    assert "Implement the task" in play_to_the_end(page)
 
     page.run("broken = ")
     assert page.edit("go-back", name="starter")["text"] == copy
@@ -342,7 +356,7 @@ def test_only_an_untouched_copy_of_half_a_queue_waits_and_is_made_again(tmp_path
     answer.start(EXERCISE)
     answer.path.write_text(answer.path.read_text() + own_work)
     page = Page(tmp_path, "ex19")
-    assert ("First, part one" in page.result()) == (not own_work)
+    assert ("Part one must pass" in page.result()) == (not own_work)
 
     part_one.run(right("ex18"))
     assert ("HALF" in page.edit("open", creates="yes")["text"]) == bool(own_work)
@@ -354,7 +368,7 @@ def test_only_an_untouched_copy_of_half_a_queue_waits_and_is_made_again(tmp_path
 def test_an_early_start_in_a_terminal_leaves_nothing_in_the_way(tmp_path):
     page = Page(tmp_path, "ex19")
     AnswerFile.of(page.exercise, tmp_path).start(page.exercise)
-    assert "First, part one has to pass its checks." in page.result()
+    assert "Part one must pass its checks first." in page.result()
 
     Page(tmp_path, "ex18").run(right("ex18"))
     assert "MINE" in page.edit("open", creates="yes")["text"]
@@ -427,7 +441,7 @@ def test_an_open_page_checks_each_edit_of_part_one_once_and_a_visit_checks_nothi
     page.visit()
     assert "Checking part one" in page.html
     assert checked_texts == []
-    assert "First, part one" in page.result()
+    assert "Part one must pass" in page.result()
 
     part_one.with_name("mine.py").write_text("# 8 pass")
     assert "Copy my queue" in page.post("watch")
@@ -447,5 +461,5 @@ def test_a_pay_that_part_one_got_later_serves_the_finale(tmp_path):
     assert "fair and durable." not in page.html
 
     page.file.with_name("ex18_your_own_queue.py").write_text(right("ex18") + KEYED_PAY)
-    assert play_to_the_end(page).startswith("Your queue came through the day.")
+    assert play_to_the_end(page).startswith("Your queue survived the day.")
     assert "Your queue is fair and durable." in words(page.html)

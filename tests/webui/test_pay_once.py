@@ -75,36 +75,60 @@ def test_any_queue_that_has_passed_task_3_will_do(queue):
 @pytest.mark.parametrize(
     ("body", "said"),
     [
-        ("bank.pay(lease)", "J1 is paid twice. B called bank.pay, and then A did."),
-        ("SEEN.add(lease.job_id)\nbank.pay(lease)", "J1 is paid twice. B called bank.pay, and then A did."),
+        ("bank.pay(lease)", "Invoice J1 was paid twice. Workers B and A both called `bank.pay`."),
+        (
+            "SEEN.add(lease.job_id)\nbank.pay(lease)",
+            "Invoice J1 was paid twice. Workers B and A both called `bank.pay`.",
+        ),
         (
             "bank.pay(lease, key='x' * 50 + lease.token)",
-            f"J1 is paid twice. B sent the key '{'x' * 38}…, and A another one.",
+            f"Invoice J1 was paid twice. Worker B sent the key '{'x' * 38}…, but A sent a different key.",
         ),
-        ("bank.pay(lease)\nbank.pay(lease)", "J1 is paid twice. Your pay called bank.pay twice"),
-        ("if not bank.has_paid(lease):\n    bank.pay(lease)", "J1 is paid twice. The bank told A “not paid”."),
+        ("bank.pay(lease)\nbank.pay(lease)", "Invoice J1 was paid twice. Your `pay` called `bank.pay` twice"),
+        (
+            "if not bank.has_paid(lease):\n    bank.pay(lease)",
+            "Invoice J1 was paid twice. The bank told worker A “not paid”,",
+        ),
         (
             "if lease.job_id not in SEEN:\n    SEEN.add(lease.job_id)\n    bank.pay(lease)",
-            "J1 is paid twice. Each worker has its own `SEEN`",
+            "Invoice J1 was paid twice. Each worker has its own `SEEN`",
         ),
-        ("bank.pay(lease, key=lease.token)", "J1 is paid twice. B sent the key 'T2', and A the key 'T1'."),
-        ("bank.pay(lease, key=lease.attempt)", "J1 is paid twice. B sent the key 2, and A the key 1."),
-        ("bank.pay(lease, key=uuid.uuid4())", "J1 is paid twice. B sent the key UUID"),
-        ("bank.pay(lease, key=hash(lease.job_id))", "J1 is paid twice. B sent the key"),
-        ("bank.pay(lease, key=(lease.job_id, os.getpid()))", "J1 is paid twice. B sent the key"),
-        ("bank.pay(lease, key=(lease.job_id, int(time.time())))", "J1 is paid twice. B sent the key"),
-        ("bank.pay(lease, key=lease.payload)", "J2 is unpaid. The bank knew the key '$40' from J1"),
-        ("pass", "J1 is unpaid. In attempt 2, your pay returned without calling bank.pay. So B completed"),
-        ("if lease.attempt == 1:\n    bank.pay(lease)", "J3 is unpaid. In attempt 2"),
+        (
+            "bank.pay(lease, key=lease.token)",
+            "Invoice J1 was paid twice. Worker B sent the key 'T2', but A sent the key 'T1'.",
+        ),
+        (
+            "bank.pay(lease, key=lease.attempt)",
+            "Invoice J1 was paid twice. Worker B sent the key 2, but A sent the key 1.",
+        ),
+        ("bank.pay(lease, key=uuid.uuid4())", "Invoice J1 was paid twice. Worker B sent the key UUID"),
+        ("bank.pay(lease, key=hash(lease.job_id))", "Invoice J1 was paid twice. Worker B sent the key"),
+        (
+            "bank.pay(lease, key=(lease.job_id, os.getpid()))",
+            "Invoice J1 was paid twice. Worker B sent the key",
+        ),
+        (
+            "bank.pay(lease, key=(lease.job_id, int(time.time())))",
+            "Invoice J1 was paid twice. Worker B sent the key",
+        ),
+        (
+            "bank.pay(lease, key=lease.payload)",
+            "Invoice J2 was never paid. The bank ignored the payment, because invoice J1 had already used",
+        ),
+        (
+            "pass",
+            "Invoice J1 was never paid. In attempt 2, your `pay` returned without calling `bank.pay`.",
+        ),
+        ("if lease.attempt == 1:\n    bank.pay(lease)", "Invoice J3 was never paid. In attempt 2"),
         (
             f"if lease.job_id not in SEEN:\n    SEEN.add(lease.job_id)\n    {KEYED}",
-            "J3 is unpaid. In attempt 2",
+            "Invoice J3 was never paid. In attempt 2",
         ),
         (
             f"try:\n    {KEYED}\nexcept OSError:\n    pass",
-            "J3 is unpaid. The bank was down, but your pay raised no",
+            "Invoice J3 was never paid. The bank was down, but your `pay` raised no",
         ),
-        (f"{MARK}if not mark.exists():\n    bank.pay(lease)\n    mark.touch()", "J4 is paid twice."),
+        (f"{MARK}if not mark.exists():\n    bank.pay(lease)\n    mark.touch()", "Invoice J4 was paid twice."),
     ],
 )
 def test_a_tempting_cure_fails_and_the_caption_says_why(body, said):
@@ -116,21 +140,21 @@ def test_a_tempting_cure_fails_and_the_caption_says_why(body, said):
     [
         (
             f"{MARK}if not bank.has_paid(lease) and not mark.exists():\n    bank.pay(lease)\n    mark.touch()",
-            "J1 was sent with no key.",
+            "Invoice J1 had no key,",
         ),
         ("bank.pay(lease, key=lease.job_id[:2])", "J1 and J10 were both sent with the key 'J1'."),
         ("bank.pay(lease, key=(lease.job_id, lease.attempt // 3))", "and later with the key ('J6', 1)."),
-        (f"if lease.attempt < 3:\n    {KEYED}", "didn't call bank.pay in attempt 6 of J6"),
+        (f"if lease.attempt < 3:\n    {KEYED}", "didn't call `bank.pay` in attempt 6 of J6"),
         (
             f"{MARK}if mark.exists(): return\nmark.touch()\ntry: {KEYED}\nexcept: mark.unlink(); raise",
-            "didn't call bank.pay in attempt 2 of J5",
+            "didn't call `bank.pay` in attempt 2 of J5",
         ),
     ],
     ids=["no key", "a short key", "a key that changes later", "gives up", "cleans up after a crash"],
 )
 def test_a_handler_that_only_happens_to_pass_is_not_praised(body, said):
     ending = ending_of(frames_of(with_pay(body)))
-    assert ending.startswith("dead: That worked only by luck.")
+    assert ending.startswith("dead: Your `pay` passed these four cases only by luck.")
     assert said in ending
 
 
@@ -177,9 +201,9 @@ def test_a_pay_inside_the_class_is_pointed_out(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay")
     tab.save(after_task(3))
     tab.wait_for("Add it to my file")
-    assert "outside your class" not in tab.html
+    assert "outside the class" not in tab.html
     tab.save(after_task(3).replace("    def view(", "    def pay(self, bank, lease): ...\n    def view("))
-    tab.wait_for("outside your class")
+    tab.wait_for("outside the class")
 
 
 @pytest.mark.slow
@@ -193,17 +217,17 @@ def test_the_lines_after_a_crash_or_an_outage_do_not_run():
 @pytest.mark.parametrize(
     ("body", "headline", "text"),
     [
-        ("bank.pay(lease, key=lease.id)", "Your pay raised AttributeError.", "no attribute 'id'"),
-        ("bank.pay(lease.job_id)", "Your pay raised TypeError.", "takes the lease first, not 'J1'"),
-        ("raise ValueError('no')", "Your pay raised ValueError.", "no"),
-        ("yield", "Your pay raised TypeError.", "plain function"),
-        (f"try:\n    {KEYED}\nexcept BankDown:\n    pass", "Your pay raised NameError.", "BankDown"),
+        ("bank.pay(lease, key=lease.id)", "Your `pay` raised `AttributeError`.", "no attribute 'id'"),
+        ("bank.pay(lease.job_id)", "Your `pay` raised `TypeError`.", "takes the lease first, not 'J1'"),
+        ("raise ValueError('no')", "Your `pay` raised `ValueError`.", "no"),
+        ("yield", "Your `pay` raised `TypeError`.", "plain function"),
+        (f"try:\n    {KEYED}\nexcept BankDown:\n    pass", "Your `pay` raised `NameError`.", "BankDown"),
         (
             f"while True:\n    try:\n        return {KEYED}\n    except:\n        pass",
-            "Your pay was stopped.",
+            "Your `pay` had to be stopped.",
             "more than 200 times",
         ),
-        ("while True: pass", "Your pay didn't return.", "was stopped"),
+        ("while True: pass", "Your `pay` didn't return.", "was stopped"),
     ],
 )
 def test_an_error_in_pay_is_shown_at_once(body, headline, text):
@@ -216,7 +240,7 @@ def test_an_error_in_pay_is_shown_at_once(body, headline, text):
 @pytest.mark.slow
 def test_without_backoff_too_the_retry_meets_what_the_failed_attempt_remembered():
     body = f"if lease.job_id not in SEEN:\n    SEEN.add(lease.job_id)\n    {KEYED}"
-    assert ending_of(frames_of(with_pay(body, after_task(3)))).startswith("dead: J3 is unpaid.")
+    assert ending_of(frames_of(with_pay(body, after_task(3)))).startswith("dead: Invoice J3 was never paid.")
 
 
 @pytest.mark.slow
@@ -261,13 +285,13 @@ def test_a_save_replays_the_presses_and_the_bank_shows_each_call(tmp_path):
     tab.save(after_task(3))
     press(tab, "Freeze A")
     press(tab, "Wake A")
-    tab.wait_for("J1 is paid twice.")
+    tab.wait_for("Invoice J1 was paid twice.")
 
     tab.save(with_pay("if not bank.has_paid(lease):\n    bank.pay(lease)", after_task(3)))
-    tab.wait_for("Replaying your presses")
+    tab.wait_for("Replaying your actions")
     tab.wait_for("asks about J1")
     assert "pays J1" not in tab.html
-    tab.wait_for("That was out of date")
+    tab.wait_for("but that changed before")
     statement = words(tab.html).partition("What the bank saw")[2]
     assert re.findall(r"“not paid”|paid again|paid", statement)[:4] == [
         *["“not paid”"] * 2,
@@ -287,7 +311,7 @@ def test_the_step_is_remembered_and_leads_back_to_an_open_task(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay")
     tab.save(with_pay(KEYED, after_task(3)))
     play_to_the_end(tab)
-    tab.wait_for("Go on to task 4")
+    tab.wait_for("Continue to task 4")
     assert "Why it works" in tab.html
     assert "You built a job queue" not in tab.html
     assert "Pay once, done" in tab.client.get("/build?task=4").text
@@ -303,8 +327,8 @@ def test_a_queue_that_fails_task_3_does_not_finish_the_step(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay")
     tab.save(with_pay(KEYED, after_task(3).replace('f"T{self.hand_outs}"', "worker_id")))
     play_to_the_end(tab)
-    tab.wait_for("This step needs tasks 1 to 3.")
-    assert "First, task 3 has to pass" in words(tab.html)
+    tab.wait_for("Tasks 1 to 3 must pass before you can do this step.")
+    assert "Task 3 must pass first" in words(tab.html)
     assert not has_paid_once(tmp_path)
 
 
@@ -325,14 +349,16 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     tab = Tab(tmp_path, "/build?task=pay")
     play_to_the_end(tab)
     tab.wait_for("You built a job queue")
-    assert "Go on to part two → Free play" in words(tab.html)
+    assert "Continue to part two → Try to break it" in words(tab.html)
     assert "Go on to lesson 02b" in tab.client.get("/course").text
     assert "Pay once" not in CliRunner().invoke(main, ["progress"]).output
     tab.client.post("/progress/finished", data={"lesson": "02b"})
     tab = Tab(tmp_path, "/build?task=8")
     tab.wait_for(">Finish<")
-    until(lambda: "Go on to task 1 of part two" in tab.client.post("/build/moves?task=pay").text)  # no replay
-    Tab(tmp_path, "/build?task=play").wait_for("Go on to task 1 of part two")
+    until(
+        lambda: "Continue to task 1 of part two" in tab.client.post("/build/moves?task=pay").text
+    )  # no replay
+    Tab(tmp_path, "/build?task=play").wait_for("Continue to task 1 of part two")
 
 
 @pytest.mark.slow
@@ -341,7 +367,7 @@ def test_a_learner_who_has_read_no_lesson_is_not_sent_to_jupyter(tmp_path, monke
     tab = Tab(tmp_path, "/build?task=pay")
     tab.save(with_pay(KEYED))
     play_to_the_end(tab)
-    tab.wait_for("Go on to part two")
+    tab.wait_for("Continue to part two")
     assert 'href="/lessons/02b_heartbeats"' in tab.html
 
 
@@ -397,7 +423,7 @@ def test_a_stub_that_cannot_be_added_leaves_the_file_and_says_why(tmp_path):
     source = "#" * LARGEST_ANSWER_BYTES
     tab.save(source)
     tab.post("add-pay")
-    assert "Your file is unchanged. This text is larger" in tab.post()
+    assert "changed. Your code is larger than the limit" in tab.post()
     assert tab.file.read_text(encoding="utf-8") == source
 
 
@@ -405,7 +431,7 @@ def test_a_stub_that_cannot_be_added_leaves_the_file_and_says_why(tmp_path):
 def test_a_notebooks_page_shows_the_stub_to_copy_into_the_cell(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay&bare=1")
     tab.save(after_task(3))
-    until(lambda: "Copy it to the end of your answer's cell" in tab.post())
+    until(lambda: "copy it to the end of the cell" in tab.post())
     assert "add-pay" not in tab.html
 
 

@@ -285,7 +285,7 @@ def test_the_build_page_brings_every_step_and_nothing_of_the_machine_that_wrote_
     assert list(beginning["pictures"]) == [*"12345678", "pay", "play"]
     assert "Task 4: backoff" in beginning["pictures"]["4"]
     assert "class JobQueue" in beginning["file"]["text"]
-    assert "kept only in this browser" in page
+    assert "saved only in this browser" in page
     assert [
         words for words in ("lab/tree", str(tmp_path), "jobkit build", "jobkit watch") if words in page
     ] == []
@@ -302,7 +302,7 @@ def test_each_exercises_card_opens_its_page_or_says_that_it_needs_the_kit():
 def test_part_twos_page_shows_no_placeholder_before_python_has_started():
     page = static_board(Site(has_lite=True), outputs={}).test_client().get("/build/ex19").text
     assert '"file": null' in page
-    assert "First, part one" not in page
+    assert "Part one must pass" not in page
 
 
 @pytest.fixture

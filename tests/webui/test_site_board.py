@@ -185,12 +185,12 @@ def test_without_jspi_task_8_stays_open_and_the_last_screen_says_so(tmp_path):
     page = tab.settled(8)
     assert "Task 8 is undecided" in page
     assert "lacks JSPI" in page
-    assert "Go on to “Pay once”</a>" in page
+    assert "Continue to “Pay once”</a>" in page
 
     scene = tab.settled("pay").partition('name="scene" value="')[2].partition('"')[0]
     page = tab.move("pay", f"scene={scene}&position=99999")
     assert "each invoice is paid once" in page
-    assert "hasn't tested your lock" in page
+    assert "test your code for race conditions" in page
     assert tab.stored["ticks"] == [*"1234567", "pay"]
     assert "exercises/ex18" not in tab.stored["done"]
 
@@ -198,7 +198,7 @@ def test_without_jspi_task_8_stays_open_and_the_last_screen_says_so(tmp_path):
 @pytest.mark.slow
 def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_without_a_tick(tmp_path):
     tab = Tab(tmp_path / "two", exercise="ex19")
-    assert "First, part one has to pass" in tab.settled(1)
+    assert "Part one must pass" in tab.settled(1)
     assert tab.stored["files"] == {}
 
     part_one = Tab(tmp_path / "one", after_task(6))
@@ -217,7 +217,7 @@ def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_w
     assert [claim for claim in ("Task 1 passes", "✓ 1", "The checks pass") if claim in page] == []
     assert (tab.stored["step"], tab.stored["done"]) == ("3", ["exercises/ex19#task-2"])
     assert tab.stored["undecided"] == ["exercises/ex19#task-1"]
-    assert tab.stored["opened"]["earlier"][-1]["title"] == "As it first finished task 1"
+    assert tab.stored["opened"]["earlier"][-1]["title"] == "First version that finished task 1"
 
 
 @pytest.mark.slow
@@ -233,7 +233,7 @@ def test_part_two_does_not_check_a_part_one_that_has_ended_the_last_python(tmp_p
     assert tab.signs == []
 
     (tmp_path / ANSWER).write_text(STARTER)
-    assert "First, part one has to pass" in tab.settled(1)
+    assert "Part one must pass" in tab.settled(1)
 
 
 @pytest.mark.slow
@@ -281,7 +281,7 @@ def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(t
 
 @pytest.mark.slow
 def test_without_jspi_an_earlier_task_that_is_open_is_not_inconclusive(tmp_path):
-    assert "task 2</a> has to pass" in Tab(tmp_path, after_task(1)).settled(8)
+    assert "Task 2</a> must pass first" in Tab(tmp_path, after_task(1)).settled(8)
 
 
 @pytest.mark.slow

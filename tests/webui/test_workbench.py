@@ -36,17 +36,21 @@ def changed(task, old, new):
 @pytest.mark.parametrize(
     ("task", "before", "after"),
     [
-        (1, "run: Your submit is still to write.", "ok: Your queue runs."),
-        (2, "dead: J1 is stuck.", "ok: Your queue took J1 back."),
+        (1, "run: You haven't implemented `submit` yet.", "ok: Your queue runs."),
+        (2, "dead: Job J1 is stuck.", "ok: Your queue took job J1 back."),
         (
             3,
-            "dead: Your queue didn't refuse",
-            "ok: Your queue refused the zombie. But the invoice is still paid",
+            "dead: Your queue didn't reject",
+            "ok: Your queue rejected the zombie. The invoice was still paid",
         ),
-        (4, "dead: Each retry came within 0.2 s. The bank missed 14", "ok: J1 waited 1.0 s, 2.0 s, 4.0 s."),
-        (5, "dead: Your poll has handed J2 out 4 times.", "ok: J2 wasn't lost."),
-        (6, "dead: The urgent J7 went after J4, J5, J6.", "ok: The urgent J7 went first."),
-        (7, "dead: Your poll accepted a lease of 0 ms. J1 was handed out again", "ok: Your poll refused"),
+        (
+            4,
+            "dead: Each retry came within 0.2 s of the failure. The bank missed 14",
+            "ok: The retry delays were 1.0 s, 2.0 s, 4.0 s.",
+        ),
+        (5, "dead: Your `poll` returned job J2 for attempt 4.", "ok: Job J2 wasn't lost."),
+        (6, "dead: Urgent job J7 started after J4, J5, J6.", "ok: Urgent job J7 went first."),
+        (7, "dead: Your `poll` accepted a lease of 0 ms. A second worker got J1", "ok: Your `poll` rejected"),
     ],
 )
 def test_a_scene_breaks_before_its_task_and_holds_after_it(task, before, after):
@@ -80,20 +84,35 @@ def test_the_line_has_the_order_in_which_the_answer_hands_its_jobs_out(stage, li
 @pytest.mark.parametrize(
     ("task", "old", "new", "said"),
     [
-        (1, "job.status = JobStatus.RUNNING", "pass", "Your view says that J1 is PENDING."),
-        (1, "job.status == JobStatus.PENDING", "True", "J1 is leased twice. Your poll gave it to B"),
-        (1, "= JobStatus.SUCCEEDED", "= JobStatus.PENDING", "J2 came back."),
-        (1, "= JobStatus.SUCCEEDED", "== JobStatus.SUCCEEDED", "A has completed J1, but it hasn't succeeded."),
-        (1, "now + lease_millis", "lease_millis", "Your poll returned the lease_until 5000. A polled at 200"),
-        (1, "return job.id", "return", "Your submit returned None."),
+        (1, "job.status = JobStatus.RUNNING", "pass", "Your `view` says that job J1 is PENDING."),
+        (
+            1,
+            "job.status == JobStatus.PENDING",
+            "True",
+            "Two workers have job J1. Your `poll` gave the job to worker B",
+        ),
+        (1, "= JobStatus.SUCCEEDED", "= JobStatus.PENDING", "Job J2 ran again."),
+        (
+            1,
+            "= JobStatus.SUCCEEDED",
+            "== JobStatus.SUCCEEDED",
+            "Worker A completed job J1, but it isn't SUCCEEDED.",
+        ),
+        (
+            1,
+            "now + lease_millis",
+            "lease_millis",
+            "Your `poll` returned the lease_until 5000. Worker A polled at 200",
+        ),
+        (1, "return job.id", "return", "Your `submit` returned None."),
         (
             1,
             "job.attempts, job.run_at,",
             "job.attempts, self.view,",
-            "Your view returned a value of type method as next_run_at.",
+            "Your `view` returned a value of type method as next_run_at.",
         ),
-        (4, "(job.attempts - 1)", "job.attempts", "J1 waited 2.0 s, 4.0 s."),
-        (5, "job.attempts >= ", "job.attempts + 1 >= ", "J2 is DEAD after 2 attempts."),
+        (4, "(job.attempts - 1)", "job.attempts", "The retry delays were 2.0 s, 4.0 s."),
+        (5, "job.attempts >= ", "job.attempts + 1 >= ", "Job J2 is DEAD after 2 attempts."),
     ],
 )
 def test_a_caption_says_what_a_wrong_answer_returned(task, old, new, said):
@@ -104,9 +123,9 @@ def test_a_caption_says_what_a_wrong_answer_returned(task, old, new, said):
 @pytest.mark.parametrize(
     ("line", "said"),
     [
-        ("job.tries += 1", "Your poll raised AttributeError."),
-        ("while True: job.attempts += 1", "Your poll didn't return."),
-        ("raise SystemExit", "The call of poll failed."),
+        ("job.tries += 1", "Your `poll` raised `AttributeError`."),
+        ("while True: job.attempts += 1", "Your `poll` didn't return."),
+        ("raise SystemExit", "The call to `poll` failed."),
         ("job.attempts +=", "Your queue can't start."),
     ],
 )
@@ -144,7 +163,7 @@ def with_one_error_in_a_race():
 def test_a_race_that_ends_in_an_error_is_not_called_a_second_hand_out():
     source = with_one_error_in_a_race()
     frames = record_race(EXERCISE, Answer(source, FILE), runner.run(EXERCISE, source.encode(), FILE))
-    assert ending_of(frames).startswith("dead: The race made your code raise an error. A: ValueError")
+    assert ending_of(frames).startswith("dead: A race condition made your code raise an error. A: ValueError")
 
 
 RACE = (
@@ -166,12 +185,18 @@ def race_frames(**fields):
 @pytest.mark.parametrize(
     ("fields", "said"),
     [
-        ({}, ": There's no race to show yet."),
+        ({}, ": There's no race condition to show yet."),
         ({"how": How.OWN_LOCK}, "dead: A call hangs, even with one thread."),
         ({"schedule": "AB", "rows": RACE, "expected": "one lease"}, "dead: This run fails a check: One lease."),
-        ({"schedule": "AB", "rows": RACE, "expected": "no error"}, "dead: The race made your code raise"),
+        (
+            {"schedule": "AB", "rows": RACE, "expected": "no error"},
+            "dead: A race condition made your code raise",
+        ),
         ({"schedule": "AB", "rows": RACE[:3], "expected": "no error"}, "dead: Your code raised an error."),
-        ({"schedule": "AB", "verdict": Verdict.INCONCLUSIVE}, "dead: The check couldn't judge this run. Why."),
+        (
+            {"schedule": "AB", "verdict": Verdict.INCONCLUSIVE},
+            "dead: The check couldn't tell whether this run is correct. Why.",
+        ),
     ],
     ids=["no race", "hang", "race", "error in a race", "error in turn", "inconclusive"],
 )
@@ -221,7 +246,7 @@ def test_an_example_prints_what_its_comments_say(task):
         slow(after_task(1), 2, "1\n", '`print(queue.poll("B", 5_000).attempt)` raised AttributeError', ""),
         slow("def (", 1, "", "Python cannot read the file", "def ("),
     ],
-    ids=["stub", "no refusal", "error", "endless loop", "in the example", "typo"],
+    ids=["stub", "no refusal", "error", "infinite loop", "in the example", "typo"],
 )
 def test_an_example_on_a_wrong_answer_says_what_happened(source, task, printed, problem, line):
     output = run_example(EXERCISE, Answer(source, FILE), task)
@@ -382,7 +407,7 @@ def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
     until(lambda: Progress.read(tmp_path).of(EXERCISE.id).open_task == 3)
     assert "earlier version" not in tab.post()
     tab.save(f"{after_task(2)}\n{slip}")
-    tab.wait_for("Dashed ticks are from an earlier version")
+    tab.wait_for("Dashed tasks passed in an earlier version")
     assert re.findall(r"Task (\d): [\w ]+, passed in an earlier version", tab.html) == ["1", "2"]
 
     tab.file.unlink()
@@ -412,7 +437,7 @@ def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
         (8, "def x(:", "Your queue can't start. Python cannot read the file"),
         (8, with_one_error_in_a_race(), r"ValueError: Job\(id='J1', ...\) is not in deque"),
     ],
-    ids=["J0", "no default", "endless loop", "main block", "backticks", "counts", "no race", "a long record"],
+    ids=["J0", "no default", "infinite loop", "main block", "backticks", "counts", "no race", "a long record"],
 )
 def test_the_page_says_what_is_wrong(tmp_path, task, source, said):
     tab = Tab(tmp_path, f"/build?task={task}")

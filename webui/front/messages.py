@@ -18,15 +18,15 @@ from webui.front.workers import HEARTBEAT, WORK, Cure
 from webui.front.world import World
 
 _RATES = {
-    0: "**No new jobs arrive.**",
-    1: "**About 1 job a second arrives.**",
-    5: "**5 jobs a second arrive.** Watch the line.",
+    0: "**No new jobs are arriving.**",
+    1: "**About 1 job arrives per second.**",
+    5: "**5 jobs arrive per second.** Watch the pending jobs.",
 }
 _IN_A_REPLAY = {
-    "twice": "The same zombie wakes up.",
-    "crash": "Watch the same crash.",
-    "storm": "The same outage: count the calls.",
-    "backlog": "The same jobs arrive: watch the line.",
+    "twice": "The same frozen worker wakes up.",
+    "crash": "The same worker crashes.",
+    "storm": "The bank goes down again. Count the missed calls.",
+    "backlog": "The same jobs arrive. Watch how many are pending.",
 }
 
 
@@ -34,7 +34,7 @@ def message(advice: Advice) -> Markup:
     """Return what the caption says about its news."""
     if advice.button == "again" and advice.what != "next":
         cure = TROUBLES[advice.subject].cure_title
-        text = f"**{cure}: on.** Press Try again to replay the same moment with this cure."
+        text = f"**{cure}: on.** Press Try again to replay what just happened, this time with the fix."
     else:
         text = _WORDED_BY.get(advice.what, _fixed)(advice)
     html = re.sub(r"\*\*(.+?)\*\*", r"<b>\1</b>", escape(text, quote=False))
@@ -45,10 +45,10 @@ def reminder(advice: Advice) -> str:
     """Return the sentence that follows the message, if the visitor has something left to do."""
     is_held = bool(advice.world.caption.spotlight)
     if is_held and advice.can_replay and not advice.is_cure_on:
-        return Markup("<strong>Switch the cure on.</strong>")
+        return Markup("<strong>Switch the fix on.</strong>")
     if advice.down and advice.button == "next" and advice.what in TROUBLES and not advice.changes:
         names = " and ".join(advice.down)
-        return f"Next restarts {names}." if is_held else f"Restart {names}, or press Next."
+        return f"Pressing Next restarts {names}." if is_held else f"Restart {names}, or press Next."
     return ""
 
 
@@ -57,16 +57,16 @@ def how_to_cause(trouble: str, world: World) -> str:
     states = {worker.state for worker in world.workers.values()}
     needs_zombie = trouble in {"zombie", "twice"}
     if (needs_zombie or trouble == "crash") and "awake" not in states:
-        return "restart a worker." if "crashed" in states else "wake a worker."
+        return "restart a crashed worker." if "crashed" in states else "wake a frozen worker."
     if needs_zombie and Cure.HEARTBEATS in world.cures:
-        return "switch heartbeats off, so that a zombie runs to the end."
+        return "switch heartbeats off, so that a zombie worker finishes its job."
     if needs_zombie and not world.bank.is_up:
-        return "switch the bank on, so that a zombie can pay."
+        return "switch the bank on, so that a zombie worker can pay its invoice."
     if trouble == "storm" and not world.bank.is_up:
-        by_hand = "submit a job while the bank is down."
-        return "watch the next invoices call the bank." if world.jobs_a_second else by_hand
+        by_hand = "add a job while the bank is down."
+        return "watch the workers try to pay while the bank is down." if world.jobs_a_second else by_hand
     if trouble == "backlog" and world.jobs_a_second > 1:
-        return "watch the line of pending jobs."
+        return "watch the number of pending jobs."
     return TROUBLES[trouble].how.lower()
 
 
@@ -82,24 +82,26 @@ def _fixed(advice: Advice) -> str:
     jobs = "job" if news.jobs == 1 else "jobs"
     sentences = {
         "fine": f"**You added invoice {news.job_id}.** Your jobs have a higher priority, "
-        "so they pass the others in the line.",
-        "urgent": "**An urgent job** passes the whole line, even your other jobs. But it interrupts no worker.",
-        "low": "**A low-priority job** lets every other job go first. If the line never empties, it starves.",
-        "delayed": f"**A delayed job.** For its first {delay} s no worker gets it, not even an idle one.",
-        "cancelled": f"**{news.job_id} is cancelled.** That works only while a job is pending.",
-        "not cancelled": f"**Too late to cancel.** A worker had already taken {news.job_id}, "
+        "so they run before the other pending jobs.",
+        "urgent": "**You added an urgent job.** It runs before all less urgent jobs, "
+        "but it doesn't interrupt a busy worker.",
+        "low": "**You added a low-priority job.** If other jobs are always waiting, "
+        "this job never runs: it starves.",
+        "delayed": f"**You added a delayed job.** It won't run for {delay} s, even if a worker is idle.",
+        "cancelled": f"**You cancelled job {news.job_id}.** Only a pending job can be cancelled.",
+        "not cancelled": f"**It's too late to cancel {news.job_id}.** A worker is already running the job, "
         "and the queue can't stop a worker.",
-        "all cancelled": f"**You cancelled {news.jobs} pending {jobs}.** Running jobs carry on.",
-        "full": f"**The queue refuses your job.** It holds at most {news.jobs} pending jobs.",
-        "redriven": f"**That's a redrive.** {news.job_id} went back in line, "
-        f"with a good payload and {attempts} new attempts.",
-        "refused": f"**Too late, {who}.** Its token for {job} was stale, so the queue refused its report.",
-        "accepted": f"**The queue trusted a zombie.** {who} had lost {job}, "
-        "but without the token check its report counts.",
-        "no heartbeat": f"**Too late, {who}.** The queue refused its heartbeat, so it dropped {job}. "
-        "With heartbeats off, it would run to the end.",
-        "deleted": f"**Far too late, {who}.** The queue has already deleted {job}, "
-        "so there's nothing to report on.",
+        "all cancelled": f"**You cancelled {news.jobs} pending {jobs}.** Running jobs aren't affected.",
+        "full": f"**The queue rejected your job.** The queue is full: its limit is {news.jobs} pending jobs.",
+        "redriven": f"**You put dead job {news.job_id} back in the queue.** This is called a redrive. "
+        f"The job has a corrected payload and {attempts} new attempts.",
+        "refused": f"**Worker {who} reported too late.** Its lease on {job} had expired, "
+        "so the queue rejected its token.",
+        "accepted": f"**The queue accepted a zombie's report.** Worker {who}'s lease on {job} had expired, "
+        "but the token check is off.",
+        "no heartbeat": f"**The queue rejected {who}'s late heartbeat,** so {who} stopped working on {job}. "
+        f"With heartbeats off, {who} would have finished the job.",
+        "deleted": f"**Worker {who} woke up far too late.** The queue has already deleted {job}.",
     }
     return sentences[advice.what]
 
@@ -111,15 +113,15 @@ def _next(advice: Advice) -> str:
     world = advice.world
     if advice.is_flooded and advice.down:
         return (
-            f"**The line keeps growing, and {advice.down[0]} is still down.** Restart it, "
-            "and let fewer jobs arrive."
+            f"**The backlog keeps growing, and worker {advice.down[0]} is still down.** "
+            "Restart the worker, and lower the rate of new jobs."
         )
     if advice.is_flooded:
-        return "**The line keeps growing.** Let fewer jobs arrive, or switch this cure on."
+        return "**The backlog keeps growing.** Lower the rate of new jobs, or switch this fix on."
     if advice.down:
-        return f"**{advice.down[0]} is still down.** Restart it, or press Next."
+        return f"**Worker {advice.down[0]} is still down.** Restart the worker, or press Next."
     if not world.bank.is_up:
-        return "**The bank is still down.** Switch it on, or press Next."
+        return "**The bank is still down.** Switch the bank on, or press Next."
     return _next_trouble(world)
 
 
@@ -128,25 +130,25 @@ def _next_trouble(world: World) -> str:
         return "**Start here:** press Freeze on a worker."
     if goal := world.discoveries.next_trouble:
         return f"**Next:** {how_to_cause(goal, world)}"
-    return "**You broke it six ways, and saw all six cures work.** Each has its lesson."
+    return "**You broke the queue in six ways, and saw all six fixes work.** Each fix links to its lesson."
 
 
 def _forgotten(advice: Advice) -> str:
-    text = "The board forgot yours, because it was restarted or needed the room."
+    text = "Your previous queue is gone, because the server restarted or had too many visitors."
     if advice.is_on_site:
-        text = "Your browser stopped Python, and the old one was lost."
+        text = "Your browser stopped Python, so your previous queue is gone."
     if advice.world.discoveries.found:
-        text += " You keep your cards. Switch their cures on again below."
+        text += " The fixes that you unlocked are still below, where you can switch them on again."
     return f"**This is a new queue.** {text}"
 
 
 def _replay(advice: Advice) -> str:
     world, trouble = advice.world, advice.news.trouble
     if trouble == "storm" and world.trial and world.trial.aftermath:
-        return "**↻ Replay:** the bank is back, so the breaker lets the held invoices through."
+        return "**↻ Replay:** the bank is up again, so the circuit breaker lets the waiting invoices run."
     to_watch = _IN_A_REPLAY.get(trouble, "")
     if trouble == "dead" and world.flaky_job:
-        to_watch = f"Watch your job, and photo {world.flaky_job}, which fails only once."
+        to_watch = f"Watch your broken job, and also photo {world.flaky_job}, which fails only once."
     return f"**↻ Replay** with {TROUBLES[trouble].cure_title.lower()}. {to_watch}"
 
 
@@ -165,27 +167,27 @@ def _switched(advice: Advice) -> str:
     if advice.is_cure_on:
         return f"**{cure}: on.** Now {step}"
     if trouble == "zombie":
-        return f"**{cure}: off.** The queue now accepts a success from anyone. Now {step}"
+        return f"**{cure}: off.** The queue now lets any worker complete a job. Now {step}"
     return f"**{cure}: off.**"
 
 
 def _frozen(advice: Advice) -> str:
     if not advice.news.lease:
-        return f"**{advice.who} is frozen,** but it held no job."
+        return f"**Worker {advice.who} is frozen,** but it wasn't running a job."
     return (
-        f"**{advice.who} is frozen,** and the queue can't tell. "
-        "Watch its lease run out: its time limit for the job."
+        f"**Worker {advice.who} is frozen,** but the queue doesn't know that. "
+        "Watch the worker's lease, which is its time limit for the job."
     )
 
 
 def _crashed(advice: Advice) -> str:
     if not advice.news.lease:
-        return f"**{advice.who} crashed,** but it held no job."
-    return f"**{advice.who} crashed.** Watch its lease run out."
+        return f"**Worker {advice.who} crashed,** but it wasn't running a job."
+    return f"**Worker {advice.who} crashed.** Watch its lease expire."
 
 
 def _woke(advice: Advice) -> str:
-    text = f"**{advice.who} wakes up** and carries on."
+    text = f"**Worker {advice.who} woke up,** and continues where it stopped."
     if advice.news.lease and advice.news.lease.lease_until > advice.world.clock.now():
         text += " Its lease hasn't expired yet."
     return text
@@ -194,18 +196,20 @@ def _woke(advice: Advice) -> str:
 def _broken(advice: Advice) -> str:
     world = advice.world
     if Cure.FAIL_FAST in world.cures:
-        return "**Watch it fail.**"
-    text = "**This job can never succeed,** but the queue can't know that."
+        return "**You added a broken job.** Watch it fail."
+    text = "**You added a job that always fails,** but the queue doesn't know that."
     backoffs = world.rules.attempts - 1
     if world.rules.backoff and backoffs > 1:
-        text += " Watch it retry: each failure doubles the wait."
+        text += " Watch the retries: the delay doubles after each failure."
     return text
 
 
 def _bank(advice: Advice) -> str:
     if advice.world.bank.is_up:
         return "**The bank is up.** Invoices can be paid again."
-    return "**The bank is down.** " + ("Watch the invoices." if advice.world.jobs_a_second else "Submit a job.")
+    return "**The bank is down.** " + (
+        "Watch the invoice jobs." if advice.world.jobs_a_second else "Add a job to see what happens."
+    )
 
 
 def _rate(advice: Advice) -> str:
@@ -215,21 +219,21 @@ def _rate(advice: Advice) -> str:
 def _lease(advice: Advice) -> str:
     seconds = advice.world.rules.lease
     if Cure.HEARTBEATS in advice.world.cures:
-        return f"**New leases last {seconds} s,** once you switch heartbeats off."
+        return f"**New leases will last {seconds} s** once you switch heartbeats off."
     if seconds * 1000 < WORK["invoice"]:
-        return f"**New leases last {seconds} s.** An invoice takes longer than that. Watch the bank."
+        return f"**New leases last {seconds} s.** An invoice takes longer to pay, so watch the bank."
     return f"**New leases last {seconds} s.** Crash a worker, and see how long its job is stuck."
 
 
 def _retries(advice: Advice) -> str:
     rules = advice.world.rules
-    headline = f"**A job gets {rules.attempts} attempts,**"
+    headline = f"**Each job now gets {rules.attempts} attempts,**"
     if not rules.backoff:
-        return f"{headline} with no backoff between them. Try a broken job."
+        return f"{headline} with no delay between them. Add a broken job to see the retries."
     backoffs = map(rules.policy.backoff_millis, range(1, rules.attempts))
     *earlier, last = [f"{millis // 1000} s" for millis in backoffs]
     delays = f"{', '.join(earlier)}, then {last}" if earlier else last
-    return f"{headline} and between them it waits {delays}. Try a broken job."
+    return f"{headline} and waits {delays} between them. Add a broken job to see the retries."
 
 
 # -- the six troubles ------------------------------------------------------------------------------------
@@ -237,13 +241,13 @@ def _retries(advice: Advice) -> str:
 
 def _zombie(advice: Advice) -> str:
     who = advice.who
-    text = f"**You made a zombie.** The queue took {_job(advice.news)} back, but {who} doesn't know. "
+    text = f"**You made a zombie:** worker {who} doesn't know that the queue took {_job(advice.news)} back. "
     if who in advice.to_wake:
         if payment := advice.to_wake[who]:
-            text += f"{payment.lease.worker_id} has paid it. "
+            text += f"Worker {payment.lease.worker_id} has paid the invoice. "
         text += f"**Now wake {who}.**"
     elif who in advice.asleep:
-        text += "Wait until another worker pays it."
+        text += "Wait until another worker pays the invoice."
     return text
 
 
@@ -252,9 +256,9 @@ def _twice(advice: Advice) -> str:
     if news.earlier and not news.is_cured:
         text = f"**Paid twice!** {news.earlier.worker_id} paid {job}, then {who} paid it again."
         if news.key:
-            text += " The first payment had no key."
+            text += " The first payment had no idempotency key."
     else:
-        text = f"**Paid once.** {who} sent {job} again, but the bank knew its key and ignored it."
+        text = f"**Paid once.** The bank recognized the key, so it ignored {who}'s payment of {job}."
     return f"{text} {_late_report(advice)}"
 
 
@@ -264,10 +268,10 @@ def _late_report(advice: Advice) -> str:
     if not late or late.lease.job_id != advice.news.job_id:
         return ""
     if late.is_accepted:
-        return f"The queue trusted a zombie: it accepted {late.lease.worker_id}'s report."
+        return f"With the token check off, the queue accepted {late.lease.worker_id}'s late report."
     if advice.news.is_cured:
-        return "A token check is what refuses its late report."
-    return f"The queue refused {late.lease.worker_id}'s report, but it can't undo a payment."
+        return "The queue rejected the late report."
+    return f"The queue rejected {late.lease.worker_id}'s report, but it can't undo a payment."
 
 
 def _crash(advice: Advice) -> str:
@@ -275,14 +279,16 @@ def _crash(advice: Advice) -> str:
     stuck = f"{advice.news.millis / 1000:g} s"
     if advice.news.is_cured:
         has_no_gain = advice.changes and advice.changes["stuck"] >= 0
-        headline = "Back again." if has_no_gain else "Back sooner."
+        headline = "Recovered." if has_no_gain else "Recovered sooner."
         return (
-            f"**{headline}** {who}'s heartbeats stopped, and {job_id} was back in {stuck}. "
+            f"**{headline}** {who}'s heartbeats stopped, so {job_id} was stuck for {stuck}. "
             f"A heartbeat ♥ renews a short lease every {HEARTBEAT / 1000} s."
         )
-    text = f"**A stuck job.** {who} crashed, and {job_id} was stuck for {stuck}, until its lease expired."
+    text = (
+        f"**A stuck job.** After worker {who} crashed, {job_id} was stuck for {stuck}, until the lease expired."
+    )
     if Cure.HEARTBEATS in advice.world.cures:
-        text += " It took that job before heartbeats were on."
+        text += f" {who} got the job before you switched heartbeats on."
     return text
 
 
@@ -290,17 +296,17 @@ def _dead(advice: Advice) -> str:
     if advice.changes and advice.changes["lost"] > 0:
         photo = advice.world.flaky_job
         return (
-            f"**No more retries.** Your job died at once. But so did photo {photo}, "
+            f"**No more retries.** Your job died after one attempt. So did photo {photo}, "
             "which a retry would have saved."
         )
     if advice.news.is_cured:
         return (
-            "**No more retries.** The worker judged your job hopeless, so it died at once. "
-            "If it judged wrong, there is no second chance."
+            "**No more retries.** The worker reported the failure as permanent, so your job is dead. "
+            "If the worker is wrong, a good job is lost."
         )
     return (
-        f"**A dead letter.** Your broken job used up its {advice.news.attempt} attempts, "
-        "so the queue set it aside for you."
+        f"**A dead letter.** Your broken job failed all {advice.news.attempt} attempts, "
+        "so the queue stopped retrying and set the job aside."
     )
 
 
@@ -309,27 +315,27 @@ def _storm(advice: Advice) -> str:
         held = advice.world.awaited_jobs
         paid = [job_id for job_id in held if job_id in advice.world.bank.payments]
         return (
-            "**The breaker waited for the bank.** It stopped the calls, and held the invoices. "
-            f"Now the bank is back, and has paid {len(paid)} of {len(held)}."
+            "**The circuit breaker paused the invoices** during the outage. "
+            f"Now the bank is up, and has paid {len(paid)} of {len(held)}."
         )
     if advice.news.is_cured:
         return (
-            "**No storm.** A failed call tripped the breaker, which stops new calls. "
-            "Invoices wait for the bank."
+            "**No retry storm.** After a call to the bank failed, the circuit breaker paused all invoices "
+            "until the bank is up again."
         )
     return (
-        "**A retry storm.** Each failed invoice comes back to call a bank that is already down, "
-        "again and again."
+        "**A retry storm.** The queue retries each failed invoice, "
+        "so the workers keep calling a bank that's already down."
     )
 
 
 def _backlog(advice: Advice) -> str:
     if advice.news.is_cured:
         return (
-            f"**The line stops growing.** New jobs are turned away until fewer than {advice.news.jobs} "
-            "are ready. Their senders know at once."
+            "**The backlog stopped growing.** New jobs are rejected immediately "
+            f"until fewer than {advice.news.jobs} jobs are ready to run."
         )
-    return "**A backlog.** Jobs arrive faster than the workers finish them, so the wait keeps growing."
+    return "**A backlog.** Jobs arrive faster than the workers finish them, so each new job waits longer."
 
 
 _WORDED_BY: dict[str, Callable[[Advice], str]] = {

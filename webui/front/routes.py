@@ -109,7 +109,7 @@ def play(world: World, move: str) -> None:
         try:
             world.play(move)
         except UnknownMoveError:
-            abort(422, "The front page has no such button. Load the page again.")
+            abort(422, "The front page has no such button. Reload the page.")
     elif not world.is_stopped:
         world.catch_up(visitors().real_time.now())
 

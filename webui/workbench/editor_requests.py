@@ -12,7 +12,7 @@ Reply = tuple[dict[str, Any], int]
 Fields = dict[str, str]
 
 TOO_LARGE: Reply = (
-    {"problem": f"This text is larger than {LARGEST_ANSWER}, the limit for an answer."},
+    {"problem": f"Your code is larger than the limit of {LARGEST_ANSWER}. Shorten it."},
     HTTPStatus.REQUEST_ENTITY_TOO_LARGE,
 )
 
@@ -36,7 +36,7 @@ def reply_to(bench: Workbench, action: str, body: object) -> Reply:
     except _IncompleteError as error:
         return {"problem": str(error)}, HTTPStatus.BAD_REQUEST
     except ChangedElsewhereError:
-        return {"problem": "Something else has changed your file."}, HTTPStatus.CONFLICT
+        return {"problem": "Your file was changed outside this editor."}, HTTPStatus.CONFLICT
     except TooLargeError:
         return TOO_LARGE
     except ExerciseError as error:
@@ -58,7 +58,9 @@ def _described(bench: Workbench, answer: OpenAnswer) -> dict[str, Any]:
 def _require_same_file(bench: Workbench, fields: Fields) -> None:
     # After a restart, the same address can serve another work folder.
     if (path := fields.get("path")) not in {None, bench.file.whole_path}:
-        raise ExerciseError(f"This tab edits {path}, but the board now serves another folder. Reload the page.")
+        raise ExerciseError(
+            f"This tab is editing {path}, but the server now uses a different folder. Reload the page."
+        )
 
 
 def _open(bench: Workbench, fields: Fields) -> OpenAnswer:
@@ -73,14 +75,14 @@ def _open(bench: Workbench, fields: Fields) -> OpenAnswer:
 def _save(bench: Workbench, fields: Fields) -> OpenAnswer:
     """Save `text`, and check it. `base` is its version; with `replace`, it replaces whatever the file has."""
     if "text" not in fields:
-        raise _IncompleteError("The request has no text.")
+        raise _IncompleteError("The request is missing the code to save.")
     answer = bench.open()
     if "base" in fields:
         answer.save(fields["text"], fields["base"])
     elif fields.get("replace"):
         answer.replace(fields["text"])
     else:
-        raise _IncompleteError("The request doesn't say which version its text was made from.")
+        raise _IncompleteError("The request doesn't say which version of the file was edited.")
     bench.revision(again=True)
     return answer
 

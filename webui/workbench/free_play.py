@@ -40,20 +40,20 @@ class Goal(NamedTuple):
 GOALS = {
     "zombie": Goal(
         "Make a zombie",
-        "Freeze a busy worker until its lease has run out. Then wake it.",
-        "A worker reported on a job after its lease had ended.",
+        "Freeze a busy worker, and wake it after its lease expires.",
+        "A worker reported a job's result after its lease had expired.",
         task=3,
     ),
     "rescue": Goal(
-        "Kill an invoice, and rescue it",
-        "Switch the bank off until an invoice is dead. Switch it on, and redrive.",
-        "A dead invoice was redriven, and then paid.",
+        "Rescue a dead invoice",
+        "Switch the bank off until an invoice job is dead. Then switch the bank on and press Redrive.",
+        "You put a dead invoice job back in the queue, and it was paid.",
         task=5,
     ),
     "twice": Goal(
-        "Remove your key, and pay twice",
-        "Make a zombie. Then send no key in your pay: your presses play again.",
-        "With no key, the bank paid twice. Only a key prevents that, so now put yours back.",
+        "Pay twice without your key",
+        "Make a zombie, then remove the key from your `pay`. The page will replay your actions.",
+        "Without an idempotency key, the bank paid an invoice twice. Now put the key back in your `pay`.",
         task=3,
     ),
 }
@@ -85,7 +85,9 @@ class Minute:
 
     def begin(self) -> None:
         """Submit the first invoice."""
-        self.world.say("Three workers run on your code, for one minute.", "Freeze one that holds an invoice.")
+        self.world.say(
+            "Three workers use your queue for one minute.", "Try freezing a worker that has an invoice."
+        )
         self.world.queue.submit(_INVOICE)
         self.world.look()
 
@@ -120,7 +122,7 @@ class Minute:
             case ["submit", kind]:
                 job_id = world.queue.submit(_BROKEN_JOB if kind == "broken" else _INVOICE)
                 what = "a photo that can't be read" if kind == "broken" else f"an invoice for {AMOUNT}"
-                world.say(f"Your submit returned {job_id}.", f"It's {what}.")
+                world.say(f"Your `submit` returned {job_id}.", f"The new job is {what}.")
             case ["bank", state] if world.bank.is_up != (state == "on"):
                 world.bank.switch(is_up=state == "on")
                 self._outages += 1
@@ -133,22 +135,24 @@ class Minute:
 
     def _press_on(self, worker: PayingWorker, verb: str) -> None:
         lease = worker.lease
-        had = f"It had {lease.type} {lease.job_id}." if lease else "It had no job."
+        had = f"The worker had {lease.type} {lease.job_id}." if lease else "The worker had no job."
         match verb, worker.state:
             case "freeze", "awake":
                 worker.freeze()
-                self.world.say(f"You froze {worker.name}.", had)
+                self.world.say(f"You froze worker {worker.name}.", had)
             case "crash", "awake" | "frozen":
                 worker.crash()
                 if lease:
                     self._crashed.add(lease.token)
-                self.world.say(f"You crashed {worker.name}.", had)
+                self.world.say(f"You crashed worker {worker.name}.", had)
             case "wake", "frozen":
                 worker.state = "awake"
-                self.world.say(f"You woke {worker.name}.", had)
+                self.world.say(f"You woke worker {worker.name}.", had)
             case "restart", "crashed":
                 worker.state = "awake"
-                self.world.say(f"You restarted {worker.name}.", "The crash has reset its variables.")
+                self.world.say(
+                    f"You restarted worker {worker.name}.", "The worker's variables were lost in the crash."
+                )
 
     def _redrive(self) -> None:
         queue = self.world.queue
@@ -159,10 +163,10 @@ class Minute:
             queue.retry_dead(job_id)
         self._redriven.update(dead)
         if not dead:
-            self.world.say("Your dead_letters returned no job.")
+            self.world.say("Your `dead_letters` returned no jobs.")
             return
-        fixed = f"Somebody has fixed {plural(len(broken), 'broken file')} first." if broken else ""
-        self.world.say(f"Your retry_dead accepted {excerpt(', '.join(dead), 40)}.", fixed)
+        fixed = f"Someone repaired {plural(len(broken), 'broken file')} before the redrive." if broken else ""
+        self.world.say(f"Your `retry_dead` accepted {excerpt(', '.join(dead), 40)}.", fixed)
 
     def _is_new(self, kind: str, name: str) -> bool:
         """Return whether this news hasn't been told, and count it as told."""
@@ -187,26 +191,24 @@ class Minute:
             if hand_outs[1:] and hand_outs[-1].at == now:
                 yield from self._taken_over(hand_outs[-2], latest.worker_id)
             if job.status is JobStatus.DEAD and self._is_new("dead", latest.token):
-                text = f"Your poll had handed it out {plural(len(hand_outs), 'time')}."
-                yield Caption(f"Your view said that {job_id} is DEAD.", text, "dead")
+                text = f"Your `poll` had returned the job {plural(len(hand_outs), 'time')}."
+                yield Caption(f"Your `view` said that job {job_id} is DEAD.", text, "dead")
             is_stuck = job.status is JobStatus.RUNNING and now >= latest.lease_until + STUCK_AFTER
             if is_stuck and has_empty_poll and self._is_new("stuck", latest.token):
                 after = seconds(now - latest.lease_until)
-                text = (
-                    f"{after} after its lease had ended, your poll returned None, and your view said RUNNING."
-                )
-                yield Caption(f"{job_id} got stuck.", text, "dead")
+                text = f"{after} after its lease expired, the job was still RUNNING and `poll` returned `None`."
+                yield Caption(f"Job {job_id} got stuck.", text, "dead")
 
     def _taken_over(self, earlier: HandOut, rival: str) -> Iterator[Caption]:
         lease = earlier.lease
-        gave = f"Your poll gave {lease.job_id} to {rival}."
+        gave = f"Your `poll` gave job {lease.job_id} to worker {rival}."
         held = self.world.workers[lease.worker_id].lease
         if held and held.token == lease.token:
             yield Caption(
-                f"{lease.worker_id} has become a zombie.", f"{gave} Nobody has told {lease.worker_id}."
+                f"Worker {lease.worker_id} became a zombie.", f"{gave} Worker {lease.worker_id} wasn't told."
             )
         elif lease.token in self._crashed:
-            yield Caption(gave, f"{lease.worker_id} had crashed with it.")
+            yield Caption(gave, f"Worker {lease.worker_id} had crashed while running the job.")
 
     def _results(self) -> Iterator[Caption]:
         """Yield what has just become of an invoice or of a zombie's report, and note the goals."""
@@ -215,7 +217,7 @@ class Minute:
             if world.status(job_id) is JobStatus.SUCCEEDED and self._is_new("rescued", job_id):
                 self.goals.add("rescue")
                 yield world.harm(job_id) or Caption(
-                    f"You rescued {job_id}.", "It was dead, and is paid once.", "ok"
+                    f"You rescued invoice {job_id}.", "After your redrive, the invoice was paid once.", "ok"
                 )
 
         for entry in world.bank.entries:
@@ -235,7 +237,7 @@ class Minute:
             if (lease := worker.refused) and self._is_new("late", lease.token):
                 self.goals.add("zombie")
                 self._zombies.add(lease.token)
-                refused = f"Your queue refused {worker.name}'s report on {lease.job_id}."
+                refused = f"Your queue rejected {worker.name}'s late report on {lease.job_id}."
                 money = self._money(lease.job_id)
                 yield money._replace(text=f"{money.text} {refused}") if money else Caption(refused, "", "ok")
         for hand_out in self._believed():
@@ -243,9 +245,9 @@ class Minute:
             if self._is_new("late", lease.token):
                 self.goals.add("zombie")
                 self._zombies.add(lease.token)
-                ended = f"{lease.worker_id}'s lease on {lease.job_id} had ended"
-                text = f"{ended}, but your {hand_out.accepted} raised no error."
-                yield Caption("Your queue didn't refuse a zombie.", text, "dead")
+                ended = f"Worker {lease.worker_id}'s lease on {lease.job_id} had expired"
+                text = f"{ended}, but your `{hand_out.accepted}` raised no error."
+                yield Caption("Your queue didn't reject a zombie.", text, "dead")
 
     def _believed(self) -> list[HandOut]:
         """Return the hand-outs whose report the queue has accepted after their lease had ended."""
@@ -256,14 +258,17 @@ class Minute:
         bank = self.world.bank
         if harm := self.world.harm(job_id):
             has_no_key = any(entry.key is None for entry in bank.entries_of(job_id, "again"))
-            return harm._replace(headline=f"{job_id} is paid twice, with no key.") if has_no_key else harm
+            return (
+                harm._replace(headline=f"Without a key, invoice {job_id} was paid twice.")
+                if has_no_key
+                else harm
+            )
         ignored = bank.entries_of(job_id, "ignored")
         if not ignored or job_id not in bank.payments:
             return None
-        text = (
-            f"The bank knew {key_words(ignored[-1].key)}, and ignored {ignored[-1].lease.worker_id}'s payment."
-        )
-        return Caption(f"{job_id} was sent again, and is paid once.", text, "ok")
+        payer = ignored[-1].lease.worker_id
+        text = f"The bank had already seen {key_words(ignored[-1].key)}, so it ignored {payer}'s payment."
+        return Caption(f"Invoice {job_id} was sent again, but paid only once.", text, "ok")
 
     def _ending(self) -> Caption:
         """Say what this run has met, and whether the queue and the invoices have come through."""
@@ -278,7 +283,7 @@ class Minute:
         ]
         troubles = _listed([plural(*count) for count in counts if count[0]])
         tally = f"{bank.paid_twice} paid twice, {len(bank.unpaid)} unpaid."
-        met = f"This run met {troubles}." if troubles else ""
+        met = f"This run had {troubles}." if troubles else ""
 
         unfinished = [job for job in world.views.values() if job.status is not JobStatus.SUCCEEDED]
         # For a broken job, the dead letters are the right end.
@@ -287,9 +292,9 @@ class Minute:
         ]
         if statuses:
             left = _listed([f"{statuses.count(status)} {status}" for status in dict.fromkeys(statuses)])
-            met += f" At its end, your view had {left}."
+            met += f" Unfinished jobs, according to your `view`: {left}."
         elif not troubles:
-            met = "No job met any trouble in this run."
+            met = "Nothing went wrong in this run."
         holding = [worker.name for worker in world.workers.values() if worker.lease]
         if holding:  # such a worker can still pay
             met += f" {_listed(holding)} still had a job at the end."
@@ -302,7 +307,7 @@ class Minute:
         if statuses or holding or not troubles:
             return Caption(f"The minute is over: {tally}", met, "run" if statuses or holding else "")
         paid = plural(len(bank.payments), "invoice")
-        return Caption(f"This run survived {troubles}.", f"The bank paid {paid}: {tally}", "ok")
+        return Caption(f"Your queue survived {troubles}.", f"The bank paid {paid}: {tally}", "ok")
 
 
 def _listed(parts: list[str]) -> str:

@@ -134,21 +134,21 @@ def _to_task(situation: Situation, number: int) -> Link | None:
     exercise = situation.part.exercise
     lesson = lesson_before_task(situation.progress, number, exercise.short) if number > 1 else None
     if lesson is None:
-        return Link(f"Go on to task {number}", "Next task", "step", str(number))
+        return Link(f"Continue to task {number}", "Next task", "step", str(number))
     if not situation.status.findings.checked:  # the lesson's end goes by the progress, which isn't saved yet
         return None
-    return Link(f"Go on to lesson {lesson.number}", "Next lesson", "lesson", lesson)
+    return Link(f"Continue to lesson {lesson.number}", "Next lesson", "lesson", lesson)
 
 
 def _after_a_scene(situation: Situation) -> Link | None:
     following = situation.status.following
     can_pay = PAY_ONCE in situation.part.steps and not situation.has_paid_once
     if can_pay and (following is None or situation.status.task.number == PAY_ONCE_FOLLOWS):
-        return Link("Go on to “Pay once”", "Pay once", "step", PAY_ONCE)
+        return Link("Continue to “Pay once”", "Pay once", "step", PAY_ONCE)
     if following:
         return _to_task(situation, following.number)
     if situation.part.last_step == FINALE:
-        return Link("Finale: a bad day", "Finale", "step", FINALE)
+        return Link("Start the finale", "Finale", "step", FINALE)
     return Link("Finish part one", "Finish", "step", PAY_ONCE)
 
 
@@ -171,11 +171,11 @@ def _after_the_part(situation: Situation) -> Link:
     later_steps = steps_after(situation.progress, situation.part.exercise.short)
     step = next(filter(situation.can_take, later_steps), None)
     if step is None:
-        return Link("Back to the course →", "Course", "map")
+        return Link("Return to the course →", "Course", "map")
     if step.exercise:
-        return Link(f"Go on to {step.name} →", "Next exercise", "course step", step)
+        return Link(f"Continue to {step.name} →", "Next exercise", "course step", step)
     name = "part two" if step.idea.part_two else step.name
-    return Link(f"Go on to {name} →", "Next lesson", "lesson", step.idea)
+    return Link(f"Continue to {name} →", "Next lesson", "lesson", step.idea)
 
 
 # -- the buttons ------------------------------------------------------------------------------------------
@@ -228,17 +228,23 @@ def _press(playback: Playback, position: int, *, is_main: bool) -> Press:
 def caption(situation: Situation) -> Caption:
     """Return the words above a scene."""
     if situation.file is FileState.CHECKS_PART_ONE:
-        return Caption("Checking part one…", "Part two begins with a copy of that queue.")
+        return Caption("Checking part one…", "Part two starts from a copy of your queue from part one.")
     if situation.file is FileState.WAITS_FOR_PART_ONE:
-        return Caption("First, part one has to pass its checks.", "Part two begins with a copy of that queue.")
+        return Caption(
+            "Part one must pass its checks first.", "Part two starts from a copy of your queue from part one."
+        )
     if situation.file is FileState.MISSING:
         return situation.part.invitation
 
     # A scene tries less than the checks do, so its good end waits for them.
     if situation.part.is_a_copy and situation.playback.has_held and not situation.status.passes:
         if situation.status.state is TaskState.CHECKING:
-            return Caption("This run went well.", "The checks are still running…")
-        return Caption("This run went well, but a check doesn't pass.", "That check tests another case.", "run")
+            return Caption("This simulation went well.", "The checks are still running…")
+        return Caption(
+            "This simulation went well, but a check doesn't pass.",
+            "The check below tests a different case.",
+            "run",
+        )
     return situation.playback.frame.caption
 
 
@@ -246,9 +252,9 @@ def outlook_after_the_finale(situation: Situation) -> str:
     """Return what the last screen's button has to do with jobs that run twice; empty if nothing."""
     link = next_link(situation)
     if link and isinstance(link.to, Idea) and link.to.number == JOB_SAFETY:
-        return f"Lesson {JOB_SAFETY} shows how to make the job itself safe."
+        return f"Lesson {JOB_SAFETY} shows how to write a job that is safe to run twice."
     if link and isinstance(link.to, CourseStep) and link.to.idea.number == JOB_SAFETY:
-        return f"In {link.to.name}, you make a job itself safe."
+        return f"In {link.to.name}, you'll write a job that is safe to run twice."
     return ""
 
 
@@ -260,7 +266,7 @@ def advice(situation: Situation) -> str:
     if situation.step == FREE_PLAY:
         return _advice_in_free_play(playback)
     if playback.is_replaying:
-        return "Replaying your presses…"
+        return "Replaying your actions…"
     if situation.step == PAY_ONCE:
         return _advice_on_paying(situation)
     if situation.status.passes:
@@ -270,33 +276,33 @@ def advice(situation: Situation) -> str:
 
 def _advice_in_free_play(playback: Playback) -> str:
     if playback.is_replaying:
-        return "Replaying your presses. Press anything to take over."
+        return "Replaying your actions. Press any worker's button to take over."
     if playback.is_playing and not playback.takes_presses:
-        return Markup("That was this minute's last press.")
+        return Markup("You've reached the limit of actions for this run.")
     return ""
 
 
 def _advice_on_paying(situation: Situation) -> str:
     findings = situation.status.findings
     if findings.checked and not situation.status.passes:
-        return f"This step needs tasks 1 to {situation.status.task.number}."
+        return f"Tasks 1 to {situation.status.task.number} must pass before you can do this step."
     if situation.playback.has_held and findings.open_tasks and not findings.checked:
-        return "Checking the rest of your queue…"
+        return "Running your queue's remaining checks…"
     if not situation.playback.has_failed:
         return ""
     if situation.has_pay:
         run = how_to_run(in_cell=situation.in_cell)
-        return Markup("Change your <code>pay</code>, and {}. Your presses play again.").format(run)
+        return Markup("Change your <code>pay</code>, then {}. The page will replay your actions.").format(run)
     place = "cell" if situation.in_cell else "file"
-    return Markup("Add <code>pay</code> to your {}, and make it better.").format(place)
+    return Markup("Add the <code>pay</code> function to your {}, then fix it.").format(place)
 
 
 def _advice_after_a_pass(situation: Situation) -> str:
     playback = situation.playback
     if situation.status.state is TaskState.UNDECIDED:
-        return "You can go on, and leave this task undecided."
+        return "You can continue, although some of this task's checks couldn't run here."
     if playback.position == playback.first_button:
-        return "✓ The checks pass. Press the button to see the difference."
+        return "✓ The checks pass. Press the button to watch your code handle this case."
     return ""
 
 
@@ -306,12 +312,12 @@ def _advice_after_a_failure(situation: Situation) -> str:
         return ""
     result = status.findings.checked.result
     if situation.playback.has_held and not situation.part.is_a_copy:
-        return Markup("That holds, but a check below doesn't pass yet.")
+        return Markup("Your queue handled this case, but a check below doesn't pass yet.")
 
     is_open = result.open_task == status.task.number
     is_broken = result.is_unloadable or result.is_emptied or result.setback_in
     if is_broken or (is_open and not status.is_to_write):
-        return "The checks below say more."
+        return "See the checks below for details."
     if is_open:
-        return Markup("Read the rule, write it, and {}.").format(how_to_run(in_cell=situation.in_cell))
-    return f"Task {result.open_task} has to pass first."
+        return Markup("Implement the task, then {}.").format(how_to_run(in_cell=situation.in_cell))
+    return f"Task {result.open_task} must pass first."

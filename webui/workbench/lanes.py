@@ -132,7 +132,7 @@ class Lanes:
     def headline(self) -> str:
         """What went wrong; empty if the lanes show nothing wrong."""
         if self.starved:
-            return f"{self.starved} waits, and gets none of {len(self.polls)} hand-outs"
+            return f"{self.starved} has jobs waiting, but none of the {len(self.polls)} polls returns one"
         return self.mistake
 
     def _submit(self, arguments: dict[str, Any]) -> None:
@@ -171,21 +171,21 @@ class Lanes:
         if poll.job == next_job:
             return ""
         if not poll.job:
-            what = f"gets nothing, although {next_job} is waiting"
+            what = f"returns no job, although {next_job} is waiting"
         elif not poll.owner:
-            what = "returns something that is no job's id"
+            what = "returns something that isn't a job id"
         elif poll.job not in self._waiting:
-            what = f"hands out {poll.job} a second time"
+            what = f"returns {poll.job} a second time"
         elif self.jobs[poll.job].band != poll.band:
-            what = f"asks for band {poll.band}, and gets a job of band {self.jobs[poll.job].band}"
+            what = f"asks for band {poll.band}, but gets a job from band {self.jobs[poll.job].band}"
         elif poll.owner in poll.at_limit:
             what = f"serves {poll.owner}, which is at its limit of {plural(self.limit, 'running job')}"
         elif poll.owner == poll.due:
-            what = f"hands out {poll.job} before {next_job}"
+            what = f"returns {poll.job} before {next_job}"
         elif next_job:
             what = f"serves {poll.owner}, {self._why_not(poll)}"
         else:
-            what = "is one more than the batch asks for"
+            what = "returns one more job than the batch asked for"
         return f"Poll {poll.number} {what}"
 
     def _why_not(self, poll: Column) -> str:
@@ -194,7 +194,7 @@ class Lanes:
             return f"but should serve {poll.due}"
         credit = poll.passed_over.get(poll.owner)
         if credit and credit < poll.cost:
-            return f"whose credit of {credit:,} can't pay for a cost of {poll.cost:,}"
+            return f"whose credit of {credit:,} doesn't cover the job's cost of {poll.cost:,}"
         return f"but it's {poll.due}'s turn"
 
     def _pay(self, poll: Column, cost: int, *, is_last_job: bool) -> None:

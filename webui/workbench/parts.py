@@ -64,7 +64,7 @@ class Part:
     all_pass = "All tasks pass"  # noqa: S105  a verdict
     invitation = Caption("")
     start_button = ("start", "Create my file")
-    starter_name = "The starter"
+    starter_name = "Starter code"
 
     def __init__(self, exercise: Exercise) -> None:
         self.exercise = exercise
@@ -121,9 +121,9 @@ class PartOne(PartWithScenes):
         ExtraStep(FREE_PLAY, "▶", "free play", "Free play"),
     )
     last_step = PAY_ONCE
-    all_pass = "You have built a job queue"  # noqa: S105  a verdict
+    all_pass = "You've built a job queue"  # noqa: S105  a verdict
     invitation = Caption(
-        "Three workers are waiting for your queue.", "It's one file, and it grows in eight short tasks."
+        "Three workers are waiting for your queue.", "You'll build the queue in one file, over eight tasks."
     )
 
     @property
@@ -151,7 +151,7 @@ class PartOne(PartWithScenes):
     def waiting_frame(self, step: str) -> Frame:
         """A race has no workers."""
         is_race = step != PAY_ONCE and int(step) not in SCENES
-        return RaceFrame(Caption("Looking for a race…")) if is_race else STARTING_FRAME
+        return RaceFrame(Caption("Looking for a race condition…")) if is_race else STARTING_FRAME
 
     def replays_presses(self, step: str) -> bool:
         """A task's scene has only one button."""
@@ -166,7 +166,7 @@ class PartTwo(PartWithScenes):
     last_step = FINALE
     body_classes = "workbench part-two"
     all_pass = ""
-    invitation = Caption("Part two begins with a copy of your queue.", "Part one stays as it is.")
+    invitation = Caption("Part two starts from a copy of your queue.", "Your file from part one won't change.")
     start_button = ("copy", "Copy my queue")
     starter_name = "A new copy of part one"
 

@@ -22,9 +22,15 @@ STUB = '''def pay(bank, lease):
     bank.pay(lease)
 '''
 HINTS = (
-    "A worker can freeze between any two lines, and knows nothing of the others. Who sees both payments?",
-    "The bank does, but it needs a key to recognise the second one: `bank.pay(lease, key=...)`.",
-    "Try `print(lease)`. Which field is the same in A's lease and in B's, and differs for the next invoice?",
+    (
+        "A worker can freeze between any two lines of `pay`, and it can't see what other workers do. "
+        "Which part of the system sees both payments?"
+    ),
+    "The bank sees both payments, but it needs a key to recognize the duplicate: `bank.pay(lease, key=...)`.",
+    (
+        "Add `print(lease)` to `pay`. "
+        "Which field is the same when two workers get the same invoice, but different for the next invoice?"
+    ),
 )
 CURES = {
     "A crash": "leases",
@@ -32,8 +38,8 @@ CURES = {
     "An outage": "backoff",
     "A broken job": "dead letters",
     "An urgent job": "priorities",
-    "A race": "a lock",
-    "Paid twice": "an idempotency key",
+    "A race condition": "a lock",
+    "A double payment": "an idempotency key",
 }
 """What the last screen lists."""
 _MUCH_LATER = 400 * 86_400_000 + 3_661_000  # every part of a date and of a time differs then
@@ -84,26 +90,38 @@ def with_stub(text: str) -> str:
 def _zombie(world: PayingWorld) -> str:
     invoice, worker = give_a_an_invoice(world, AMOUNT)
     world.run(PAYS_AFTER - 2 * TICK)
-    world.wait_for("Freeze A", f"A has invoice {invoice}, for {AMOUNT}.", "What if it freezes just as it pays?")
+    world.wait_for(
+        "Freeze A",
+        f"Worker A has invoice {invoice}, for {AMOUNT}.",
+        "What if the worker freezes just as it pays?",
+    )
 
     worker.freeze()
-    world.say("A is frozen, and hasn't paid yet.", "Watch its lease run out.")
+    world.say("Worker A froze before its payment reached the bank.", "Watch A's lease expire.")
     rival = wait_for_rival(world, invoice)
-    world.say(f"Your poll gave {invoice} to {rival.name}.", "It runs the same code as A.")
+    world.say(
+        f"Your `poll` gave job {invoice} to worker {rival.name}.", "Both workers run the same `pay` function."
+    )
     world.run(PAYS_AFTER)
     has_paid = "has paid" if invoice in world.bank.payments else "is nearly done with"
-    world.wait_for("Wake A", f"{rival.name} {has_paid} {invoice}.", "A knows nothing of that.")
+    world.wait_for(
+        "Wake A",
+        f"Worker {rival.name} {has_paid} invoice {invoice}.",
+        "Worker A doesn't know that it has lost the job.",
+    )
 
     worker.state = "awake"
-    world.say("A carries on where it froze.")
+    world.say("Worker A continues from where it froze.")
     return invoice
 
 
 def _same_amount(world: PayingWorld) -> str:
     world.wait_for(
-        "Add an invoice", "The zombie's invoice is paid once.", f"What if another customer owes {AMOUNT}?"
+        "Add an invoice",
+        "The zombie's invoice was paid once.",
+        f"What if a different customer also owes {AMOUNT}?",
     )
-    world.say(f"Another invoice for {AMOUNT}.", "This time, no worker fails.")
+    world.say(f"Here is a second invoice for {AMOUNT}.", "This time, no worker fails.")
     world.workers["A"].polls_at = 0
     invoice, _ = give_a_an_invoice(world, AMOUNT)
     return invoice
@@ -111,10 +129,14 @@ def _same_amount(world: PayingWorld) -> str:
 
 def _outage(world: PayingWorld) -> str:
     invoice, worker = give_a_an_invoice(world, AMOUNT)
-    world.wait_for("Stop the bank", f"That one is paid too. Now A has {invoice}.", "What if the bank is down?")
+    world.wait_for(
+        "Stop the bank",
+        "The second invoice was paid once too.",
+        f"Now worker A has {invoice}. What if the bank goes down?",
+    )
 
     world.bank.switch(is_up=False)
-    world.say("The bank is down.", "Its calls raise ConnectionError.")
+    world.say("The bank is down.", "Every call to the bank raises `ConnectionError`.")
     for other in world.workers.values():
         if other is not worker:  # the retry has to meet the variables that the failed attempt has left
             other.polls_at = NEVER
@@ -125,28 +147,30 @@ def _outage(world: PayingWorld) -> str:
 
 
 def _crash(world: PayingWorld) -> str:
-    world.say("The outage lost no payment.", "Here comes the last invoice.")
+    world.say("No payment was lost in the outage.", "Here comes the last invoice.")
     for other in world.workers.values():
         other.polls_at = 0
     invoice, worker = give_a_an_invoice(world, AMOUNT)
     world.run(PAYS_AFTER - TICK)
     world.wait_for(
-        "Crash A", f"A has invoice {invoice}.", "What if it pays, and crashes before bank.pay returns?"
+        "Crash A",
+        f"Worker A has invoice {invoice}.",
+        "What if the bank pays, but A crashes before `bank.pay` returns?",
     )
 
     world.workers[worker.name].crashes_after_paying = True
     world.run(TICK)
-    did = "has paid, and crashed" if invoice in world.bank.payments else "has crashed"
-    world.say(f"A {did}.", "The queue has no report. Watch the lease run out.")
-    world.say(f"Your poll gave {invoice} to {wait_for_rival(world, invoice).name}.")
+    did = "paid, and then crashed" if invoice in world.bank.payments else "crashed"
+    world.say(f"Worker A {did}.", "A never called `complete`, so watch its lease expire.")
+    world.say(f"Your `poll` gave job {invoice} to worker {wait_for_rival(world, invoice).name}.")
     return invoice
 
 
 PARTS: dict[str, Callable[[PayingWorld], str]] = {
     "A zombie's invoice is paid once.": _zombie,
-    "So is another one for the same amount.": _same_amount,
-    "An outage loses no payment.": _outage,
-    "A crash after the payment doesn't repeat it.": _crash,
+    "A second invoice for the same amount is paid too.": _same_amount,
+    "No payment is lost while the bank is down.": _outage,
+    "An invoice is paid once, even if its worker crashes after paying.": _crash,
 }
 """What each part promises, and the function that plays it up to its last attempt and returns its invoice."""
 
@@ -163,9 +187,9 @@ def pay_once(world: PayingWorld) -> Caption:
         world.frames.clear()  # nobody should have to press and wait to see a typo
         raise
     if luck:
-        return Caption("That worked only by luck.", luck, "dead")
+        return Caption("Your `pay` passed these four cases only by luck.", luck, "dead")
     world.has_paid_once = True
-    ran = f"Four invoices took {len(world.queue.hand_outs)} attempts, and the bank paid each one once."
+    ran = f"Four invoices took {len(world.queue.hand_outs)} attempts, but the bank paid each invoice only once."
     return Caption("0 paid twice, 0 unpaid.", ran, "ok")
 
 
@@ -210,12 +234,10 @@ def _luck(world: PayingWorld) -> str:
     for attempt, keys in zip(_FURTHER_ATTEMPTS, world.queue.keys_sent(attempts), strict=True):
         if not keys and attempt.fate is Fate.ANSWER:
             which = f"attempt {attempt.number} of {attempt.job_id}"
-            return (
-                f"In a further test, your pay didn't call bank.pay in {which}, though no attempt had paid it."
-            )
+            return f"In an extra test, your `pay` didn't call `bank.pay` in {which}, which was still unpaid."
         sent += [(attempt.job_id, key) for key in keys]
     problem = _fault_in(sent)
-    return problem and f"In a further test: {problem}"
+    return problem and f"An extra test failed. {problem}"
 
 
 def _fault_in(sent: list[tuple[str, str | None]]) -> str:
@@ -224,10 +246,13 @@ def _fault_in(sent: list[tuple[str, str | None]]) -> str:
     owners: dict[str, str] = {}
     for job_id, key in sent:
         if key is None:
-            return f"{job_id} was sent with no key. A worker that freezes at another line can pay it twice."
+            return (
+                f"Invoice {job_id} had no key, so it can be paid twice if a worker freezes at a different line."
+            )
         if keys.setdefault(job_id, key) != key:
             first = keys[job_id]
-            return f"{job_id} was sent with {key_words(first)}, and later with {other_key_words(key, first)}."
+            later = other_key_words(key, first)
+            return f"Invoice {job_id} was sent with {key_words(first)}, and later with {later}."
         if owners.setdefault(key, job_id) != job_id:
-            return f"{owners[key]} and {job_id} were both sent with {key_words(key)}."
+            return f"Invoices {owners[key]} and {job_id} were both sent with {key_words(key)}."
     return ""

@@ -36,7 +36,7 @@ def key_words(key: str | None) -> str:
 
 def other_key_words(key: str | None, first_key: str | None) -> str:
     """Return a key that differs from the first, even if only in the part that a caption cuts off."""
-    return "another one" if key_words(key) == key_words(first_key) else key_words(key)
+    return "a different key" if key_words(key) == key_words(first_key) else key_words(key)
 
 
 class KeyedBank(Bank):
@@ -182,38 +182,41 @@ class PayingWorld(World):
         """Say why an invoice is paid twice or lost, if it is."""
         paid = self.bank.entries_of(job_id, "paid", "again")
         if paid[1:]:
-            return Caption(f"{job_id} is paid twice.", self._why_twice(paid[0], paid[1]), "dead")
+            return Caption(f"Invoice {job_id} was paid twice.", self._why_twice(paid[0], paid[1]), "dead")
         if job_id in self.bank.lost:
-            return Caption(f"{job_id} is unpaid.", self._why_lost(job_id), "dead")
+            return Caption(f"Invoice {job_id} was never paid.", self._why_lost(job_id), "dead")
         return None
 
     def _why_twice(self, first: Entry, second: Entry) -> str:
         earlier, later = first.lease.worker_id, second.lease.worker_id
         if first.lease == second.lease:
-            return "Your pay called bank.pay twice in one attempt."
+            return "Your `pay` called `bank.pay` twice in one attempt."
         if first.key is not None or second.key is not None:
-            sent = (
-                f"{earlier} sent {key_words(first.key)}, and {later} {other_key_words(second.key, first.key)}."
-            )
-            return f"{sent} To the bank, those are two payments."
+            second_key = other_key_words(second.key, first.key)
+            sent = f"Worker {earlier} sent {key_words(first.key)}, but {later} sent {second_key}."
+            return f"{sent} The bank treats those as two different payments."
         if any(entry.lease == second.lease and entry.result == "not paid" for entry in self.bank.entries):
-            return f"The bank told {later} “not paid”. That was out of date when {later}'s payment arrived."
+            return (
+                f"The bank told worker {later} “not paid”, but that changed before {later}'s payment arrived."
+            )
         if earlier == later:
-            return f"{later} called bank.pay in two attempts. The bank paid both times."
+            return f"Worker {later} called `bank.pay` in two attempts. The bank paid both times."
         if memory := self.workers[later].memory:
-            return f"Each worker has its own `{memory}`, so {later} knew nothing of {earlier}'s payment."
-        return f"{earlier} called bank.pay, and then {later} did. The bank paid both times."
+            return f"Each worker has its own `{memory}`, so {later} didn't know about {earlier}'s payment."
+        return f"Workers {earlier} and {later} both called `bank.pay`. The bank paid both times."
 
     def _why_lost(self, job_id: str) -> str:
         if ignored := self.bank.entries_of(job_id, "ignored"):
             key = ignored[-1].key
             first_use = self.bank.keys[str(key)].lease.job_id
-            return f"The bank knew {key_words(key)} from {first_use}, so it ignored this payment."
+            return (
+                f"The bank ignored the payment, because invoice {first_use} had already used {key_words(key)}."
+            )
         completed = [out.lease for out in self.queue.hand_outs_of(job_id) if out.accepted == "complete"]
         if not completed:
-            return "Your view says SUCCEEDED, but nobody has completed the job."
+            return "Your `view` says that the job is SUCCEEDED, but no worker has completed it."
         lease = completed[-1]
-        so = f"So {lease.worker_id} completed the job."
+        so = f"So worker {lease.worker_id} marked the job as done."
         if any(entry.lease == lease and entry.result == "down" for entry in self.bank.entries):
-            return f"The bank was down, but your pay raised no error. {so}"
-        return f"In attempt {lease.attempt}, your pay returned without calling bank.pay. {so}"
+            return f"The bank was down, but your `pay` raised no error. {so}"
+        return f"In attempt {lease.attempt}, your `pay` returned without calling `bank.pay`. {so}"

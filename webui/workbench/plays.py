@@ -30,7 +30,9 @@ MOST_PLAYS = 3  # that run at once: each has a process
 MOST_KEPT = 50  # with their presses and their last frames
 MOST_PRESSES = 60  # in one minute
 SHOWN_CHARACTERS = 2000  # of the latest prints
-_GAVE_WAY = Caption("This run has been stopped.", f"Only {MOST_PLAYS} tabs can play at once.")
+_GAVE_WAY = Caption(
+    "This run was stopped.", f"Only {MOST_PLAYS} browser tabs can run free play at the same time."
+)
 _PROCESS_LIMITS = replace(LIMITS, total_seconds=120.0)  # the system ends a process that computes for longer
 
 

@@ -62,9 +62,9 @@ class Report:
         if self.first_shown == self.check.name or self.first_shown not in tasks or is_about_the_file:
             return ""
         if self.check.task < tasks[self.first_shown]:
-            earlier = f"But task {self.check.task} doesn't pass either, so start there."
-            return f"The first failure that you saw was in task {tasks[self.first_shown]}. {earlier}"
-        return "The first failure that you saw was in another check. This one is the better place to start."
+            earlier = f"Task {self.check.task} doesn't pass either, so fix that task first."
+            return f"A moment ago, this page showed a failure in task {tasks[self.first_shown]}. {earlier}"
+        return "A moment ago, this page showed a different failing check. Start with the check below instead."
 
     @cached_property
     def explanation(self) -> Explanation:
@@ -97,7 +97,7 @@ class Report:
         if self.result.is_emptied:
             return self.explanation.headline
         if self.stub:
-            return f"Your {self.stub.function} is still to write"
+            return f"You haven't implemented `{self.stub.function}` yet"
         return self.figure.headline if self.figure and self.figure.headline else what_happened(self.check)
 
     @property
@@ -131,7 +131,7 @@ class Report:
     @property
     def to_do(self) -> str:
         """What is missing."""
-        reason = self.check.reason or f"Your code doesn't do this yet: {self.check.promise}"
+        reason = self.check.reason or f"Your code doesn't pass this check yet: {self.check.promise}"
         return "" if self._is_in_headline(reason) else reason
 
     @property
@@ -223,7 +223,9 @@ class Report:
             return []
         if not texts or self.status.is_to_write:
             return [
-                Hint("Hint: a first step", self.status.findings.exercise.tasks[self.check.task - 1].first_step)
+                Hint(
+                    "Hint: where to start", self.status.findings.exercise.tasks[self.check.task - 1].first_step
+                )
             ]
 
         hints = [Hint(f"Hint {number} of {len(texts)}", text) for number, text in enumerate(texts, start=1)]

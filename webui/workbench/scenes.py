@@ -38,17 +38,23 @@ def six_jobs(world: World) -> Caption:
     """Task 1: three workers do six jobs."""
     for worker in world.workers.values():
         worker.mood = "starting"
-    world.say("Jobs arrive at your submit.")
+    world.say("Jobs are being submitted to your queue.")
     jobs = [world.submit(type) for type in ["invoice", "mail", "photo"] * 2]
-    world.wait_for("Start workers", "Your submit has taken six jobs.", "Can three workers get them?")
+    world.wait_for(
+        "Start workers", "Your `submit` accepted six jobs.", "Can three workers get them from your queue?"
+    )
 
-    world.say("Each worker polls, works and reports.")
+    world.say("The workers have started.", "Each worker polls for a job, runs it and calls `complete`.")
     stagger(world)
     if world.run(8000, until=lambda: all(world.status(job) is JobStatus.SUCCEEDED for job in jobs)):
         completed = {hand_out.lease.job_id for hand_out in world.queue.hand_outs if hand_out.accepted}
         if undone := [job for job in jobs if job not in completed]:
-            return Caption(f"Nobody has completed {undone[0]}.", "But your view says SUCCEEDED.", "dead")
-        return Caption("Your queue runs.", "It handed out six jobs, each once, and all have succeeded.", "ok")
+            return Caption(
+                f"No worker has completed job {undone[0]}.",
+                "But your `view` says that the job is SUCCEEDED.",
+                "dead",
+            )
+        return Caption("Your queue runs.", "Each of the six jobs went to one worker and succeeded.", "ok")
     return unfinished(world, next(job for job in jobs if world.status(job) is not JobStatus.SUCCEEDED))
 
 
@@ -57,14 +63,14 @@ def crash(world: World) -> Caption:
     invoice, worker = give_a_an_invoice(world)
     world.submit("mail")
     world.run(1000)
-    world.wait_for("Crash A", f"A has invoice {invoice}.", "What if it crashes now?")
+    world.wait_for("Crash A", f"Worker A has invoice {invoice}.", "What if the worker crashes now?")
 
     worker.crash()
-    world.say("A has crashed, and told nobody.", "Watch its lease run out.")
+    world.say("Worker A crashed, but your queue doesn't know.", "Watch A's lease expire.")
     rival = wait_for_rival(world, invoice)
     return Caption(
-        f"Your queue took {invoice} back.",
-        f"A's lease ended, and your poll gave the job to {rival.name}.",
+        f"Your queue took job {invoice} back.",
+        f"After A's lease expired, your `poll` gave the job to worker {rival.name}.",
         "ok",
     )
 
@@ -74,23 +80,29 @@ def zombie(world: World) -> Caption:
     invoice, worker = give_a_an_invoice(world)
     world.submit("mail")
     world.run(PAYS_AFTER - TICK)
-    world.wait_for("Freeze A", f"A is about to pay invoice {invoice}.", "What if it freezes for a while?")
+    world.wait_for(
+        "Freeze A", f"Worker A is about to pay invoice {invoice}.", "What if the worker freezes for a while?"
+    )
 
     worker.freeze()
-    world.say("A is frozen.", "Watch its lease run out.")
+    world.say("Worker A is frozen.", "Watch A's lease expire.")
     rival = wait_for_rival(world, invoice)
-    world.say(f"Your poll gave {invoice} to {rival.name}.")
+    world.say(f"Your `poll` gave job {invoice} to worker {rival.name}.")
     world.run(PAYS_AFTER - 2 * TICK)  # both will have paid when A reports, and the rival won't have reported
-    world.wait_for("Wake A", f"{rival.name} has {invoice} now.", "But A still thinks that it holds the job.")
+    world.wait_for(
+        "Wake A",
+        f"Worker {rival.name} has job {invoice} now.",
+        "Worker A is a zombie: it still thinks that the job is its own.",
+    )
 
     worker.state = "awake"
-    world.say("A carries on, as if nothing had happened.")
+    world.say("Worker A continues as if nothing had happened.")
     world.run(WORK["invoice"], until=lambda: worker.worked == 0)
     if not worker.refused:
-        text = f"Its complete raised no error for A, although {invoice} had gone to {rival.name}."
-        return Caption("Your queue didn't refuse the zombie.", text, "dead")
-    text = "But the invoice is still paid twice: a token protects the queue, not the bank."
-    return Caption("Your queue refused the zombie.", text, "ok")
+        text = f"Your `complete` accepted worker A's call, although job {invoice} had gone to {rival.name}."
+        return Caption("Your queue didn't reject the zombie.", text, "dead")
+    text = "The invoice was still paid twice, because the bank doesn't check tokens."
+    return Caption("Your queue rejected the zombie.", text, "ok")
 
 
 def outage(world: World) -> Caption:
@@ -99,38 +111,42 @@ def outage(world: World) -> Caption:
     world.run(TICK)
     world.wait_for(
         "Stop the bank",
-        f"A has invoice {invoice}.",
-        f"What if the bank is down? Here, the policy allows {PATIENT_POLICY.max_attempts} attempts.",
+        f"Worker A has invoice {invoice}.",
+        f"What if the bank goes down? The retry policy allows {PATIENT_POLICY.max_attempts} attempts.",
     )
 
     world.bank.switch(is_up=False)
-    world.say("The bank is down.", f"Each attempt at {invoice} fails. Watch the time between them.")
+    world.say("The bank is down.", f"Every attempt to pay {invoice} fails. Watch the delays between attempts.")
     outage_millis = 9000  # with the policy's backoff, the fourth attempt has just begun
     world.run(outage_millis)
     waits = [later.at - earlier.reported_at for earlier, later in pairwise(world.queue.hand_outs)]
     missed = f"The bank missed {plural(world.bank.missed_calls, 'call')} in {seconds(outage_millis)}."
     if not waits:
-        return Caption(f"No poll has returned {invoice} again.", _view_says(world, invoice), "dead")
+        return Caption(
+            f"Your `poll` never returned job {invoice} for a retry.", _view_says(world, invoice), "dead"
+        )
     if max(waits) <= TICK:
-        return Caption(f"Each retry came within {seconds(TICK)}.", missed, "dead")
+        return Caption(f"Each retry came within {seconds(TICK)} of the failure.", missed, "dead")
     more = ", ..." if waits[3:] else "."
-    headline = f"{invoice} waited {', '.join(map(seconds, waits[:3]))}{more}"
+    headline = f"The retry delays were {', '.join(map(seconds, waits[:3]))}{more}"
     if waits == [1000, 2000, 4000]:
         world.bank.switch(is_up=True)
         world.say("The bank is up again.", missed)
         world.run(WORK["invoice"], until=lambda: world.status(invoice) is JobStatus.SUCCEEDED)
-        return Caption(headline, f"Your queue backs off. {missed} Then the invoice was paid.", "ok")
-    return Caption(headline, "With this policy, three waits are due by now: 1.0 s, 2.0 s and 4.0 s.", "dead")
+        return Caption(
+            headline, f"Your queue doubled the delay each time. {missed} Then the invoice was paid.", "ok"
+        )
+    return Caption(headline, "With this retry policy, the delays should be 1.0 s, 2.0 s and 4.0 s.", "dead")
 
 
 def broken_job(world: World) -> Caption:
     """Task 5: a photo fails every time, and is redriven once its file is fixed."""
     give_a_an_invoice(world)
     world.run(600)
-    allowed = f"The policy allows {POLICY.max_attempts} attempts."
+    allowed = f"The retry policy allows {POLICY.max_attempts} attempts."
     world.wait_for("Add a broken job", "What if a job can never succeed?", allowed)
 
-    world.say("This photo's file can't be read.", allowed)
+    world.say("This job always fails: its photo can't be read.", allowed)
     photo = world.submit("photo", "broken")
 
     def attempts() -> int:
@@ -138,23 +154,27 @@ def broken_job(world: World) -> Caption:
 
     world.run(10_000, until=lambda: world.status(photo) is JobStatus.DEAD or attempts() > POLICY.max_attempts)
     if attempts() > POLICY.max_attempts:
-        return Caption(f"Your poll has handed {photo} out {attempts()} times.", allowed, "dead")
-    headline = f"{photo} is {world.status(photo)} after {plural(attempts(), 'attempt')}."
+        return Caption(f"Your `poll` returned job {photo} for attempt {attempts()}.", allowed, "dead")
+    headline = f"Job {photo} is {world.status(photo)} after {plural(attempts(), 'attempt')}."
     if world.status(photo) is not JobStatus.DEAD or attempts() < POLICY.max_attempts:
-        return Caption(headline, f"{allowed} After the last one, a job has to be DEAD.", "dead")
+        return Caption(headline, f"{allowed} A job must become DEAD when its last attempt fails.", "dead")
     if photo not in world.queue.dead_letters():
-        return Caption(headline, "But your dead_letters doesn't list it.", "dead")
-    world.wait_for("Redrive", headline, "Somebody finds it in your dead letters, and fixes the file.")
+        return Caption(headline, "But your `dead_letters` doesn't list the job.", "dead")
+    world.wait_for(
+        "Redrive", headline, "Someone has repaired the photo's file. Redrive the job to run it again."
+    )
 
     world.queue.fixed.add(photo)
     world.queue.retry_dead(photo)
-    world.say(f"Your retry_dead has accepted {photo}.")
+    world.say(f"Your `retry_dead` accepted job {photo}.")
     if not world.run(1000, until=lambda: attempts() > POLICY.max_attempts):
-        return Caption(f"No poll has returned {photo} since the redrive.", _view_says(world, photo), "dead")
+        return Caption(
+            f"Your `poll` hasn't returned job {photo} since the redrive.", _view_says(world, photo), "dead"
+        )
     if not world.run(WORK["photo"], until=lambda: world.status(photo) is JobStatus.SUCCEEDED):
         return unfinished(world, photo)
     return Caption(
-        f"{photo} wasn't lost.", "Your queue set it aside, and after the redrive it succeeded.", "ok"
+        f"Job {photo} wasn't lost.", "Your queue kept the dead job, which succeeded after the redrive.", "ok"
     )
 
 
@@ -166,9 +186,13 @@ def urgent_job(world: World) -> Caption:
     world.run(1400)
     for _ in world.workers:
         world.submit("photo")
-    world.wait_for("Add an urgent job", "These photos have priority 0.", "What if a login code has to go out?")
+    world.wait_for(
+        "Add an urgent job",
+        "These photo jobs have priority 0.",
+        "What if an email with a login code can't wait?",
+    )
 
-    world.say("The mail with the login code has priority 5.")
+    world.say("The email with the login code has priority 5.")
     mail = world.submit("mail", priority=5)
     submitted_at = world.clock.now()
     earlier_hand_outs = len(world.queue.hand_outs)
@@ -177,16 +201,20 @@ def urgent_job(world: World) -> Caption:
     order = [hand_out.lease.job_id for hand_out in world.queue.hand_outs[earlier_hand_outs:]]
     if mail not in order:
         return unfinished(world, mail)
-    waited = f"It waited {seconds(world.queue.hand_outs_of(mail)[0].at - submitted_at)}."
+    waited = f"The urgent job waited {seconds(world.queue.hand_outs_of(mail)[0].at - submitted_at)}."
     if before := order[: order.index(mail)]:
-        return Caption(f"The urgent {mail} went after {', '.join(before)}.", waited, "dead")
-    return Caption(f"The urgent {mail} went first.", f"Your next poll returned it. {waited}", "ok")
+        return Caption(f"Urgent job {mail} started after {', '.join(before)}.", waited, "dead")
+    return Caption(
+        f"Urgent job {mail} went first.", f"Your `poll` returned it before the waiting photos. {waited}", "ok"
+    )
 
 
 def lease_of_zero(world: World) -> Caption:
     """Task 7: A asks for a lease that has ended as soon as it begins."""
     invoice = world.submit("invoice")
-    world.wait_for("Poll with 0 ms", "A has a typo in its settings.", "What if it asks for a lease of 0 ms?")
+    world.wait_for(
+        "Poll with 0 ms", "Worker A has a typo in its settings.", "What if the worker asks for a lease of 0 ms?"
+    )
 
     worker = world.workers["A"]
     worker.lease_millis = 0
@@ -198,23 +226,29 @@ def lease_of_zero(world: World) -> Caption:
             raise
         world.queue.calls[-1] = Call("A: poll", "ValueError", "ghost")
         worker.mood = "refused"
-        world.say("Your poll raised ValueError.", "The other workers ask for proper leases.")
+        world.say("Your `poll` raised `ValueError`.", "The other workers ask for valid lease lengths.")
         if not world.run(
             4000, until=lambda: world.status(invoice) is JobStatus.SUCCEEDED and world.bank.ledger
         ):
             return unfinished(world, invoice)
         return Caption(
-            "Your poll refused the lease of 0 ms.", "A got a ValueError, and the invoice is paid once.", "ok"
+            "Your `poll` rejected the lease of 0 ms.",
+            "Worker A got a `ValueError`, so only one worker paid the invoice.",
+            "ok",
         )
     if not worker.lease:
         return Caption(
-            "Your poll returned None.", "To A, that looks like an empty queue. It needs an error.", "dead"
+            "Your `poll` returned `None`.",
+            "Worker A will think that the queue is empty. `poll` must raise an error instead.",
+            "dead",
         )
 
-    world.say(f"Your poll gave {invoice} to A.", "That lease has ended already.")
+    world.say(f"Your `poll` gave job {invoice} to worker A.", "A's lease has already expired.")
     is_paid_twice = world.run(4000, until=lambda: world.bank.paid_twice)
-    harm = f"{invoice} was handed out again while A worked, and is paid twice." if is_paid_twice else ""
-    return Caption("Your poll accepted a lease of 0 ms.", harm, "dead")
+    harm = (
+        f"A second worker got {invoice} while A was running it, so it was paid twice." if is_paid_twice else ""
+    )
+    return Caption("Your `poll` accepted a lease of 0 ms.", harm, "dead")
 
 
 SCENES: dict[int, Callable[[World], Caption]] = {
@@ -263,7 +297,9 @@ def play(scene: Callable[[W], Caption], world: W) -> None:
 def why_it_cannot_run(problem: Exception, session: AnswerSession) -> Caption:
     """Return the caption for one of the errors in `CANNOT_RUN`."""
     if isinstance(problem, OutOfTime):
-        return Caption("The scene took too long.", "Is each call slow, or is this machine busy?", "dead")
+        return Caption(
+            "The simulation took too long.", "Either your methods are slow, or this computer is busy.", "dead"
+        )
     line = None
     if isinstance(problem, Unloadable):
         line = problem.line
@@ -301,7 +337,7 @@ def give_a_a_job(world: World, job_id: str) -> Worker:
     worker = world.workers["A"]
     world.run(TICK)
     if not worker.lease:
-        raise CallError("Your poll gave A no job.", f"But {job_id} had just been submitted.")
+        raise CallError("Your `poll` gave worker A no job.", f"But job {job_id} had just been submitted.")
     return worker
 
 
@@ -311,8 +347,8 @@ def wait_for_rival(world: World, job_id: str) -> Worker:
     if not world.run(
         lease_until + STUCK_AFTER - world.clock.now(), until=lambda: world.queue.hand_outs_of(job_id)[1:]
     ):
-        text = f"A's lease ended {seconds(STUCK_AFTER)} ago, and no poll has returned the job since."
-        raise CallError(f"{job_id} is stuck.", f"{text} {_view_says(world, job_id)}")
+        text = f"A's lease expired {seconds(STUCK_AFTER)} ago, but your `poll` hasn't returned the job again."
+        raise CallError(f"Job {job_id} is stuck.", f"{text} {_view_says(world, job_id)}")
     return world.workers[world.queue.hand_outs_of(job_id)[-1].lease.worker_id]
 
 
@@ -320,12 +356,16 @@ def unfinished(world: World, job_id: str) -> Caption:
     """Return the caption for a job that should have succeeded by now."""
     hand_outs = world.queue.hand_outs_of(job_id)
     if not hand_outs:
-        return Caption(f"No poll has returned {job_id}.", _view_says(world, job_id), "dead")
+        return Caption(f"Your `poll` never returned job {job_id}.", _view_says(world, job_id), "dead")
     if hand_outs[-1].accepted == "complete":
-        headline = f"{hand_outs[-1].lease.worker_id} has completed {job_id}, but it hasn't succeeded."
+        headline = f"Worker {hand_outs[-1].lease.worker_id} completed job {job_id}, but it isn't SUCCEEDED."
         return Caption(headline, _view_says(world, job_id), "dead")
-    return Caption(f"{job_id} is late.", f"Your poll returned it at {seconds(hand_outs[-1].at)}.", "dead")
+    return Caption(
+        f"Job {job_id} didn't finish in time.",
+        f"Your `poll` last returned the job at {seconds(hand_outs[-1].at)}.",
+        "dead",
+    )
 
 
 def _view_says(world: World, job_id: str) -> str:
-    return f"Your view says {world.status(job_id)}."
+    return f"Your `view` says that the job is {world.status(job_id)}."

@@ -7,7 +7,7 @@ from webui.workbench.paying import Entry, KeyedBank, key_words
 from webui.workbench.playback import Playback
 
 MOST_ENTRIES = 14
-_RESULTS = {"again": "paid again", "down": "no answer"}
+_RESULTS = {"again": "paid again", "down": "no response"}
 _HUES = {"again": "dead", "down": "run", "ignored": "ok"}
 
 

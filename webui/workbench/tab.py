@@ -86,9 +86,9 @@ class Tab:
         try:
             self.bench.add_pay(self.bench.open())
         except ChangedElsewhereError:
-            return "Something else has just changed your file. Press the button again."
+            return "Another program just changed your file, so nothing was added. Press the button again."
         except (ExerciseError, OSError) as problem:
-            return f"Your file is unchanged. {problem}"
+            return f"Your file wasn't changed. {problem}"
         return ""
 
     def _stamp(self, state: str) -> str:

@@ -300,7 +300,7 @@ class View:
             return "Checking the later tasks…" if status.following else ""
         note = f"{len(findings.all_results)} of {len(findings.exercise.checks)} checks have run."
         if findings.has_stopped_a_call:
-            return f"{note} One was stopped at a limit: is there an endless loop?"
+            return f"{note} A check hit a limit and was stopped, so look for an infinite loop."
         return note
 
     @property
@@ -324,10 +324,10 @@ class View:
         refuted = [check for check in others if status.findings.verdict_of(check) in REFUTING]
         failing = [] if status.is_to_write else refuted
 
-        open_words = "still to do" if status.is_to_write else "not judged yet"
+        open_words = "still to do" if status.is_to_write else "not checked yet"
         if status.state is TaskState.UNDECIDED:
             open_words = "undecided"
-        failing_words = "failing, perhaps for one reason" if len(failing) > 1 else "failing"
+        failing_words = "failing, possibly for the same reason" if len(failing) > 1 else "failing"
         groups = [
             CheckGroup("failing", "✕", failing_words, failing),
             CheckGroup("open", "○", open_words, [check for check in others if check not in failing]),
@@ -343,7 +343,7 @@ class View:
             outputs.append(("Your main block printed", self.main_output))
         when, printed = self._prints()
         if printed.strip():
-            outputs.append((f"Your prints, {when}", Output(printed)))
+            outputs.append((f"Your code printed this {when}", Output(printed)))
         return outputs
 
     def _prints(self) -> tuple[str, str]:
@@ -351,7 +351,7 @@ class View:
         if status.failed and status.failed.printed.strip():
             return "in the failing check", status.failed.printed
         if self.revision and status.findings.checked and not self.situation.part.has_scenes:
-            return "in a check that passes", self.revision.printed_in(status.task.number)
+            return "in a passing check", self.revision.printed_in(status.task.number)
         return "while the workers ran", self.situation.playback.frames[-1].printed
 
     @property

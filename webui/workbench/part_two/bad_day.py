@@ -22,10 +22,10 @@ class Trouble(NamedTuple):
     in_the_kit: str  # a name in `jobqueue`
 
 
-HERD = Trouble("A herd", "jitter", "Jitter")
+HERD = Trouble("A retry herd", "jitter", "Jitter")
 SLOW_JOB = Trouble("A slow job", "heartbeats", "JobQueue.renew")
 LOST_REPLY = Trouble("A lost reply", "request keys", "JobQueue.submit_once")
-ALBUM = Trouble("An album", "tenants", "RoundRobin")
+ALBUM = Trouble("A large album", "tenants", "RoundRobin")
 FLOOD = Trouble("A flood", "fair shares", "WeightedBands")
 POWER_CUT = Trouble("A power cut", "a store", "open_queue")
 TROUBLES = (HERD, SLOW_JOB, LOST_REPLY, ALBUM, FLOOD, POWER_CUT)
@@ -39,10 +39,10 @@ def bad_day(world: GrownWorld) -> Caption:
     outcomes = world.notes.outcomes
     world.lease_for(LEASE_IN_A_CUT)
     if world.paying:
-        text = "For each invoice, the workers call your own function `pay`."
+        text = "For each invoice, the workers call your `pay` function."
     else:
-        text = "You have no function `pay`, so the workers send the job's id to the bank as their key."
-    world.wait_for("Begin the day", "Everything goes wrong today.", text)
+        text = "You have no `pay` function, so the workers use each job's id as the idempotency key."
+    world.wait_for("Start the day", "Everything goes wrong today.", text)
 
     outcomes[HERD.title] = _herd(world)
     slow_photo = world.add("photo", "slow", "slow")
@@ -59,22 +59,24 @@ def bad_day(world: GrownWorld) -> Caption:
         world.queue.is_running = False
         is_spread = run_herd(world.queue.session, jitter=True).is_spread
         if is_spread != outcomes[HERD.title].is_cured:
-            words = "equal waits, only by chance" if is_spread else "a large herd stays together"
+            words = "equal delays, only by chance" if is_spread else "many jobs retry together"
             outcomes[HERD.title] = Outcome(words, is_cured=is_spread)
 
     if harmful := [trouble for trouble in TROUBLES if not outcomes[trouble.title].is_cured]:
-        text = f"Still needed: {', '.join(trouble.cure for trouble in harmful)}."
-        return Caption(f"{len(harmful)} of {len(TROUBLES)} troubles did harm.", text, "dead")
+        text = f"Your queue still needs these fixes: {', '.join(trouble.cure for trouble in harmful)}."
+        return Caption(f"Your queue didn't handle {len(harmful)} of {len(TROUBLES)} problems.", text, "dead")
     if not outcomes[PAYMENTS].is_cured:
-        text = "Your `pay` needs a key that is the same in each attempt, and differs for each invoice."
-        return Caption(f"Your queue held, but the bank has {outcomes[PAYMENTS].words}.", text, "dead")
+        text = "Your `pay` must send a key that stays the same across retries, but differs between invoices."
+        return Caption(
+            f"Your queue worked, but the payments are wrong: {outcomes[PAYMENTS].words}.", text, "dead"
+        )
     done = world.having(JobStatus.SUCCEEDED)
-    text = f"{len(done)} of {len(world.views)} jobs are done, and each invoice is paid once."
-    return Caption("Your queue came through the day.", text, "ok")
+    text = f"{len(done)} of {len(world.views)} jobs are done, and each invoice was paid once."
+    return Caption("Your queue survived the day.", text, "ok")
 
 
 def _herd(world: GrownWorld) -> Outcome:
-    world.say("Three invoices call the bank in one moment.")
+    world.say("Three workers call the bank at the same time.")
     world.is_fragile = True
     invoices = [world.add("invoice", payload=AMOUNT) for _ in world.workers]
     world.run(_PATIENCE, until=lambda: world.knock_outs)
@@ -87,11 +89,11 @@ def _herd(world: GrownWorld) -> Outcome:
     world.run(_PATIENCE, until=world.is_quiet)
     if not has_retries:  # a `pay` can swallow the error, and the bank's row shows that
         return Outcome("no job was retried", is_cured=True)
-    return Outcome(f"waits of {', '.join(map(str, waits))} ms", len(set(waits)) > 1)
+    return Outcome(f"delays of {', '.join(map(str, waits))} ms", len(set(waits)) > 1)
 
 
 def _lost_reply(world: GrownWorld) -> Outcome:
-    world.say("A photo is slow, and the shop submits one order twice.")
+    world.say("A photo job runs slowly, while a shop submits an order twice.")
     first = world.order("Ann", 7)
     world.run(1000)
     again = world.order("Ann", 7)
@@ -109,7 +111,7 @@ def _slow_job(world: GrownWorld, photo: str) -> Outcome:
 
 
 def _album(world: GrownWorld) -> Outcome:
-    world.say("Ann uploads an album, and Bo wants one mail.")
+    world.say("Ann uploads an album, and then Bo submits one email.")
     for _ in range(6):
         world.add("photo", "Ann", tenant="Ann")
     world.run(1000)  # so that the lanes show which photos had begun before Bo came
@@ -123,7 +125,7 @@ def _album(world: GrownWorld) -> Outcome:
 
 
 def _flood(world: GrownWorld) -> Outcome:
-    world.say("Urgent mails pour in.", "One mail has a low priority.")
+    world.say("Urgent emails keep arriving.", "One low-priority email (L) is waiting.")
     mail = world.watch(world.add("mail", "L"))
     last_turn = len(world.queue.hand_outs) + len(CYCLE)
     for _ in range(_PATIENCE // TICK):
@@ -139,7 +141,10 @@ def _flood(world: GrownWorld) -> Outcome:
 
 
 def _power_cut(world: GrownWorld) -> Outcome:
-    world.say("An urgent invoice comes.", "The power will fail between its payment and its report.")
+    world.say(
+        "An urgent invoice arrives.",
+        "The power will fail after the worker pays, but before it calls `complete`.",
+    )
     world.add("invoice", "H", AMOUNT)
     for _ in range(4):
         world.add("mail", "N")

@@ -45,14 +45,19 @@ class GrownCalls(AnswerCalls):
         except CallError as problem:
             if hand_out.is_valid(now) or INTERFACE.token_error not in problem.raised:
                 raise
-            self.calls[-1] = Call(words, "refused", "ghost")
+            self.calls[-1] = Call(words, "rejected", "ghost")
             raise StaleTokenError(problem.text) from None
 
         if not hand_out.is_valid(now):
             self.calls.append(Call(words, "ok", "dead"))
-            raise CallError("Your renew didn't refuse the zombie.", f"{worker}'s lease on {job_id} had ended.")
+            raise CallError(
+                "Your `renew` didn't reject the zombie.", f"Worker {worker}'s lease on {job_id} had expired."
+            )
         if field_of("renew", record, "token", str) != hand_out.token:
-            raise CallError("Your renew returned another token.", f"{worker} will report with its first one.")
+            raise CallError(
+                "Your `renew` returned a different token.",
+                f"The token must stay the same, because worker {worker} keeps using it.",
+            )
         hand_out.lease = replace(hand_out.lease, lease_until=field_of("renew", record, "lease_until", int))
         hand_out.heartbeats += (now,)
         self.calls.append(Call(words, "ok"))

@@ -85,12 +85,12 @@ def run_herd(session: AnswerSession, *, jitter: bool) -> Herd:
         if earlier_failures in {0, FAILURES - 1}:  # the page waits for each call, and draws only these
             waves.append([_wait_of(queue, job_id, clock.now(), backoff) for job_id in job_ids])
         clock.advance(LONGEST_WAIT)
-    return Herd(Wave("first retry", waves[0]), Wave("at the cap", waves[-1]))
+    return Herd(Wave("first retry", waves[0]), Wave("max backoff", waves[-1]))
 
 
 def _wait_of(queue: GrownCalls, job_id: str, now: int, backoff: int) -> int:
     wait = field_of("view", queue.call("view", job_id), "next_run_at", int) - now
     if not 0 <= wait <= 2 * backoff:
-        allowed = f"Its backoff is {backoff} ms, so a wait is from 0 to {2 * backoff} ms."
-        raise CallError(f"One of {HERD} failed invoices got a wait of {wait} ms.", allowed)
+        allowed = f"The backoff is {backoff} ms, so the delay must be from 0 to {2 * backoff} ms."
+        raise CallError(f"One of {HERD} failed invoices got a retry delay of {wait} ms.", allowed)
     return wait

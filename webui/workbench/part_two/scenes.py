@@ -23,45 +23,49 @@ def slow_job(world: GrownWorld) -> Caption:
     """Task 1: a job takes longer than its lease."""
     world.lease_for(SHORT_LEASE)
     photo = world.add("photo")
-    headline = f"Leases now last {seconds(SHORT_LEASE)}, to notice a crash sooner."
-    world.wait_for("Start the slow job", headline, f"But this photo takes {seconds(WORK['photo'])}.")
+    headline = f"Leases now last {seconds(SHORT_LEASE)}, so crashes are noticed sooner."
+    world.wait_for("Start the slow job", headline, f"But this photo job takes {seconds(WORK['photo'])}.")
 
-    world.say("Nobody crashes, and nobody freezes.", "Watch the lease.")
+    world.say("No worker crashes or freezes this time.", "Watch the slow job's lease.")
     world.run(10_000, until=world.is_quiet)
     if (times := len(world.queue.hand_outs)) > 1:
-        text = "Its lease ran out while a healthy worker was busy with it."
-        return Caption(f"{photo} was handed out {times} times, and is {world.status(photo)}.", text, "dead")
+        text = "The lease expired while a healthy worker was still running the job."
+        return Caption(f"Job {photo} started {times} times, and is now {world.status(photo)}.", text, "dead")
     return _not_all_done(world) or _frozen_worker(world, photo)
 
 
 def _frozen_worker(world: GrownWorld, first_photo: str) -> Caption:
-    kept = f"Heartbeats kept {first_photo} with A."
-    world.say(kept, "Here comes another photo.")
+    kept = f"Worker A kept job {first_photo} by sending heartbeats."
+    world.say(kept, "Here comes another photo job.")
     photo = world.add("photo")
     worker = give_a_a_job(world, photo)
     world.run(1400)  # so that A's next call is a heartbeat
     hand_out = world.queue.hand_outs_of(photo)[0]
-    world.wait_for("Freeze A", kept, "What if they stop?")
+    world.wait_for("Freeze A", kept, "What if the heartbeats stop?")
 
     worker.freeze()
     world.notes.frozen[hand_out.lease.token] = world.clock.now()
-    world.say("A is frozen, and sends no heartbeat.", "Watch its lease.")
+    world.say("Worker A is frozen, so it sends no heartbeats.", "Watch A's lease.")
     last_heartbeat = max(hand_out.heartbeats, default=hand_out.at)
     world.run(last_heartbeat + SHORT_LEASE + POLICY.base_backoff_millis + TICK - world.clock.now())
     if (held := hand_out.lease.lease_until - last_heartbeat) != SHORT_LEASE:
-        headline = f"Frozen A keeps {photo} until {seconds(held)} after its last heartbeat."
-        return Caption(headline, f"That heartbeat asked for {seconds(SHORT_LEASE)}.", "dead")
+        headline = f"Worker A's lease expires {seconds(held)} after its last heartbeat."
+        return Caption(headline, f"The heartbeat asked for a lease of {seconds(SHORT_LEASE)}.", "dead")
     if not world.queue.hand_outs_of(photo)[1:]:
-        text = f"A's lease and the backoff have ended, and your view says {world.status(photo)}."
-        return Caption(f"No poll has returned {photo} again.", text, "dead")
+        text = (
+            f"A's lease and the retry delay are over. Your `view` says that the job is {world.status(photo)}."
+        )
+        return Caption(f"Your `poll` never returned job {photo} for a retry.", text, "dead")
 
-    world.say(f"Another worker has {photo}.", "A wakes, and sends a heartbeat.")
+    world.say(f"Another worker has job {photo} now.", "Worker A wakes up and sends a late heartbeat.")
     world.run(800)
     worker.state = "awake"
     world.run(WORK["photo"], until=world.is_quiet)
     heartbeats = sum(len(attempt.heartbeats) for attempt in world.queue.hand_outs)
-    text = f"Its late heartbeat was refused. The price: {heartbeats} more calls, for two jobs."
-    return _not_all_done(world) or Caption("Slow A kept its job, and frozen A lost it.", text, "ok")
+    text = f"Your `renew` rejected the late heartbeat. The trade-off: two jobs took {heartbeats} extra calls."
+    return _not_all_done(world) or Caption(
+        "Worker A kept its slow job, but lost a job when it froze.", text, "ok"
+    )
 
 
 def flood(world: GrownWorld) -> Caption:
@@ -72,10 +76,14 @@ def flood(world: GrownWorld) -> Caption:
     for band in "LLNNNNN":
         world.add("mail", band)
     world.wait_for(
-        "Start a flood", "Low (L) and normal (N) mails are waiting.", "What if urgent ones (H) keep coming?"
+        "Start a flood",
+        "Low-priority (L) and normal (N) emails are waiting.",
+        "What if high-priority (H) emails keep arriving?",
     )
 
-    world.say("An urgent mail arrives every 0.6 s.", "Watch the first L.")
+    world.say(
+        "A high-priority email arrives every 0.6 s.", "Watch how long the first low-priority (L) job waits."
+    )
     urgent = [world.add("mail", "H")]
     for _ in range(8):
         urgent.append(world.add("mail", "H"))
@@ -84,16 +92,24 @@ def flood(world: GrownWorld) -> Caption:
     if idle := _idle_workers(world):
         return idle
     if "L" not in served:
-        return Caption("L starves.", f"It came first, and {plural(len(served), 'job')} went past it.", "dead")
+        return Caption(
+            "The low-priority jobs starve.",
+            f"An L job was submitted first, but is still waiting after {plural(len(served), 'other job')}.",
+            "dead",
+        )
     if problem := _wrong_shares(world):
         return problem
-    world.wait_for("Stop the flood", "L got the sixth turn.", "What becomes of H's turns when it has no jobs?")
+    world.wait_for(
+        "Stop the flood",
+        "A low-priority job got the sixth turn.",
+        "What happens to band H's turns when there are no H jobs?",
+    )
 
-    world.say("No more urgent mails arrive, only a few others.", "Watch the workers.")
+    world.say("Now only a few N and L emails arrive.", "Watch whether the workers stay busy.")
     for band in "LNNNN":
         world.add("mail", band)
     world.run(12_000, until=world.is_quiet)
-    price = f"The price: an urgent mail waited up to {seconds(max(map(world.wait_of, urgent)))}."
+    price = f"The trade-off: a high-priority email waited up to {seconds(max(map(world.wait_of, urgent)))}."
     held = Caption("Each band got its share, and no turn was wasted.", price, "ok")
     return _idle_workers(world) or _not_all_done(world) or _wrong_shares(world) or held
 
@@ -104,16 +120,16 @@ def _wrong_shares(world: GrownWorld) -> Caption | None:
     for turn in world.turns():
         served += turn.served
         if turn.is_wrong:
-            text = f"Up to there, your last polls served {served[-len(CYCLE) :]}. The cycle is {CYCLE}."
-            return Caption(f"{turn.served} took {turn.letter}'s turn.", text, "dead")
+            text = f"Your `poll` returned jobs in the order {served[-len(CYCLE) :]}, but the cycle is {CYCLE}."
+            return Caption(f"Band {turn.served} took band {turn.letter}'s turn.", text, "dead")
     return None
 
 
 def _idle_workers(world: GrownWorld) -> Caption | None:
     if not world.notes.idle:
         return None
-    text = f"Your poll returned None {plural(len(world.notes.idle), 'time')}, although a job was ready."
-    return Caption("A worker stood idle beside waiting jobs.", text, "dead")
+    text = f"Your `poll` returned `None` {plural(len(world.notes.idle), 'time')}, although a job was ready."
+    return Caption("A worker was idle while jobs were waiting.", text, "dead")
 
 
 def album(world: GrownWorld) -> Caption:
@@ -121,7 +137,7 @@ def album(world: GrownWorld) -> Caption:
     stagger(world)
     world.wait_for("Upload an album", "Ann, Bo and Cy share your queue.", "What if Ann uploads twelve photos?")
 
-    world.say("Bo and Cy each want one mail.", "All jobs have the same priority.")
+    world.say("Bo and Cy each submit one email.", "All jobs have the same priority.")
     for _ in range(12):
         world.add("photo", "Ann", tenant="Ann")
     world.run(1400)
@@ -130,17 +146,20 @@ def album(world: GrownWorld) -> Caption:
     if problem := _idle_workers(world) or _unfair_turns(world):
         return problem
     world.run(800)  # so that the lanes show both mails while the scene waits
-    headline = f"Bo and Cy were served within {seconds(max(map(world.wait_of, mails)))}."
-    world.wait_for("One at a time", headline, "What if they keep coming back, with one mail at a time?")
+    headline = f"Bo's and Cy's emails started within {seconds(max(map(world.wait_of, mails)))}."
+    world.wait_for("Send more emails", headline, "What if Bo and Cy keep submitting one email at a time?")
 
-    world.say("Bo and Cy come and go.", "Each submits the next mail a little after the last one has left.")
+    world.say(
+        "Bo and Cy keep submitting emails.",
+        "Each of them submits a new email soon after the previous one starts.",
+    )
     for _ in range(8000 // TICK):
         for name in "Bo", "Cy":
             if not world.waiting(name) and world.served()[-1] != name:
                 world.watch(world.add("mail", name, tenant=name))
         world.run(TICK)
-    price = "The price: equal turns aren't equal time. Ann's photos keep a worker for longer."
-    return _idle_workers(world) or _unfair_turns(world) or Caption("Everybody got their turns.", price, "ok")
+    price = "The trade-off: Ann still gets more of the workers' time, because photos take longer than emails."
+    return _idle_workers(world) or _unfair_turns(world) or Caption("The three tenants took turns.", price, "ok")
 
 
 def _unfair_turns(world: GrownWorld) -> Caption | None:
@@ -157,8 +176,8 @@ def _unfair_turns(world: GrownWorld) -> Caption | None:
     times, tenant, other = max(overtaken, default=(0, "", ""))
     if times <= 1:
         return None
-    text = f"{tenant} had a ready job all that time."
-    return Caption(f"{other} was served {times} times while {tenant} got no turn.", text, "dead")
+    text = f"{tenant} had a job ready to run the whole time."
+    return Caption(f"{other} got {times} turns while {tenant} got none.", text, "dead")
 
 
 def retry_herd(world: GrownWorld) -> Caption:
@@ -166,19 +185,25 @@ def retry_herd(world: GrownWorld) -> Caption:
     world.is_fragile = True
     for _ in world.workers:
         world.add("invoice")
-    world.wait_for("Start all at once", "This bank can take two calls in one moment.", "What if three come?")
+    world.wait_for(
+        "Start all three",
+        "This bank can handle only two calls at a time.",
+        "What if three workers call the bank at the same time?",
+    )
 
-    world.say("Three calls in one moment knock the bank over.", "Watch the three waits.")
+    world.say("Three calls at the same time crash the bank.", "Watch the retry delays of the three jobs.")
     world.run(9600, until=world.is_quiet)
-    fell = f"The bank fell over {plural(len(world.knock_outs), 'time')}"
+    fell = f"The bank crashed {plural(len(world.knock_outs), 'time')}"
     if "jitter" not in world.queue.features:
-        paid = f"{len(world.bank.payments)} of 3 invoices are paid."
-        return Caption(f"{fell}.", f"Jobs that fail together come back together. {paid}", "dead")
+        paid = f"{len(world.bank.payments)} of 3 invoices were paid."
+        return Caption(f"{fell}.", f"Jobs that fail together are all retried at the same time. {paid}", "dead")
 
     # Three jobs can meet again by chance, so only the large herd decides.
-    headline = "The retries came apart, and all three are paid." if world.is_quiet() else f"{fell} so far."
-    question = f"Three jobs are too few to judge. What if {HERD} fail together, again and again?"
-    world.wait_for(f"Let {HERD} fail", headline, question)
+    headline = (
+        "The retries spread out, so all three invoices were paid." if world.is_quiet() else f"{fell} so far."
+    )
+    question = f"Three jobs are too few to test your jitter. What if {HERD} jobs keep failing together?"
+    world.wait_for(f"Fail {HERD} jobs", headline, question)
     return _large_herd(world)
 
 
@@ -188,51 +213,60 @@ def _large_herd(world: GrownWorld) -> Caption:
     now = herd.run_herd(world.queue.session, jitter=True)
     world.notes.herds = {"Before": before, "Now": now}
     if not now.is_spread:
-        headline = "At the cap, the herd is back." if now.first.is_spread else "The herd stays together."
+        which = "At the maximum backoff, too many" if now.first.is_spread else "Too many"
+        headline = f"{which} jobs retry together."
         wave = now.at_the_cap if now.first.is_spread else now.first
         if wave.has_too_many_alike:
-            text = f"{wave.most_alike} of {HERD} jobs share one wait. At most {MOST_ALIKE} may."
+            text = f"{wave.most_alike} of {HERD} jobs have the same delay, but the limit is {MOST_ALIKE}."
         else:
-            crowd = f"{wave.most_in_a_window} of {HERD} retries come within {WINDOW_MILLIS} ms."
-            text = f"{crowd} At most {MOST_IN_A_WINDOW} may."
+            crowd = f"{wave.most_in_a_window} of {HERD} retries come within {WINDOW_MILLIS} ms"
+            text = f"{crowd}, but the limit is {MOST_IN_A_WINDOW}."
         return Caption(headline, text, "dead")
     most = max(wave.most_in_a_window for wave in now)
-    busiest = f"The busiest {WINDOW_MILLIS} ms have {most} of {HERD} calls."
+    busiest = f"At most {most} of the {HERD} retries come within any {WINDOW_MILLIS} ms."
     if any(wave.is_narrow for wave in now):
         return Caption(
-            "The waits differ, at the cap too.", f"{busiest} A wider range helps the bank more.", "ok"
+            "The delays differ, even at the maximum backoff.",
+            f"{busiest} A wider range of delays would help the bank more.",
+            "ok",
         )
-    text = f"{busiest} But the bank still gets all of them."
-    return Caption("The retries are spread out, at the cap too.", text, "ok")
+    text = f"{busiest} Jitter doesn't reduce the total number of calls."
+    return Caption("The retries are spread out, even at the maximum backoff.", text, "ok")
 
 
 def lost_reply(world: GrownWorld) -> Caption:
     """Task 5: the shop submits one order twice."""
     first = world.order("Ann", 7)
-    headline = f"Your submit has returned {first.job_id} for {first.order}."
-    world.wait_for("Lose the reply", headline, "What if the shop never hears that?")
+    headline = f"Your `submit` returned {first.job_id} for {first.order}."
+    world.wait_for(
+        "Lose the reply", headline, "What if this reply never reaches the shop that submitted the order?"
+    )
 
     world.notes.requests[0] = first._replace(remark="reply lost")
-    world.say("The shop hears nothing, and submits again.")
+    world.say("The shop gets no reply, so it submits the order again.")
     world.run(1400)
     world.order("Ann", 7, "again")
     world.run(4000, until=world.is_quiet)
     if problem := _wrong_order(world):
         return problem
-    text = f"Your submit returned {first.job_id} both times. Can it tell a repeat from a new order?"
-    world.wait_for("More orders", f"{first.order} is paid once.", text)
+    text = (
+        f"Your `submit` returned {first.job_id} both times. Can your queue tell a duplicate from a new order?"
+    )
+    world.wait_for("Submit more orders", f"{first.order} was paid once.", text)
 
-    world.say("Three more submits, all for the same amount.")
+    world.say("The shop sends three more requests, all for the same amount.")
     for tenant, number, remark in (
-        ("Ann", 8, "equal, but new"),
-        ("Ann", 7, "late repeat"),
+        ("Ann", 8, "new order"),
+        ("Ann", 7, "late duplicate"),
         ("Bo", 7, "Ann's key"),
     ):
         world.order(tenant, number, remark)
         world.run(1000)
     world.run(4000, until=world.is_quiet)
-    price = "The price: the queue has to remember each key, long after its job is done."
-    return _wrong_order(world) or Caption("Five submits, three orders, and each is paid once.", price, "ok")
+    price = "The trade-off: your queue must remember each request key long after the job is done."
+    return _wrong_order(world) or Caption(
+        "Five requests made three orders, and each was paid once.", price, "ok"
+    )
 
 
 def _wrong_order(world: GrownWorld) -> Caption | None:
@@ -243,11 +277,15 @@ def _wrong_order(world: GrownWorld) -> Caption | None:
         return None
     owner = world.bank.orders[wrong.job_id]
     if owner == wrong.order:
-        text = f"The repeat became a new job, {wrong.job_id}. So the bank saw a new key."
-        return Caption(f"{wrong.order} is paid twice.", text, "dead")
-    harm = "is never paid" if wrong.order in world.bank.unpaid else "got another order's job"
+        text = (
+            f"The duplicate request created a new job, {wrong.job_id}, so the bank saw a new idempotency key."
+        )
+        return Caption(f"{wrong.order} was paid twice.", text, "dead")
+    harm = "was never paid" if wrong.order in world.bank.unpaid else "got another order's job"
     return Caption(
-        f"{wrong.order} {harm}.", f"Your submit returned {wrong.job_id}, the job of {owner}.", "dead"
+        f"{wrong.order} {harm}.",
+        f"Your `submit` returned {wrong.job_id}, which is the job for {owner}.",
+        "dead",
     )
 
 
@@ -265,26 +303,37 @@ def power_cut(world: GrownWorld) -> Caption:
     world.run(10_000, until=world.is_quiet)
     if problem := _harm_of_a_cut(world):
         return problem
-    world.wait_for("Cut it again", "All five jobs survived, and are done.", "Do they stay done?")
+    world.wait_for(
+        "Cut the power again",
+        "All five jobs survived the power cut and succeeded.",
+        "Will your queue still know that after a second power cut?",
+    )
 
     world.cut_the_power()
     if not world.notes.forgotten:
         world.add("mail")
     world.run(5000, until=world.is_quiet)
-    text = "No finished job came back, and no id or token repeated. The price: a write before each answer."
-    return _harm_of_a_cut(world) or Caption("Two power cuts, and your queue lost nothing.", text, "ok")
+    text = (
+        "No finished job ran again, and no id or token was reused. "
+        "The trade-off: each change must be saved before the call returns."
+    )
+    return _harm_of_a_cut(world) or Caption("Your queue lost nothing in two power cuts.", text, "ok")
 
 
 def _harm_of_a_cut(world: GrownWorld) -> Caption | None:
     if lost := world.notes.lost:
-        text = "It had accepted them, and not even a dead letter is left."
-        return Caption(f"Your queue has lost {len(lost)} of {len(world.views)} jobs.", text, "dead")
+        text = "Your `submit` had accepted those jobs, but they're gone after the restart."
+        return Caption(f"Your queue lost {len(lost)} of {len(world.views)} jobs.", text, "dead")
     if forgotten := world.notes.forgotten:
-        text = "Your view raises UnknownJobError, so nobody can learn that it's done."
-        return Caption(f"Your queue has forgotten {forgotten[0]}.", text, "dead")
+        text = "Your `view` raises `UnknownJobError`, so nobody can find out that the job has finished."
+        return Caption(f"Your queue forgot job {forgotten[0]}.", text, "dead")
     tokens = Counter(hand_out.token for hand_out in world.queue.hand_outs)
     if repeated := [token for token, times in tokens.items() if times > 1]:
-        return Caption("Your poll gave out one token twice.", f"A zombie could hold `{repeated[0]}`.", "dead")
+        return Caption(
+            "Your `poll` returned the same token twice.",
+            f"A zombie worker could still be using `{repeated[0]}`.",
+            "dead",
+        )
     return _not_all_done(world)
 
 

@@ -197,7 +197,7 @@ class GrownWorld(World):
 
     def cut_the_power(self) -> None:
         """Stop everything for a while, and then ask a new queue about each job."""
-        self.say("The power is off.", "Only what is in the store will be left.")
+        self.say("The power is off.", "Only what your queue saved in the store will survive.")
         self.notes.cuts.append(self.clock.now())
         for worker in self.workers.values():
             worker.crash()
@@ -205,7 +205,7 @@ class GrownWorld(World):
             self.add_frame()
             self.clock.advance(TICK)
 
-        self.say("The power is back.", "This is a new JobQueue.")
+        self.say("The power is back.", "Your program restarts with a new `JobQueue` object.")
         for worker in self.workers.values():
             worker.state = "awake"
         self.queue.restart()

@@ -6,9 +6,9 @@ import { request } from "../request.js";
 import { jupyterKeys, KeyRefusal } from "./jupyter_key.js";
 
 const FORBIDDEN = 403;
-const KEPT = "Your text is kept in this browser.";
+const KEPT = "Your edits are kept in this browser.";
 const { keyAddress = "", path } = document.getElementById("code").dataset; // only a board below Jupyter's address has the first
-const RESTART = keyAddress ? "Is Jupyter still running? Reload the page." : "Start the board again, and open its new link.";
+const RESTART = keyAddress ? "Check that Jupyter is running, then reload the page." : "Start the server again, then open the new link that it prints.";
 
 /** What goes before a file's path in the name of its draft. In a hub, each user's file can have the same path. */
 export const scope = keyAddress;
@@ -16,7 +16,7 @@ export const scope = keyAddress;
 /** Any page on this machine can frame a board, and could trick the learner into editing and pressing Run. */
 export const canBeFramed = false;
 
-export const UNSTORED_DRAFT = "This browser can't keep unsaved text. Press Run before you leave.";
+export const UNSTORED_DRAFT = "This browser can't keep unsaved edits. Press Run to save them before you leave this page.";
 
 export const canEdit = () => Boolean(keyAddress) || editorKeys().length > 0;
 
@@ -35,9 +35,9 @@ export async function send(address, fields) {
       if (response.status !== FORBIDDEN) return { status: response.status, reply: await response.json() };
     }
   } catch (error) {
-    const problem = error instanceof KeyRefusal ? `${KEPT} ${error.message}` : `The board doesn't respond. ${KEPT} ${RESTART}`;
+    const problem = error instanceof KeyRefusal ? `${KEPT} ${error.message}` : `The jobkit server isn't responding. ${KEPT} ${RESTART}`;
     return { reply: { problem } };
   }
-  const problem = `The board was restarted. ${KEPT} To save it, open the new link from the board's terminal.`;
+  const problem = `The jobkit server was restarted. ${KEPT} To save them, open the new link that the server printed in its terminal.`;
   return { status: FORBIDDEN, reply: { problem } };
 }

@@ -97,7 +97,7 @@ export class CodeView {
       [cm.EditorView.lineWrapping, hangingIndents, marks, cm.syntaxHighlighting(colours), theme, scrollsByItself],
       cm.keymap.of([{ key: "Mod-Enter", run: () => true }, parsesBeforeEnter, cm.indentWithTab]), // the page runs on Mod-Enter
       cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.foldKeymap]),
-      cm.EditorView.contentAttributes.of({ "aria-label": "Your code. To leave, press Escape and then Tab.", tabindex: 0 }),
+      cm.EditorView.contentAttributes.of({ "aria-label": "Your code. To leave the editor, press Escape and then Tab.", tabindex: 0 }),
       cm.EditorView.updateListener.of(({ transactions, startState }) => {
         const isEdit = transactions.some((change) => change.docChanged && !change.annotation(fromOutside));
         if (isEdit) onEdit(this.text, startState.doc.toString());

@@ -11,7 +11,7 @@ const [pane, world] = [byId("code"), byId("world")];
 const board = await import(new URL(pane.dataset.board, location)); // board.js, or a site's
 const path = board.scope + pane.dataset.path;
 const MOST_LENGTH = Number(pane.dataset.mostBytes);
-const TOO_LONG = `That wasn't inserted: an answer can't be larger than ${MOST_LENGTH / 1000} KB.`;
+const TOO_LONG = `Nothing was inserted, because your file can't be larger than ${MOST_LENGTH / 1000} KB.`;
 
 let file = null; // as the board last sent it: { text, version, earlier }
 let hasHadFile = false; // an answer that isn't begun has no file either
@@ -129,7 +129,7 @@ function load(chosen) {
   render();
   inTurn(async () => {
     try {
-      if (!/\.(py|txt)$/i.test(chosen.name)) throw new Error("Choose a .py file. A notebook offers one below its report.");
+      if (!/\.(py|txt)$/i.test(chosen.name)) throw new Error("Choose a .py file. If your code is in a notebook, download the file from below the check results.");
       const bytes = new Uint8Array(await chosen.slice(0, MOST_LENGTH + 1).arrayBuffer());
       await replaceText("load", { content: Array.from(bytes, (byte) => String.fromCharCode(byte)).join("") });
       view.openAt(method());
@@ -152,7 +152,7 @@ async function download() {
 function addPay() {
   if (draftOf(path)) save();
   inTurn(async () => {
-    if (draftOf(path)) throw new Error(problem || "Save your text first, and then add pay.");
+    if (draftOf(path)) throw new Error(problem || "Save your edits first, then add the pay function.");
     const before = file.text;
     await ask("addPay");
     if (draftOf(path)) return; // the learner has typed meanwhile
@@ -199,10 +199,10 @@ async function render() {
 
 function stateOf(draft) {
   if (saves) return "Saving…";
-  if (file && !file.version && (hasHadFile || draft?.base)) return "The file is gone. Run writes this text to it.";
+  if (file && !file.version && (hasHadFile || draft?.base)) return "Your file is missing. Press Run to save this code again.";
   if (draft) return "Not saved yet";
-  if (file && !file.version) return "Not begun";
-  return board.warning() ? "Not kept" : "Saved";
+  if (file && !file.version) return "Not started";
+  return board.warning() ? "Not stored" : "Saved";
 }
 
 /** A screen reader would announce an unchanged text again at each key. */

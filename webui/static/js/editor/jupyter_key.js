@@ -4,7 +4,7 @@ import { causeOf, isFromAHub } from "../refusal.js";
 import { request } from "../request.js";
 
 const NOT_FOUND = 404; // Jupyter's answer to another origin
-const OTHER_ORIGIN = "Jupyter takes this page for another site's. A proxy must pass on the browser's Host header, with its port.";
+const OTHER_ORIGIN = "Jupyter rejected the request as coming from another site. If you use a proxy, it must forward the browser's Host header, including the port.";
 let key;
 
 export class KeyRefusal extends Error {}
@@ -28,5 +28,5 @@ async function askForKey(address) {
   const text = await response.text();
   if (isFromAHub(response) || !response.headers.get("Content-Type")?.includes("json")) throw new KeyRefusal(causeOf(response, text));
   if (response.status === NOT_FOUND) throw new KeyRefusal(OTHER_ORIGIN);
-  throw new KeyRefusal(`Jupyter refuses the editor: “${JSON.parse(text).message}”. Reload the page, and sign in if you're asked to.`);
+  throw new KeyRefusal(`Jupyter rejected the editor's request: “${JSON.parse(text).message}”. Reload the page, and sign in if you're asked to.`);
 }

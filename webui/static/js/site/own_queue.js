@@ -52,12 +52,12 @@ export const scope = new URL(TOP).pathname;
 
 export const canBeFramed = true; // as in a course's own pages; the code runs only inside the browser
 
-export const UNSTORED_DRAFT = "This browser can't keep your code: its storage is full or turned off. Download it before you leave.";
+export const UNSTORED_DRAFT = "This browser can't keep your code, because its storage is full or turned off. Download your code before you leave.";
 
 export const canEdit = () => true;
 
 export function warning() {
-  if (files.isOutdated()) return "Your code is kept for a newer version of this site. Reload the page to get that version.";
+  if (files.isOutdated()) return "Your code was saved by a newer version of this site. Reload the page to get that version.";
   return files.hasUnstored() ? UNSTORED_DRAFT : "";
 }
 
