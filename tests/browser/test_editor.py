@@ -237,7 +237,7 @@ def test_undo_reaches_past_a_reload_and_spares_an_edit_from_elsewhere(tab, board
 def test_the_text_of_a_deleted_file_stays_in_the_editor(tab, board, answer):
     answer.write_text("# mine\n")
     tab.goto(with_key(f"{board}build"))
-    expect(tab.locator("#verdict")).to_contain_text("0 of 5")
+    expect(tab.locator("#verdict")).to_contain_text("can't be checked")
     answer.unlink()
     expect(tab.locator("#code-state")).to_contain_text("Your file is missing")
     tab.reload()
@@ -251,7 +251,7 @@ def test_a_file_that_comes_back_unchanged_is_no_conflict(tab, board, answer):
     answer.write_text("# a")
     tab.goto(with_key(f"{board}build"))
     type_at_the_end(tab, "b")
-    expect(tab.locator("#verdict")).to_contain_text("0 of 5")
+    expect(tab.locator("#verdict")).to_contain_text("can't be checked")
     away = answer.rename(answer.with_name("away"))
     expect(tab.locator("#code-state")).to_contain_text("Your file is missing")
     away.rename(answer)
