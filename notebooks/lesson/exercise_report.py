@@ -190,7 +190,7 @@ def passed(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
         words += f"Compare it with the kit's answer: !jobkit solution {done.short}\n"
     elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
         link = _lesson_link(idea_for_task(1, PART_TWO))
-        step = Shown(f"Go on to part two: {link.html}", f"Go on to part two: {link.text}")
+        step = Shown(f"Continue to part two: {link.html}", f"Continue to part two: {link.text}")
     html = _scroll_here() + card([*parts, tag("div", raw=step.html)], right=True)
     return Checked(html, words + step.text)
 

@@ -50,7 +50,7 @@ def test_the_tile_opens_a_tab_whose_editor_stores_no_key(tab, tmp_path):
         until(lambda: sends_only_polls(board))  # after a save, the editor first reads the file again
 
         tab.evaluate("window.isNotReloaded = true")
-        board.get_by_role("link", name="Lesson 01").click()
+        board.get_by_role("link", name="Lesson: The life of a job").click()
         tab.wait_for_selector(".jp-Notebook")
         assert tab.evaluate("window.isNotReloaded")
         # The column and the wrapped lines are for `jobkit lab` only.

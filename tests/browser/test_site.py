@@ -97,7 +97,7 @@ def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
     expect(page.locator(".continue footer")).to_contain_text("Make my jobs safe")
     page.get_by_role("link", name="Start →").click()
     page.locator("#whole").check()
-    expect(page.get_by_role("navigation", name="Your next step")).to_contain_text("open lesson 02 →")
+    expect(page.get_by_role("navigation", name="Your next step")).to_contain_text("open “Leases and expiry” →")
     page.get_by_role("link", name="Get the kit to run this").click()
     expect(page.locator("pre")).to_contain_text("git clone https://example.org/jobkit.git")
     page.get_by_role("link", name="other ways to install").click()
@@ -114,7 +114,7 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     page.goto(f"{top}/manual{'.html' * is_static}")
     page.keyboard.press("/")
     page.keyboard.type("zombies")
-    for kind in ("Lesson 03", "Story: The zombie", "Exercise ex03"):
+    for kind in ("(lesson 03)", "Story: The zombie", "Exercise ex03"):
         expect(page.get_by_role("listbox")).to_contain_text(kind)
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("combobox").fill("qqqq")
@@ -220,7 +220,7 @@ def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
     page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
     page.reload()
     expect(page.locator(".continue")).to_contain_text(PATHS["first"].can_now[0])
-    page.get_by_role("link", name="Continue with “Heartbeats”").click()
+    page.get_by_role("link", name="Continue to “Heartbeats”").click()
     page.wait_for_url("**/02b_heartbeats.html")
 
 
@@ -245,7 +245,7 @@ def test_the_sites_last_screen_lists_what_has_passed_in_this_browser(new_context
     page.goto(f"{lite_top}/course.html")
     note = "async done => (await import('./static/js/site/visitor.js')).note({done})"
     page.evaluate(note, [*Case("..11 -ex19:6", "", "").on_a_site()["done"], "exercises/ex03"])
-    expect(page.locator(".continue .primary")).to_have_text("Continue with “Your queue, for real” →")
+    expect(page.locator(".continue .primary")).to_have_text("Continue to “Your queue, for real” →")
     page.evaluate(note, [STEPS["14"].key])
     built = ["Build your own queue8 of 8 tasks", "Your queue grows5 of 6 tasks", "Tokens and zombies"]
     expect(page.locator("#built li:visible")).to_have_text(built)
@@ -291,7 +291,7 @@ def test_an_undecided_race_has_no_tick_and_holds_up_no_visitor(new_context, lite
     store_progress(page, lite_top, [*FIRST_PATH, "02b"], [*range(1, 8), "pay"])
     note = "async key => (await import('./static/js/site/visitor.js')).note({done: [], undecided: [key]})"
     page.evaluate(note, "exercises/ex18#task-8")
-    expect(page.locator(".continue .primary")).to_have_text("Continue with task 1 of part two →")
+    expect(page.locator(".continue .primary")).to_have_text("Continue to task 1 of part two →")
     page.evaluate(note, "exercises/ex19#task-1")
     expect(page.locator(".continue .primary")).to_have_js_property(
         "href", f"{lite_top}/lessons/{IDEAS['07'].lesson}.html"
@@ -474,8 +474,13 @@ def test_the_whole_course_is_done_with_its_lessons(new_context, lite_top):
         ("", [1, 2], "Finish lesson and open task 3 →", "build.html?task=3"),
         ("first", [1], "Finish lesson and open task 2 →", "build.html?task=2"),
         ("first", [1, 2, 3], "Finish lesson and open “Pay once” →", "build.html?task=pay"),
-        ("first", [1, 2, 3, "pay"], "Finish lesson and open lesson 04 →", "lessons/04_backoff_and_jitter.html"),
-        ("safe", [], "Finish lesson and open lesson 04 →", "lessons/04_backoff_and_jitter.html"),
+        (
+            "first",
+            [1, 2, 3, "pay"],
+            "Finish lesson and open “Backoff and jitter” →",
+            "lessons/04_backoff_and_jitter.html",
+        ),
+        ("safe", [], "Finish lesson and open “Backoff and jitter” →", "lessons/04_backoff_and_jitter.html"),
     ],
 )
 def test_a_lessons_end_opens_the_first_open_task(new_context, lite_top, *, path, tasks, words, target):

@@ -144,12 +144,12 @@ def is_not_ex14(step):
     [
         (situation("ex18 1", 1), None),
         (situation("ex18 1", 2), "Continue to task 2"),
-        (situation("ex18 1", 2, finished=["01"]), "Continue to lesson 02"),
+        (situation("ex18 1", 2, finished=["01"]), "Continue to “Leases and expiry”"),
         (situation("ex18 1", 2, finished=["01"], ended=5), None),
         (situation("ex18 1", 2, finished=["01", "02"]), "Continue to task 2"),
         (situation("ex18 3", 4, finished=["03"]), "Continue to “Pay once”"),
-        (situation("ex18 3", 4, finished=["03"], has_paid_once=True), "Continue to lesson 04"),
-        (situation("ex18 pay", 4, finished=["03"]), "Continue to lesson 04"),
+        (situation("ex18 3", 4, finished=["03"], has_paid_once=True), "Continue to “Backoff and jitter”"),
+        (situation("ex18 pay", 4, finished=["03"]), "Continue to “Backoff and jitter”"),
         (situation("ex18 pay", 4), "Continue to task 4"),
         (situation("ex18 pay", 4, ended=30), None),
         (situation("ex18 pay", 1), "Continue to task 1"),
@@ -162,9 +162,9 @@ def is_not_ex14(step):
         (situation("ex19 1", ended=0, file=FileState.WAITS_FOR_PART_ONE), "Go to part one"),
         (situation("ex19 3", 4), "Continue to task 4"),
         (situation("ex19 6"), "Start the finale"),
-        (situation("ex19 day"), "Continue to lesson 08b →"),
-        (situation("ex19 day", finished=["08b"]), "Continue to ex14 →"),
-        (situation("ex19 day", finished=["08b"], can_take=is_not_ex14), "Continue to ex15 →"),
+        (situation("ex19 day"), "Continue to “Is your job safe?” →"),
+        (situation("ex19 day", finished=["08b"]), "Continue to “Charge and receipt” →"),
+        (situation("ex19 day", finished=["08b"], can_take=is_not_ex14), "Continue to “A resumable import” →"),
         (situation("ex19 day", can_take=lambda _: False), "Return to the course →"),
         (situation("ex08 1", 2), "Next task"),
         (situation("ex08 4", ended=999), None),
@@ -221,7 +221,12 @@ def test_where_a_page_leads(given, link):
             "Tasks 1 to 3 must pass before you can do this step.",
         ),
         (situation("ex18 pay", 4, ended=30), scene("held"), "Replay", "Running your queue's remaining checks…"),
-        (situation("ex18 pay", 4, finished=["03"]), scene("held"), "*Continue to lesson 04, Replay", ""),
+        (
+            situation("ex18 pay", 4, finished=["03"]),
+            scene("held"),
+            "*Continue to “Backoff and jitter”, Replay",
+            "",
+        ),
         (situation("ex18 pay"), scene("held"), "", ""),
         (situation("ex18 play"), free_play(), "Start over", ""),
         (situation("ex18 play"), free_play(presses=MOST_PRESSES - 1), "Replay, Start over", ""),
@@ -286,13 +291,21 @@ def test_a_good_end_of_part_two_waits_for_the_checks(given, headline):
 @pytest.mark.parametrize(
     ("more", "sentence"),
     [
-        ({}, "Lesson 08b shows how to write a job that is safe to run twice."),
-        ({"finished": ["08b"]}, "In ex14, you'll write a job that is safe to run twice."),
+        ({}, "The next lesson shows how to write a job that is safe to run twice."),
+        ({"finished": ["08b"]}, "In “Charge and receipt”, you'll write a job that is safe to run twice."),
         ({"finished": ["08b"], "can_take": lambda step: not step.exercise}, ""),
     ],
 )
 def test_the_finale_names_only_what_its_button_leads_to(more, sentence):
     assert guidance.outlook_after_the_finale(situation("ex19 day", **more)) == sentence
+
+
+@pytest.mark.parametrize(
+    ("finished", "shortcut"), [("", "14"), ("14", None), ("08b 08c 09 10 11", None), ("08b 08c 09 10", "14")]
+)
+def test_the_finale_offers_the_last_lesson_unless_it_is_finished_or_next(finished, shortcut):
+    given = situation("ex19 day", finished=finished.split(), can_take=lambda step: not step.exercise)
+    assert getattr(guidance.shortcut_after_the_finale(given), "number", None) == shortcut
 
 
 @pytest.mark.parametrize(

@@ -350,7 +350,7 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     play_to_the_end(tab)
     tab.wait_for("You built a job queue")
     assert "Continue to part two → Try to break it" in words(tab.html)
-    assert "Go on to lesson 02b" in tab.client.get("/course").text
+    assert "Continue to “Heartbeats”" in tab.client.get("/course").text
     assert "Pay once" not in CliRunner().invoke(main, ["progress"]).output
     tab.client.post("/progress/finished", data={"lesson": "02b"})
     tab = Tab(tmp_path, "/build?task=8")
@@ -385,7 +385,7 @@ def test_the_terminal_ends_with_pay_once_alone(tmp_path, monkeypatch):
 @pytest.mark.slow
 def test_a_board_that_runs_no_answers_leads_to_lesson_08b():
     client = create_app().test_client()
-    assert "Open lesson 08b" in client.get("/build?task=pay").text
+    assert "/lessons/08b_is_your_job_safe" in client.get("/build?task=pay").text
     assert re.search(r'href="/lessons/08b\w+">\s*(<.*\s*)*Pay once', client.get("/course").text)
 
 

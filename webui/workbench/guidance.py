@@ -10,8 +10,18 @@ from typing import Literal, NamedTuple
 
 from markupsafe import Markup
 
-from exercises.course import FINALE, OWN_QUEUE, PAY_ONCE, PAY_ONCE_FOLLOWS, CourseStep, Idea, idea_for_task
-from exercises.grader.progress.outlook import after_pass, lesson_before_task, steps_after
+from exercises.course import (
+    FINALE,
+    FOR_REAL,
+    IDEAS,
+    OWN_QUEUE,
+    PAY_ONCE,
+    PAY_ONCE_FOLLOWS,
+    CourseStep,
+    Idea,
+    idea_for_task,
+)
+from exercises.grader.progress.outlook import after_pass, lesson_before_task, steps_after, titled
 from exercises.grader.progress.progress_file import Progress
 from webui.workbench.parts import FREE_PLAY, Part
 from webui.workbench.playback import FreePlayback, Playback
@@ -137,7 +147,7 @@ def _to_task(situation: Situation, number: int) -> Link | None:
         return Link(f"Continue to task {number}", "Next task", "step", str(number))
     if not situation.status.findings.checked:  # the lesson's end goes by the progress, which isn't saved yet
         return None
-    return Link(f"Continue to lesson {lesson.number}", "Next lesson", "lesson", lesson)
+    return Link(f"Continue to “{lesson.title}”", "Next lesson", "lesson", lesson)
 
 
 def _after_a_scene(situation: Situation) -> Link | None:
@@ -173,8 +183,8 @@ def _after_the_part(situation: Situation) -> Link:
     if step is None:
         return Link("Return to the course →", "Course", "map")
     if step.exercise:
-        return Link(f"Continue to {step.name} →", "Next exercise", "course step", step)
-    name = "part two" if step.idea.part_two else step.name
+        return Link(f"Continue to {titled(step)} →", "Next exercise", "course step", step)
+    name = "part two" if step.idea.part_two else titled(step)
     return Link(f"Continue to {name} →", "Next lesson", "lesson", step.idea)
 
 
@@ -252,10 +262,18 @@ def outlook_after_the_finale(situation: Situation) -> str:
     """Return what the last screen's button has to do with jobs that run twice; empty if nothing."""
     link = next_link(situation)
     if link and isinstance(link.to, Idea) and link.to.number == JOB_SAFETY:
-        return f"Lesson {JOB_SAFETY} shows how to write a job that is safe to run twice."
+        return "The next lesson shows how to write a job that is safe to run twice."
     if link and isinstance(link.to, CourseStep) and link.to.idea.number == JOB_SAFETY:
-        return f"In {link.to.name}, you'll write a job that is safe to run twice."
+        return f"In {titled(link.to)}, you'll write a job that is safe to run twice."
     return ""
+
+
+def shortcut_after_the_finale(situation: Situation) -> Idea | None:
+    """Return the lesson that runs the finished queue for real; None if it's finished, or comes next anyway."""
+    lesson = IDEAS[FOR_REAL]
+    link = next_link(situation)
+    comes_next = link is not None and link.to == lesson
+    return None if comes_next or FOR_REAL in situation.progress.course.finished else lesson
 
 
 def advice(situation: Situation) -> str:

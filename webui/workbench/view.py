@@ -116,6 +116,7 @@ class View:
             "controls": guidance.controls(situation),
             "onward": guidance.next_link(situation),
             "outlook_after_the_finale": guidance.outlook_after_the_finale,
+            "shortcut_after_the_finale": guidance.shortcut_after_the_finale,
             "how_to_run": texts.how_to_run(in_cell=situation.in_cell),
             "most_bytes": LARGEST_ANSWER_BYTES,
             "goals": GOALS,

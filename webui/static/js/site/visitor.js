@@ -152,7 +152,7 @@ function showContinue(card, course, progress) {
   if (hasEnded) {
     card.replaceChildren(find(ahead.path === course.whole ? "#course-done" : "#path-done").content.cloneNode(true), footer);
     if (find("#built")) showBuilt(find("#built"), course.paths[course.whole]);
-    if (step) Object.assign(card.querySelector(".primary"), { href: step.href, text: `Continue with ${step.name} →`, hidden: false });
+    if (step) Object.assign(card.querySelector(".primary"), { href: step.href, text: `Continue to ${step.name} →`, hidden: false });
   } else {
     card.replaceChildren(...STEP_CARD.map((part) => part.cloneNode(true)), footer);
     const title = link.querySelector("span").firstChild.data.trim();
