@@ -29,10 +29,10 @@ SHOWN_BY = {
 """For each row that says "a test", in order: words from the row, and parts of the names of its tests."""
 
 
-def test_each_fact_that_is_marked_as_run_names_a_story_or_a_test():
+def test_each_fact_that_is_marked_as_tested_names_a_story_or_a_test():
     sources = "".join(path.read_text(encoding="utf-8") for path in Path(__file__).parent.glob("test_*.py"))
     tests = " ".join(re.findall(r"^def (test_\w+)", sources, re.MULTILINE))
-    marks = [one.strip() for mark in re.findall(r"\brun: ([^|)]+)", PAGE) for one in mark.split(",")]
+    marks = [one.strip() for mark in re.findall(r"\btested: ([^|)]+)", PAGE) for one in mark.split(",")]
     assert set(marks) == {*STORIES, "lesson 08c", "lesson 12", "a test"}
     rows = re.findall(r"^\|.* a test \|$", PAGE, re.MULTILINE)
     assert len(rows) == marks.count("a test")
@@ -43,7 +43,7 @@ def test_each_fact_that_is_marked_as_run_names_a_story_or_a_test():
 def test_each_symptom_says_how_it_is_known():
     symptoms = PAGE.partition("## From symptom to setting")[2].partition("## Celery in production")[0]
     marks = re.findall(r"^\| .* \| (.*) \|$", symptoms, re.MULTILINE)
-    assert {mark.partition(":")[0] for mark in marks} == {"Shown by", "run", "read"}
+    assert {mark.partition(":")[0] for mark in marks} == {"Shown by", "tested", "source"}
 
 
 @pytest.mark.slow

@@ -86,7 +86,7 @@ def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survive
         slow(
             with_pay(KEYED),
             (),
-            ": The minute is over: 0 paid twice, 0 unpaid. Nothing went wrong in this run.",
+            ": The minute is over: 0 paid twice, 0 unpaid. Nothing went wrong in this simulation.",
         ),
         slow(
             with_pay(KEYED),
@@ -273,7 +273,8 @@ def test_no_folder_outlives_its_run(player, tmp_path, monkeypatch):
     assert list(tmp_path.iterdir()) == []
 
     assert (
-        player.do("tick") == ": This run was stopped. Only 3 browser tabs can run free play at the same time."
+        player.do("tick")
+        == ": This simulation was stopped. Only 3 browser tabs can run free play at the same time."
     )
     assert list(tmp_path.iterdir()) == []
     assert "Three workers use" in player.do("again")

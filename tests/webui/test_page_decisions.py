@@ -191,7 +191,7 @@ def test_where_a_page_leads(given, link):
             situation("ex18 2", 2),
             scene("held"),
             "Freeze A",
-            "Your queue handled this case, but a check below doesn't pass",
+            "Your queue handled this simulation, but a check below doesn't pass",
         ),
         (situation("ex18 2", 2), scene("failed"), "Freeze A", "See the checks below for details."),
         (situation("ex18 2", 2, STUB), scene("failed"), "Freeze A", "Implement the task, then"),
@@ -344,7 +344,7 @@ def test_an_early_failure_gives_way_to_one_in_an_earlier_task():
         ("handed_out_again", ""),
         (
             "says_why",
-            "A moment ago, this page showed a different failing check. Start with the check below instead.",
+            "A moment ago, this page showed a different failing check. Fix the check below first.",
         ),
         (
             "waits",

@@ -154,7 +154,7 @@ def test_a_tempting_cure_fails_and_the_caption_says_why(body, said):
 )
 def test_a_handler_that_only_happens_to_pass_is_not_praised(body, said):
     ending = ending_of(frames_of(with_pay(body)))
-    assert ending.startswith("dead: Your `pay` passed these four cases only by luck.")
+    assert ending.startswith("dead: Your `pay` handled these four cases, but only by luck.")
     assert said in ending
 
 
@@ -224,7 +224,7 @@ def test_the_lines_after_a_crash_or_an_outage_do_not_run():
         (f"try:\n    {KEYED}\nexcept BankDown:\n    pass", "Your `pay` raised `NameError`.", "BankDown"),
         (
             f"while True:\n    try:\n        return {KEYED}\n    except:\n        pass",
-            "Your `pay` had to be stopped.",
+            "Your `pay` was stopped before it returned.",
             "more than 200 times",
         ),
         ("while True: pass", "Your `pay` didn't return.", "was stopped"),

@@ -148,7 +148,7 @@ def _replay(advice: Advice) -> str:
         return "**↻ Replay:** the bank is up again, so the circuit breaker lets the waiting invoices run."
     to_watch = _IN_A_REPLAY.get(trouble, "")
     if trouble == "dead" and world.flaky_job:
-        to_watch = f"Watch your broken job, and also photo {world.flaky_job}, which fails only once."
+        to_watch = f"Watch your broken job. Also watch photo {world.flaky_job}, which fails only once."
     return f"**↻ Replay** with {TROUBLES[trouble].cure_title.lower()}. {to_watch}"
 
 
@@ -271,7 +271,7 @@ def _late_report(advice: Advice) -> str:
         return f"With the token check off, the queue accepted {late.lease.worker_id}'s late report."
     if advice.news.is_cured:
         return "The queue rejected the late report."
-    return f"The queue rejected {late.lease.worker_id}'s report, but it can't undo a payment."
+    return f"The queue rejected {late.lease.worker_id}'s report, but the payment was already made."
 
 
 def _crash(advice: Advice) -> str:

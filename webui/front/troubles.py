@@ -39,12 +39,12 @@ TROUBLES = {
     "zombie": Trouble(
         title="A zombie",
         hue="ghost",
-        how="Freeze a worker, and wake it after its lease expires.",
+        how="Freeze a worker, then wake it after its lease expires.",
         story="zombie",
         lesson="03",
         cure=Cure.TOKEN,
         cure_title="Token check",
-        cure_does="Rejects a zombie's report, but can't stop its work.",
+        cure_does="The queue rejects a zombie's report, but can't stop its work.",
     ),
     "twice": Trouble(
         title="Paid twice",
@@ -92,7 +92,7 @@ TROUBLES = {
         lesson="10",
         cure=Cure.BREAKER,
         cure_title="Circuit breaker",
-        cure_does="Pauses invoices until the bank is up again.",
+        cure_does="The queue pauses invoices until the bank is back.",
         measures=(Measure("calls", "missed calls"), Measure("held", "invoices paused")),
         builds_up=6600,
     ),
@@ -104,7 +104,7 @@ TROUBLES = {
         lesson="10",
         cure=Cure.BACKPRESSURE,
         cure_title="Backpressure",
-        cure_does="Limits the backlog by rejecting new jobs.",
+        cure_does="The queue rejects new jobs while the backlog is full.",
         measures=(
             Measure("pending", "pending jobs"),
             Measure("away", "jobs rejected"),

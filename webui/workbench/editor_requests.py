@@ -42,7 +42,7 @@ def reply_to(bench: Workbench, action: str, body: object) -> Reply:
     except ExerciseError as error:
         return {"problem": str(error)}, HTTPStatus.UNPROCESSABLE_ENTITY
     except OSError as error:
-        problem = f"{error.strerror or error}, in the folder {bench.file.path.parent}."
+        problem = f"The server can't use the folder {bench.file.path.parent}: {error.strerror or error}."
         return {"problem": problem}, HTTPStatus.UNPROCESSABLE_ENTITY
 
 

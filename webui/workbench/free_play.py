@@ -46,13 +46,13 @@ GOALS = {
     ),
     "rescue": Goal(
         "Rescue a dead invoice",
-        "Switch the bank off until an invoice job is dead. Then switch the bank on and press Redrive.",
+        "Leave the bank off until an invoice job runs out of attempts. Then switch it on and press Redrive.",
         "You put a dead invoice job back in the queue, and it was paid.",
         task=5,
     ),
     "twice": Goal(
         "Pay twice without your key",
-        "Make a zombie, then remove the key from your `pay`. The page will replay your actions.",
+        "Create a zombie, then remove the idempotency key from your `pay`. The page will replay your actions.",
         "Without an idempotency key, the bank paid an invoice twice. Now put the key back in your `pay`.",
         task=3,
     ),
@@ -151,7 +151,7 @@ class Minute:
             case "restart", "crashed":
                 worker.state = "awake"
                 self.world.say(
-                    f"You restarted worker {worker.name}.", "The worker's variables were lost in the crash."
+                    f"You restarted worker {worker.name}.", "The worker lost its variables in the crash."
                 )
 
     def _redrive(self) -> None:
@@ -294,7 +294,7 @@ class Minute:
             left = _listed([f"{statuses.count(status)} {status}" for status in dict.fromkeys(statuses)])
             met += f" Unfinished jobs, according to your `view`: {left}."
         elif not troubles:
-            met = "Nothing went wrong in this run."
+            met = "Nothing went wrong in this simulation."
         holding = [worker.name for worker in world.workers.values() if worker.lease]
         if holding:  # such a worker can still pay
             met += f" {_listed(holding)} still had a job at the end."

@@ -252,7 +252,7 @@ def caption(situation: Situation) -> Caption:
             return Caption("This simulation went well.", "The checks are still running…")
         return Caption(
             "This simulation went well, but a check doesn't pass.",
-            "The check below tests a different case.",
+            "The check below tests a different situation.",
             "run",
         )
     return situation.playback.frame.caption
@@ -296,7 +296,7 @@ def _advice_in_free_play(playback: Playback) -> str:
     if playback.is_replaying:
         return "Replaying your actions. Press any worker's button to take over."
     if playback.is_playing and not playback.takes_presses:
-        return Markup("You've reached the limit of actions for this run.")
+        return Markup("You've used all the actions that one simulation allows.")
     return ""
 
 
@@ -330,7 +330,7 @@ def _advice_after_a_failure(situation: Situation) -> str:
         return ""
     result = status.findings.checked.result
     if situation.playback.has_held and not situation.part.is_a_copy:
-        return Markup("Your queue handled this case, but a check below doesn't pass yet.")
+        return Markup("Your queue handled this simulation, but a check below doesn't pass yet.")
 
     is_open = result.open_task == status.task.number
     is_broken = result.is_unloadable or result.is_emptied or result.setback_in

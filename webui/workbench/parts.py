@@ -123,7 +123,7 @@ class PartOne(PartWithScenes):
     last_step = PAY_ONCE
     all_pass = "You've built a job queue"  # noqa: S105  a verdict
     invitation = Caption(
-        "Three workers are waiting for your queue.", "You'll build the queue in one file, over eight tasks."
+        "Three workers are waiting for your queue.", "In eight tasks, you'll build the queue in a single file."
     )
 
     @property

@@ -187,7 +187,7 @@ def pay_once(world: PayingWorld) -> Caption:
         world.frames.clear()  # nobody should have to press and wait to see a typo
         raise
     if luck:
-        return Caption("Your `pay` passed these four cases only by luck.", luck, "dead")
+        return Caption("Your `pay` handled these four cases, but only by luck.", luck, "dead")
     world.has_paid_once = True
     ran = f"Four invoices took {len(world.queue.hand_outs)} attempts, but the bank paid each invoice only once."
     return Caption("0 paid twice, 0 unpaid.", ran, "ok")

@@ -194,7 +194,7 @@ class PayingWorld(World):
         if first.key is not None or second.key is not None:
             second_key = other_key_words(second.key, first.key)
             sent = f"Worker {earlier} sent {key_words(first.key)}, but {later} sent {second_key}."
-            return f"{sent} The bank treats those as two different payments."
+            return f"{sent} Different keys tell the bank that the payments are different."
         if any(entry.lease == second.lease and entry.result == "not paid" for entry in self.bank.entries):
             return (
                 f"The bank told worker {later} “not paid”, but that changed before {later}'s payment arrived."

@@ -31,7 +31,7 @@ MOST_KEPT = 50  # with their presses and their last frames
 MOST_PRESSES = 60  # in one minute
 SHOWN_CHARACTERS = 2000  # of the latest prints
 _GAVE_WAY = Caption(
-    "This run was stopped.", f"Only {MOST_PLAYS} browser tabs can run free play at the same time."
+    "This simulation was stopped.", f"Only {MOST_PLAYS} browser tabs can run free play at the same time."
 )
 _PROCESS_LIMITS = replace(LIMITS, total_seconds=120.0)  # the system ends a process that computes for longer
 

@@ -64,7 +64,7 @@ class Report:
         if self.check.task < tasks[self.first_shown]:
             earlier = f"Task {self.check.task} doesn't pass either, so fix that task first."
             return f"A moment ago, this page showed a failure in task {tasks[self.first_shown]}. {earlier}"
-        return "A moment ago, this page showed a different failing check. Start with the check below instead."
+        return "A moment ago, this page showed a different failing check. Fix the check below first."
 
     @cached_property
     def explanation(self) -> Explanation:

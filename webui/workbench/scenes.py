@@ -92,7 +92,7 @@ def zombie(world: World) -> Caption:
     world.wait_for(
         "Wake A",
         f"Worker {rival.name} has job {invoice} now.",
-        "Worker A is a zombie: it still thinks that the job is its own.",
+        "Worker A is a zombie: it thinks that it still has the job.",
     )
 
     worker.state = "awake"
@@ -189,7 +189,7 @@ def urgent_job(world: World) -> Caption:
     world.wait_for(
         "Add an urgent job",
         "These photo jobs have priority 0.",
-        "What if an email with a login code can't wait?",
+        "What if an urgent email with a login code arrives?",
     )
 
     world.say("The email with the login code has priority 5.")
@@ -226,7 +226,7 @@ def lease_of_zero(world: World) -> Caption:
             raise
         world.queue.calls[-1] = Call("A: poll", "ValueError", "ghost")
         worker.mood = "refused"
-        world.say("Your `poll` raised `ValueError`.", "The other workers ask for valid lease lengths.")
+        world.say("Your `poll` raised `ValueError`.", "The other workers ask for leases of a valid length.")
         if not world.run(
             4000, until=lambda: world.status(invoice) is JobStatus.SUCCEEDED and world.bank.ledger
         ):

@@ -42,7 +42,7 @@ def bad_day(world: GrownWorld) -> Caption:
         text = "For each invoice, the workers call your `pay` function."
     else:
         text = "You have no `pay` function, so the workers use each job's id as the idempotency key."
-    world.wait_for("Start the day", "Everything goes wrong today.", text)
+    world.wait_for("Start the day", "On this day, everything goes wrong.", text)
 
     outcomes[HERD.title] = _herd(world)
     slow_photo = world.add("photo", "slow", "slow")

@@ -52,9 +52,8 @@ def _frozen_worker(world: GrownWorld, first_photo: str) -> Caption:
         headline = f"Worker A's lease expires {seconds(held)} after its last heartbeat."
         return Caption(headline, f"The heartbeat asked for a lease of {seconds(SHORT_LEASE)}.", "dead")
     if not world.queue.hand_outs_of(photo)[1:]:
-        text = (
-            f"A's lease and the retry delay are over. Your `view` says that the job is {world.status(photo)}."
-        )
+        text = "A's lease has expired, and the retry delay has passed. "
+        text += f"Your `view` says that the job is {world.status(photo)}."
         return Caption(f"Your `poll` never returned job {photo} for a retry.", text, "dead")
 
     world.say(f"Another worker has job {photo} now.", "Worker A wakes up and sends a late heartbeat.")
@@ -151,7 +150,7 @@ def album(world: GrownWorld) -> Caption:
 
     world.say(
         "Bo and Cy keep submitting emails.",
-        "Each of them submits a new email soon after the previous one starts.",
+        "Each submits a new email soon after their previous email starts.",
     )
     for _ in range(8000 // TICK):
         for name in "Bo", "Cy":
@@ -202,7 +201,7 @@ def retry_herd(world: GrownWorld) -> Caption:
     headline = (
         "The retries spread out, so all three invoices were paid." if world.is_quiet() else f"{fell} so far."
     )
-    question = f"Three jobs are too few to test your jitter. What if {HERD} jobs keep failing together?"
+    question = f"Three jobs aren't enough to test your jitter. What if {HERD} jobs keep failing together?"
     world.wait_for(f"Fail {HERD} jobs", headline, question)
     return _large_herd(world)
 
@@ -265,7 +264,7 @@ def lost_reply(world: GrownWorld) -> Caption:
     world.run(4000, until=world.is_quiet)
     price = "The trade-off: your queue must remember each request key long after the job is done."
     return _wrong_order(world) or Caption(
-        "Five requests made three orders, and each was paid once.", price, "ok"
+        "Five requests created three orders, and each order was paid once.", price, "ok"
     )
 
 
@@ -277,9 +276,7 @@ def _wrong_order(world: GrownWorld) -> Caption | None:
         return None
     owner = world.bank.orders[wrong.job_id]
     if owner == wrong.order:
-        text = (
-            f"The duplicate request created a new job, {wrong.job_id}, so the bank saw a new idempotency key."
-        )
+        text = f"The duplicate request created a new job, {wrong.job_id}, so the bank got a different key."
         return Caption(f"{wrong.order} was paid twice.", text, "dead")
     harm = "was never paid" if wrong.order in world.bank.unpaid else "got another order's job"
     return Caption(
@@ -306,7 +303,7 @@ def power_cut(world: GrownWorld) -> Caption:
     world.wait_for(
         "Cut the power again",
         "All five jobs survived the power cut and succeeded.",
-        "Will your queue still know that after a second power cut?",
+        "Will your queue remember those jobs after a second power cut?",
     )
 
     world.cut_the_power()
@@ -317,7 +314,9 @@ def power_cut(world: GrownWorld) -> Caption:
         "No finished job ran again, and no id or token was reused. "
         "The trade-off: each change must be saved before the call returns."
     )
-    return _harm_of_a_cut(world) or Caption("Your queue lost nothing in two power cuts.", text, "ok")
+    return _harm_of_a_cut(world) or Caption(
+        "Your queue survived two power cuts without losing anything.", text, "ok"
+    )
 
 
 def _harm_of_a_cut(world: GrownWorld) -> Caption | None:
