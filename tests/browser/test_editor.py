@@ -93,7 +93,7 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
     run(tab)
     expect(tab.locator(".cm-line.dead")).to_have_text("def x(:")
     expect(tab.locator("#step-1")).to_contain_text("✓")
-    expect(tab.get_by_text("Dashed tasks passed")).to_be_in_viewport()
+    expect(tab.get_by_text("A dashed outline marks")).to_be_in_viewport()
     tab.get_by_role("button", name="Go back").click()
     tab.get_by_role("button", name="First version that passed task 1").click()
     expect(tab.locator("#verdict")).to_contain_text("Task 1 passes")

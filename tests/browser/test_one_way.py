@@ -1,4 +1,4 @@
-"""A learner who presses only the main button gets from the front page to ex16."""
+"""A learner who presses only the main button gets from the front page to the course's last screen."""
 
 import re
 from urllib.parse import parse_qsl, urlsplit
@@ -20,7 +20,8 @@ SCENES_BUTTON = "#press.nudge"
 WAY = (
     "00 01 ex18:1 02 ex18:2 03 ex18:3 ex18:pay 04 ex18:4 05 ex18:5 ex18:6 ex18:7 06 ex18:8 ex18:end "
     "02b ex19:1 07 ex19:2 ex19:3 ex19:4 08 ex19:5 ex19:6 ex19:day "
-    "08b ex14:1 ex14:2 ex14:3 ex15:1 ex15:2 ex15:3 ex15:4 ex16:1 ex16:2 ex16:3 08c"
+    "08b ex14:1 ex14:2 ex14:3 ex15:1 ex15:2 ex15:3 ex15:4 ex16:1 ex16:2 ex16:3 08c "
+    "09 ex11:1 ex11:2 ex11:3 ex11:4 10 11 14"
 )
 
 
@@ -53,26 +54,28 @@ def paste(page, source):
     page.click("#run")
 
 
-def press_on(page):
+def press_on(page, button=MAIN_BUTTON):
     """Press the scene's buttons until there is one that leads on, and then that one."""
 
     def can_go_on():
         page.evaluate("button => document.querySelector(button)?.click()", SCENES_BUTTON)
-        return page.locator(MAIN_BUTTON).count()
+        return page.locator(button).count()
 
     until(can_go_on)
     with page.expect_navigation():
-        page.locator(MAIN_BUTTON).first.click()
+        page.locator(button).first.click()
 
 
-def test_the_main_button_leads_to_ex16_and_submit_is_written_once(new_context, tmp_path, monkeypatch):
+def test_the_main_button_leads_to_the_end_and_submit_is_written_once(new_context, tmp_path, monkeypatch):
     monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")  # as under `make lab`
     page = new_context(viewport={"width": 1366, "height": 768}).new_page()
     page.set_default_timeout(PATIENCE * 1000)
     with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
         page.goto(f"{board}/#key=k")
         for place in WAY.split():
-            press_on(page)
+            press_on(
+                page, ".second-choice" if place == "00" else MAIN_BUTTON
+            )  # this test has no Jupyter to open
             assert place_of(page) == place.replace(":end", ":pay")
             name, _, task = place.partition(":")
             if not task:
@@ -84,6 +87,8 @@ def test_the_main_button_leads_to_ex16_and_submit_is_written_once(new_context, t
                     until(copy.exists)
                     assert KEYED in copy.read_text(encoding="utf-8")
                 paste(page, source)
+        press_on(page)
+        assert page.locator("#built li").count() == 6
         page.close()
 
 

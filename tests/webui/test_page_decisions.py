@@ -234,7 +234,7 @@ def test_where_a_page_leads(given, link):
             situation("ex18 play"),
             free_play(presses=MOST_PRESSES),
             "Replay, Start over",
-            "You've reached the limit",
+            "You've used all the actions",
         ),
         (situation("ex18 play"), free_play(presses=1, is_replaying=True), "Replay, Start over", "Replaying"),
         (situation("ex18 play"), free_play(is_over=True), "*Start over", ""),

@@ -407,7 +407,7 @@ def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
     until(lambda: Progress.read(tmp_path).of(EXERCISE.id).open_task == 3)
     assert "earlier version" not in tab.post()
     tab.save(f"{after_task(2)}\n{slip}")
-    tab.wait_for("Dashed tasks passed in an earlier version")
+    tab.wait_for("A dashed outline marks a task")
     assert re.findall(r"Task (\d): [\w ]+, passed in an earlier version", tab.html) == ["1", "2"]
 
     tab.file.unlink()

@@ -47,7 +47,7 @@ GOALS = {
     "rescue": Goal(
         "Rescue a dead invoice",
         "Leave the bank off until an invoice job runs out of attempts. Then switch it on and press Redrive.",
-        "You put a dead invoice job back in the queue, and it was paid.",
+        "You put a dead job back in the queue, and its invoice was paid.",
         task=5,
     ),
     "twice": Goal(
@@ -196,7 +196,7 @@ class Minute:
             is_stuck = job.status is JobStatus.RUNNING and now >= latest.lease_until + STUCK_AFTER
             if is_stuck and has_empty_poll and self._is_new("stuck", latest.token):
                 after = seconds(now - latest.lease_until)
-                text = f"{after} after its lease expired, the job was still RUNNING and `poll` returned `None`."
+                text = f"The job was still RUNNING {after} after its lease expired, and `poll` returned `None`."
                 yield Caption(f"Job {job_id} got stuck.", text, "dead")
 
     def _taken_over(self, earlier: HandOut, rival: str) -> Iterator[Caption]:
