@@ -1,6 +1,7 @@
 """What every output of a lesson is made of: `Shown`, which is HTML with a text fallback, cards and text."""
 
 import re
+import time
 from collections.abc import Iterable, Sequence
 from html import escape
 
@@ -14,6 +15,14 @@ PRE = "font:13px/1.45 ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre-
 
 GO_ON = "click this cell, choose *Run, Run All Above Selected Cell*, and then run this cell"
 """The instruction, used in messages, for restoring a lesson's state up to the current cell."""
+
+_SCROLL = """
+const seen = (window.jobkitReports ??= new Set())
+const cell = this.closest(".jp-Cell")
+const hasJustRun = cell?.matches(".jp-mod-active") || cell?.nextElementSibling?.matches(".jp-mod-active")
+if (hasJustRun && !seen.has(this.id)) setTimeout(() => this.parentElement.scrollIntoView({block: "%s"}), 200)
+seen.add(this.id)
+"""
 
 NO_JOBS = "Nothing to draw: the queue has no jobs. Submit one."
 
@@ -49,6 +58,14 @@ class Shown:
 
     def _repr_html_(self) -> str:
         return self.html
+
+
+def scroll_here(place: str = "start") -> str:
+    """Return HTML that brings its parent into sight, once: after Shift+Enter, a verdict can be off the screen.
+
+    `place` is where in the window, "start" or "center".
+    """
+    return tag("style", id=f"report-{time.time_ns()}", onload=_SCROLL % place, raw="/**/")
 
 
 def card(parts: Iterable[str], *, right: bool | None = None) -> str:

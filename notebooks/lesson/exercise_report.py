@@ -17,25 +17,13 @@ from exercises.grader.progress.outlook import Outlook, after_pass
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.feedback import Feedback
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import PRE, Shown, card, coloured
+from lesson.display import PRE, Shown, card, coloured, scroll_here
 from lesson.kernel import widgets_work
 from lesson.references import read_more
 from lesson.widgets import show_widget
 
 _ADDRESS = re.compile(r"(?:http:/|(?<=: ))/(?:[\w.:/?=@%~-]|&amp;)+")  # or a path below Jupyter's address
 _GO_ON = "Write this in your answer's cell, and run it again. To try the example, paste it into another cell."
-_SCROLL = """
-const seen = (window.jobkitReports ??= new Set())
-const cell = this.closest(".jp-Cell")
-const hasJustRun = cell?.matches(".jp-mod-active") || cell?.nextElementSibling?.matches(".jp-mod-active")
-if (hasJustRun && !seen.has(this.id)) setTimeout(() => this.parentElement.scrollIntoView({block: "start"}), 200)
-seen.add(this.id)
-"""
-"""JavaScript that brings a new report's headline into sight, once. After Shift+Enter it's off the screen."""
-
-
-def _scroll_here() -> str:
-    return tag("style", id=f"report-{time.time_ns()}", onload=_SCROLL, raw="/**/")
 
 
 def rendered(markdown: str) -> str:
@@ -139,7 +127,7 @@ class FailedCheck(Checked):
             return
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
-        scroll = _scroll_here()
+        scroll = scroll_here()
         still = Shown(self.html.removeprefix(self._links), self.text)
         if self._links:  # inside a widget, a link to a notebook would reload JupyterLab
             display({"text/html": scroll + self._links}, raw=True)
@@ -191,7 +179,7 @@ def passed(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
     elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
         link = _lesson_link(idea_for_task(1, PART_TWO))
         step = Shown(f"Continue to part two: {link.html}", f"Continue to part two: {link.text}")
-    html = _scroll_here() + card([*parts, tag("div", raw=step.html)], right=True)
+    html = scroll_here() + card([*parts, tag("div", raw=step.html)], right=True)
     return Checked(html, words + step.text)
 
 

@@ -404,7 +404,11 @@ def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answe
     lessons = tmp_path / "answers/lessons"
     copy_lessons(lessons)
     with lab.jupyter(board, lessons, tmp_path, tmp_path) as links:
+        start = tab.get_by_role("link", name="Start the course")
+        tab.goto(board)
+        assert start.get_attribute("href") == "/lessons/00_start_here"  # this browser isn't signed in yet
         tab.goto(links.front_page)
+        assert start.get_attribute("href").endswith("/lab/tree/lessons/00_start_here.ipynb")
         tab.goto(f"{board}lessons/01_life_of_a_job")
         with tab.context.expect_page() as opened:
             tab.get_by_role("link", name="Run this in Jupyter").click()

@@ -24,3 +24,14 @@ def test_each_report_comes_into_sight_with_its_task(lab):  # noqa: F811 - the fi
     expect(report.get_by_text("Next: task 2")).to_be_in_viewport(ratio=1, timeout=60_000)
     report.get_by_text("Read the task again").click()
     expect(report.get_by_role("heading", name="Task 2 of 3")).to_be_visible()
+
+
+def test_after_shift_enter_a_puzzles_verdict_and_code_are_in_sight(lab):  # noqa: F811 - the fixture
+    lab.page.set_viewport_size({"width": 1366, "height": 500})
+    puzzle = "def page(name, queue, _): return queue.submit('report', name)\nlesson.puzzle('reports', page)"
+    lab.write("import lesson" + "\n" * 20, puzzle, "1\n" * 60)
+    lab.run(0)
+    for _ in range(2):  # the second run begins below an earlier verdict
+        output = lab.run(1)
+        expect(output.get_by_text("Solved!")).to_be_in_viewport(timeout=60_000)
+        expect(lab.page.locator(".cm-line", has_text="lesson.puzzle")).to_be_in_viewport()

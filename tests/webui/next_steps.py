@@ -89,6 +89,8 @@ CASES = [
     Case("..14 -ex19:6", "", "", is_done=True),
     Case(LESSONS_OF_0_9_0, "", "14", path="all", is_done=True),
     Case(f"..ex19:6 {LESSONS_OF_0_9_0}", "", "14", is_done=True),
+    Case(LESSONS_OF_0_9_0, "", "ex18:1"),
+    Case(f"{LESSONS_OF_0_9_0} 14", "", "", is_done=True),
     Case("", "", "01b", path="safe"),
     Case("01b 02", "", "03", path="safe"),
     Case(SAFE + " ex14 ex15 ex16", "", "", path="safe", is_done=True),

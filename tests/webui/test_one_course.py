@@ -10,10 +10,13 @@ import nbformat
 import pytest
 
 from exercises.course import IDEAS, OWN_QUEUE_ID
+from exercises.grader.judging.catalogue import find
+from exercises.grader.progress.built import DIGESTS, SOLVED, digest
 from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
 from tests.released.sources import KEPT
 from tests.webui.course_steps import build_up_to, continues_with, jobkit, lesson
+from tests.webui.exercise_tab import Page
 from tests.webui.next_steps import CASES, Case
 from webui import create_app
 from webui.jupyter.exercise_notebooks import write_contents
@@ -65,9 +68,21 @@ def test_lesson_09_offers_its_exercise_and_a_way_past_it(own):
     save("..09")
     assert continues_with(own) == "/build?exercise=ex11"
     assert "Skip to “Capacity and overload”" in own.get("/course").text
+    assert "Continue with the exercise “SKIP LOCKED”" in jobkit("progress")
     assert "Or skip to lesson 10" in jobkit("progress")
+    save("..09 14")  # by the finale's shortcut
+    assert continues_with(own) == "/build?exercise=ex11"
     save("..09", path="interview")
     assert continues_with(own) == "/lessons/10_capacity_and_overload"
+
+
+@pytest.mark.slow
+def test_without_postgresql_the_exercises_main_button_skips_it(tmp_path, monkeypatch):
+    monkeypatch.setenv("JOBKIT_PG_DSN", f"postgresql:///none?host={tmp_path}")
+    save("..09")
+    page = Page(tmp_path, "ex11")
+    page.run(find("ex11").text("starter.py"))
+    assert re.search(r'id="next-step"[^>]*/lessons/10_[^>]*>Skip to “Capacity and overload”', page.html)
 
 
 # -- where a lesson opens ---------------------------------------------------------------------------------
@@ -132,7 +147,7 @@ def test_a_puzzle_on_a_page_opens_in_jupyter(monkeypatch):
     ideas = {"puzzle": [("ideas", [("Submit", "pass", "<p>Done</p>")])]}
     monkeypatch.setattr("webui.app.cached_outputs", lambda _: ideas)
     client = create_app({"WORK_FOLDER": "."}).test_client()
-    button = rf'class="b primary"\s+href="{JUPYTER}00_start_here.ipynb[^>]*>Solve this puzzle'
+    button = rf'class="b primary"\s+href="{JUPYTER}00_start_here.ipynb#cell-id=puzzle"[^>]*>Solve this puzzle'
     assert not re.search(button, client.get("/lessons/00_start_here").text)
     client.set_cookie("jobkit_signed_in_8000", "today")
     assert re.search(button, client.get("/lessons/00_start_here").text)
@@ -147,7 +162,6 @@ def contents():
 
 
 def test_each_list_of_lessons_has_the_same_parts_and_order(own):
-    own.post("/progress/path", data={"path": "all"})
     expected = []
     for part, numbers in zip([*PARTS, "Optional lessons"], LESSONS, strict=True):
         expected += [part, *(IDEAS[number].title for number in numbers.split())]
@@ -200,12 +214,20 @@ def test_the_map_has_a_row_for_tasks_6_and_7_and_one_for_the_finale(own):
     assert 'Shortcut: <a href="/lessons/14_your_queue_for_real">' in finale
 
 
-@pytest.mark.parametrize("note", ["", "\nMy own note."])
-def test_the_contents_of_0_9_0_are_replaced_unless_they_were_edited(note):
+@pytest.mark.parametrize(
+    ("before", "after", "stays"),
+    [
+        ("", "", False),
+        ("", "\n\n### From your teacher\n\n- [ex51 rate limit](ex51_rate_limit.ipynb)", False),
+        ("", "\nMy own note.", True),
+        ("My own note.\n", "", True),
+    ],
+)
+def test_the_contents_of_0_9_0_are_replaced_unless_they_were_edited(before, after, stays):
     old = json.loads((KEPT / "b2507f08/contents.json").read_text(encoding="utf-8"))
-    old["cells"][0]["source"] += note
+    old["cells"][0]["source"] = before + old["cells"][0]["source"] + after
     Path("00_contents.ipynb").write_text(json.dumps(old), encoding="utf-8")
-    assert (contents() == old["cells"][0]["source"]) is bool(note)
+    assert (contents() == old["cells"][0]["source"]) is stays
 
 
 # -- the last screen --------------------------------------------------------------------------------------
@@ -230,6 +252,18 @@ def test_the_last_screen_lists_only_what_has_passed_and_where_it_is(own, monkeyp
         assert re.findall(r"ex\d\d\w+\.py|my-queue/", screen) == [f"{OWN_QUEUE_ID}.py", "my-queue/"]
         assert str(tmp_path / "answers") in screen
         assert not re.search("interview|coding round|ex17", screen)
+
+
+@pytest.mark.parametrize(("worker", "has_passed"), [("solved", True), ("edited since", False), (None, False)])
+def test_the_last_screen_says_whether_the_worker_as_it_is_has_passed(worker, has_passed):
+    save("..14")
+    project = Path("answers/my-queue")
+    project.mkdir()
+    (project / DIGESTS).write_text(json.dumps({SOLVED: digest("solved")}), encoding="utf-8")
+    if worker:
+        (project / "worker.py").write_text(worker, encoding="utf-8")
+    said = jobkit("progress")
+    assert ("has passed every round" in said, "hasn't passed yet" in said) == (has_passed, not has_passed)
 
 
 def test_the_last_screen_of_a_reader_claims_no_work(own, monkeypatch):

@@ -168,7 +168,7 @@ def is_not_ex14(step):
         (situation("ex19 day", can_take=lambda _: False), "Return to the course →"),
         (situation("ex08 1", 2), "Next task"),
         (situation("ex08 4", ended=999), None),
-        (situation("ex08 4"), "Next exercise"),
+        (situation("ex08 4"), "Continue to “Tenants and cost”"),
         (situation("ex01 1", finished=["01"]), "Next task"),
     ],
 )

@@ -91,7 +91,7 @@ def _lessons(saved: Progress, ahead: Outlook) -> Iterator[Line]:
     path = standing.chosen if ahead.path is RELEASED_FIRST else ahead.path
     yield Line()
     yield Line(f"Your path: {path.title}. {standing.done_of(path)} of {len(path.ideas)} lessons.", "strong")
-    for title, lessons in path.parts.items():
+    for title, lessons in standing.way.parts.items():
         yield Line(title, "strong")
         yield from (_lesson_line(lesson, saved) for lesson in lessons)
     if missed_questions(standing):

@@ -1,6 +1,7 @@
 """A notebook for each exercise, beside the learner's lessons: the task, the starter, and the worked example."""
 
 import json
+import re
 import tomllib
 from contextlib import suppress
 from hashlib import sha256
@@ -62,8 +63,11 @@ _CONTENTS = """\
 
 Begin with “Start here”. Each lesson ends with a button that opens your next step.
 The files are sorted by number, but the course takes this order."""
-_CONTENTS_OF_0_9_0 = "6ce80f7ed416c81c1b0bc36c8e598dcd762a136a47a4789b5483013c0e8a63c8"
-"""The hash of that release's text, whose order is outdated."""
+_CONTENTS_OF_0_9_0 = "ffbe4e9ee2fd4cd1c4dd9221e4dcc68d5fbe6f3b97b3bc6a73cc4ed01f61b9b3"
+"""The hash of that release's text, whose order is outdated, without its list of exercises."""
+_LISTED_EXERCISES = re.compile(
+    r"(\n|### [\w, ]+\n|- \[[\w ]+\]\(\w+\.ipynb\))*"
+)  # a teacher can have added some
 _LATER_TASKS = "When a task is done, the next one appears below your answer's cell."
 
 EXAMPLES: dict[str, str] = tomllib.loads((files("exercises.course") / "examples.toml").read_text("utf-8"))
@@ -112,9 +116,11 @@ def _exercise_line(folder: Path) -> str:
 def _is_outdated_contents(file: Path) -> bool:
     try:
         (cell,) = json.loads(file.read_bytes())["cells"]
-        return sha256("".join(cell["source"]).encode()).hexdigest() == _CONTENTS_OF_0_9_0
+        lessons, _, exercises = "".join(cell["source"]).partition("\n## The exercises")
     except (OSError, ValueError, KeyError, TypeError):
         return False
+    is_unedited = _LISTED_EXERCISES.fullmatch(exercises) is not None
+    return is_unedited and sha256(lessons.encode()).hexdigest() == _CONTENTS_OF_0_9_0
 
 
 def write_own_queue_notebook() -> None:

@@ -91,7 +91,7 @@ def _blocks_of_outputs(cell_id: str, outputs: Outputs, resolve: LinkResolver) ->
                     for index, (label, code, html) in enumerate(content)
                 ]
                 label = "Which idea reaches the goal?"
-                yield blocks.Slider(label, frames, has_names=True, radio_name=cell_id, is_puzzle=True)
+                yield blocks.Slider(label, frames, has_names=True, radio_name=cell_id, puzzle_cell=cell_id)
 
 
 def _source(cell: Cell) -> str:

@@ -21,6 +21,7 @@ from exercises.course import (
     Idea,
     idea_for_task,
 )
+from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.outlook import after_pass, lesson_before_task, steps_after, titled
 from exercises.grader.progress.progress_file import Progress
 from webui.workbench.parts import FREE_PLAY, Part
@@ -118,6 +119,7 @@ class Controls(NamedTuple):
 
 
 JOB_SAFETY = "08b"  # the lesson
+_NEEDS_SERVER = "This exercise needs PostgreSQL"  # how each reason in exercises/postgres_server.py begins
 _REPLAY = Press("again", "again", "Replay")
 
 
@@ -135,8 +137,20 @@ def next_link(situation: Situation) -> Link | None:
     if not situation.step.isdecimal():
         return None if open_tasks else _after_the_part(situation)
     if not status.passes:
-        return None
+        return _past_a_missing_server(situation)
     return _after_a_scene(situation) if situation.part.has_scenes else _after_a_figure(situation)
+
+
+def _past_a_missing_server(situation: Situation) -> Link | None:
+    """Return a link past an exercise that can't run without PostgreSQL; None if that isn't the problem."""
+    checked = situation.status.findings.checked
+    if checked is None or not checked.result.checks[0].reason.startswith(_NEEDS_SERVER):
+        return None
+    later_steps = steps_after(situation.progress, checked.exercise.short)
+    lesson = next((step.idea for step in later_steps if not step.exercise), None)
+    if lesson is None:
+        return Link("Return to the course →", "Course", "map")
+    return Link(f"Skip to “{lesson.title}”", "Skip", "lesson", lesson)
 
 
 def _to_task(situation: Situation, number: int) -> Link | None:
@@ -171,9 +185,12 @@ def _after_a_figure(situation: Situation) -> Link | None:
 
     offer = after_pass(situation.progress, checked.exercise)
     if offer.lesson:
-        return Link("Next lesson", "Next lesson", "lesson", offer.lesson)
+        return Link(f"Continue to “{offer.lesson.title}”", "Next lesson", "lesson", offer.lesson)
     if offer.exercise:
-        return Link("Next exercise", "Next exercise", "exercise", offer.exercise.partition("_")[0])
+        following_exercise = find(offer.exercise)
+        return Link(
+            f"Continue to “{following_exercise.title}”", "Next exercise", "exercise", following_exercise.short
+        )
     return Link("Continue the course", "Continue", "onward")
 
 

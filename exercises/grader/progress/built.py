@@ -1,6 +1,8 @@
 """Lists what a learner has built, for the course's last screen: the passed work, and the file of each."""
 
+import json
 from collections.abc import Iterator
+from hashlib import sha256
 from pathlib import Path
 from typing import NamedTuple
 
@@ -9,6 +11,12 @@ from exercises.grader.judging.answers import PROJECT
 from exercises.grader.judging.catalogue import Exercise, load
 from exercises.grader.progress.outlook import exercise_groups, steps_of
 from exercises.grader.progress.progress_file import Progress
+
+WORKER = "worker.py"
+DIGESTS = ".written.json"
+"""The file in lesson 14's project that has the digest of each file as the lesson last wrote it."""
+SOLVED = "solved"
+"""Among those digests, that of the worker which last passed all rounds."""
 
 
 class Built(NamedTuple):
@@ -27,8 +35,24 @@ def built_by(progress: Progress) -> list[Built]:
         if title:
             built.append(Built(title, _name_if_present(answers / f"{exercise.id}.py")))
     if (answers / PROJECT).is_dir():
-        built.append(Built("A project with a server, a store and workers", f"{PROJECT}/"))
+        has_passed = has_solved_worker(answers / PROJECT)
+        worker = "your worker, which has passed every round" if has_passed else "its worker hasn't passed yet"
+        built.append(Built(f"The last lesson's project: {worker}", f"{PROJECT}/"))
     return built
+
+
+def digest(text: str) -> str:
+    """Return the digest of a file in lesson 14's project."""
+    return sha256(text.encode()).hexdigest()
+
+
+def has_solved_worker(project: Path) -> bool:
+    """Return whether the project's worker, as it is now, has passed every round of lesson 14's puzzle."""
+    try:
+        solved: str = json.loads((project / DIGESTS).read_bytes())[SOLVED]
+        return solved == digest((project / WORKER).read_text(encoding="utf-8"))
+    except (OSError, ValueError, KeyError, TypeError):
+        return False
 
 
 def _begun_exercises(progress: Progress) -> Iterator[Exercise]:

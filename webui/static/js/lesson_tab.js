@@ -18,7 +18,7 @@ let fallback;
 addEventListener("message", ({ data }) => data?.hasOpenedNotebook && clearTimeout(fallback));
 
 document.addEventListener("click", (event) => {
-  const link = event.target.closest?.('a[href*="/lab/tree/"][href$=".ipynb"]');
+  const link = event.target.closest?.('a[href*="/lab/tree/"][href*=".ipynb"]');
   if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
   if (window === top) window.name = BOARD_TAB;
   const tab = hasExtension(top) ? top : window.open("", LESSON_TAB); // a sandboxed frame can't find its top by name

@@ -17,10 +17,13 @@ document.addEventListener("jobkit:guess", ({ detail }) =>
 );
 document.addEventListener("jobkit:finished", ({ detail }) => record("watched", { story: detail.story }));
 // A lesson's second link. Later links to lessons follow that choice.
-document.addEventListener("click", ({ target }) => {
+function recordChoice({ target, button }) {
   const link = target.closest?.("a[data-opens]");
-  if (link) record("lessons", { as: link.dataset.opens });
-});
+  const isRightClick = button === 2;
+  if (link && !isRightClick) record("lessons", { as: link.dataset.opens });
+}
+document.addEventListener("click", recordChoice);
+document.addEventListener("auxclick", recordChoice);
 
 // Release 2d4f6b3 kept the watched stories in the browser. They move into the progress.
 try {

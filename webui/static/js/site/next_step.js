@@ -43,6 +43,7 @@ class Visitor {
     const { paths, usual, whole, partOne, partTwo } = this.course;
     if (this.chosen !== usual) return this.chosen;
     if (after && !includes(paths[usual].lessons, after)) return whole;
+    if (this.whole.lessons.every(this.isDone)) return whole;
     if (!this.tasksOf(partTwo).length) return this.hasRead(this.whole) ? whole : usual;
     return this.hasBegun(partTwo) && this.hasPassed(partOne) ? whole : usual;
   }

@@ -10,9 +10,13 @@
   /** Open the notebook that the board asks for, beside those that are open. */
   function onMessage(app, { origin, source, data }) {
     if (origin !== board.origin || typeof data?.openNotebook !== "string") return;
-    const [, path] = new URL(data.openNotebook).pathname.split("/lab/tree/");
+    const { pathname, hash } = new URL(data.openNotebook);
+    const [, path] = pathname.split("/lab/tree/");
     source.postMessage({ hasOpenedNotebook: true }, origin);
-    app.restored.then(() => app.commands.execute("docmanager:open", { path: decodeURIComponent(path) }));
+    app.restored.then(async () => {
+      const notebook = await app.commands.execute("docmanager:open", { path: decodeURIComponent(path) });
+      if (hash) notebook?.setFragment(hash); // such as a puzzle's cell
+    });
   }
 
   /** Open a task in the board's tab. Under `jobkit lab`, the sign-in adds the editor's key, and knows today's port. */
