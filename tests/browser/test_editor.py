@@ -10,6 +10,7 @@ from tests.patience import PATIENCE, until
 from tests.worker.boards import own_data
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
+from webui.jupyter.proxy import running_lesson
 from webui.running_boards import with_key
 from webui.workbench.pay_once import STUB
 
@@ -435,6 +436,11 @@ def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answe
         expect(notebook.get_by_text("# my note")).to_be_visible()
         assert tab.context.pages == [tab, jupyter]
         jupyter.close()
+
+        with tab.context.new_page() as at_a_puzzle:
+            at_a_puzzle.goto(f"{running_lesson('05_dead_letters')}#cell-id=puzzle-intro")
+            goal = at_a_puzzle.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")
+            expect(goal).to_be_in_viewport(timeout=PATIENCE * 1000)
 
 
 @pytest.mark.weekly

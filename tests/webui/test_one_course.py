@@ -147,7 +147,9 @@ def test_a_puzzle_on_a_page_opens_in_jupyter(monkeypatch):
     ideas = {"puzzle": [("ideas", [("Submit", "pass", "<p>Done</p>")])]}
     monkeypatch.setattr("webui.app.cached_outputs", lambda _: ideas)
     client = create_app({"WORK_FOLDER": "."}).test_client()
-    button = rf'class="b primary"\s+href="{JUPYTER}00_start_here.ipynb#cell-id=puzzle"[^>]*>Solve this puzzle'
+    button = (
+        rf'class="b primary"\s+href="{JUPYTER}00_start_here.ipynb#cell-id=puzzle-intro"[^>]*>Solve this puzzle'
+    )
     assert not re.search(button, client.get("/lessons/00_start_here").text)
     client.set_cookie("jobkit_signed_in_8000", "today")
     assert re.search(button, client.get("/lessons/00_start_here").text)

@@ -93,7 +93,7 @@ class Slider(Block):
     frames: list[Frame]
     has_names: bool  # whether the values are names, as opposed to numbers
     radio_name: str  # unique on the page
-    puzzle_cell: str = ""  # the id of a puzzle's cell
+    puzzle_cell: str = ""  # the id of the cell with a puzzle's goal
 
 
 @dataclass(frozen=True)

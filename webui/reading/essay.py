@@ -43,13 +43,15 @@ def _is_playable(section: list[Cell]) -> bool:
 
 
 def _blocks_of_cells(cells: Iterable[Cell], outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:
+    text_id = ""  # of the latest text, which has a puzzle's goal
     for cell in cells:
         if cell["cell_type"] == "markdown":
+            text_id = cell["id"]
             yield blocks.Prose(prose(without_jupyter(_source(cell)), resolve), cell["id"])
             continue
         if code := _visible_code(cell, outputs):
             yield blocks.Code(coloured(code))
-        yield from _blocks_of_outputs(cell["id"], outputs, resolve)
+        yield from _blocks_of_outputs(cell["id"], text_id, outputs, resolve)
 
 
 def _visible_code(cell: Cell, outputs: Outputs) -> str:
@@ -61,7 +63,7 @@ def _visible_code(cell: Cell, outputs: Outputs) -> str:
     return _source(cell) if "whole" in kinds else without_plumbing(_source(cell))
 
 
-def _blocks_of_outputs(cell_id: str, outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:
+def _blocks_of_outputs(cell_id: str, text_id: str, outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:
     """Yield a block for each output of a cell. `notebooks/lesson/runner.py` lists the kinds of output."""
     picture = Markup()  # comes just before the guess that it belongs to
     for kind, content in outputs.get(cell_id, ()):
@@ -91,7 +93,7 @@ def _blocks_of_outputs(cell_id: str, outputs: Outputs, resolve: LinkResolver) ->
                     for index, (label, code, html) in enumerate(content)
                 ]
                 label = "Which idea reaches the goal?"
-                yield blocks.Slider(label, frames, has_names=True, radio_name=cell_id, puzzle_cell=cell_id)
+                yield blocks.Slider(label, frames, has_names=True, radio_name=cell_id, puzzle_cell=text_id)
 
 
 def _source(cell: Cell) -> str:

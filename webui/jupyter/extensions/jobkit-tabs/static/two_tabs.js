@@ -1,22 +1,36 @@
 // Lets the board and JupyterLab share two browser tabs. The board's side is static/js/lesson_tab.js.
 //
 // JupyterLab loads this as a prebuilt extension. It imports nothing, so it needs no build.
+// Browsers cache it for a year: if you change this file, rename it.
 
 (() => {
   const [BOARD_TAB, LESSON_TAB] = ["jobkit-board", "jobkit-lessons"];
   const { baseUrl, jobkitBoard, jobkitSignIn } = JSON.parse(document.getElementById("jupyter-config-data").textContent);
   const board = new URL(jobkitBoard ?? baseUrl, location); // only `jobkit lab` has a board with a port of its own
+  const firstAddress = location.href; // JupyterLab drops its fragment while it starts
 
-  /** Open the notebook that the board asks for, beside those that are open. */
+  /** Open a notebook beside those that are open, at the cell that the address names, if any. */
+  async function openNotebook(app, address) {
+    const { pathname, hash } = new URL(address);
+    const [, path] = pathname.split("/lab/tree/");
+    await app.restored;
+    const panel = await app.commands.execute("docmanager:open", { path: decodeURIComponent(path) });
+    if (!hash || !panel) return;
+
+    // JupyterLab's own `setFragment` leaves the first cell active, so "Run All Above" would run nothing.
+    await panel.revealed;
+    const place = panel.content.widgets.findIndex(({ model }) => hash === `#cell-id=${model.id}`);
+    if (place < 0) return;
+    panel.content.deselectAll();
+    panel.content.activeCellIndex = place;
+    await panel.content.scrollToItem(place, "start");
+  }
+
+  /** Open the notebook that the board asks for. */
   function onMessage(app, { origin, source, data }) {
     if (origin !== board.origin || typeof data?.openNotebook !== "string") return;
-    const { pathname, hash } = new URL(data.openNotebook);
-    const [, path] = pathname.split("/lab/tree/");
     source.postMessage({ hasOpenedNotebook: true }, origin);
-    app.restored.then(async () => {
-      const notebook = await app.commands.execute("docmanager:open", { path: decodeURIComponent(path) });
-      if (hash) notebook?.setFragment(hash); // such as a puzzle's cell
-    });
+    openNotebook(app, data.openNotebook);
   }
 
   /** Open a task in the board's tab. Under `jobkit lab`, the sign-in adds the editor's key, and knows today's port. */
@@ -36,6 +50,7 @@
       window.name = LESSON_TAB;
       addEventListener("message", (message) => onMessage(app, message));
       addEventListener("click", onClick, true);
+      if (/\/lab\/tree\/.*\.ipynb#cell-id=/.test(firstAddress)) openNotebook(app, firstAddress);
     },
   };
   window._JUPYTERLAB ??= {};
