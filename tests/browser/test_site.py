@@ -464,7 +464,9 @@ def test_another_paths_map_has_only_the_tasks_that_are_done(new_context, lite_to
 def test_the_whole_course_is_done_with_its_lessons(new_context, lite_top):
     page = new_context().new_page()
     store_progress(page, lite_top, IDEAS, path="all")
-    expect(page.locator(".continue b")).to_have_text("✓ “Understand queues” is done.")
+    expect(page.locator(".continue b")).to_have_text(
+        "✓ You've finished the course: “Understand queues” is done."
+    )
 
 
 @pytest.mark.weekly

@@ -75,8 +75,9 @@ def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
             # Read these here: a lesson's page reloads itself until its cells have run.
             key = page.evaluate("localStorage.getItem('editor key')")
             front_page = page.content()
-            page.get_by_role("link", name="Start the course").click()
-            address = page.get_by_role("link", name="Run this in Jupyter").get_attribute("href")
+            address = page.get_by_role("link", name="Start the course").get_attribute("href")
+            page.get_by_role("link", name="Read it as a page").click()
+            assert page.get_by_role("link", name="Run this in Jupyter").get_attribute("href") == address
             assert (
                 token
                 not in str([one for one in asked if one[0].startswith(board)])

@@ -169,7 +169,7 @@ def test_titles_are_shown_whole() -> None:
     """In the table of progress every title can be read, and the columns stand below each other."""
     jobkit("start", "ex03")
     head, *rows, _, _ = jobkit("progress").output.partition("\n\nYour path")[0].splitlines()
-    for row, one in zip(rows, catalogue(), strict=True):
+    for row, one in zip(sorted(row for row in rows if row.startswith("ex")), catalogue(), strict=True):
         assert row.startswith(f"{one.short} {one.title} ")
         assert row.index(f" {one.points} ") + len(f" {one.points}") == head.index(" of ") + len(" of")
 

@@ -99,7 +99,7 @@ def play(page, site, clock):
     still = camera.frames[-1]
     camera.press("Wake")
     camera.pointer = (camera.box["width"] * 0.82, camera.box["height"] * 0.1)  # clear of the words that come
-    camera.wait_for("the payment was already made")
+    camera.wait_for("can't undo the payment")
     camera.wait(4000)
     camera.press("Add broken job")
     camera.wait_for("A dead letter")

@@ -106,7 +106,7 @@ def test_the_token_check_is_offered_once_a_zombie_has_reported(what, hue, subjec
         ("rule attempts 2", "waits 1 s between them. Add a broken job to see the retries."),
         ("rule backoff 2", "waits 2 s, 4 s, then 8 s between them. Add a broken job to see the retries."),
         ("rule backoff 0", "with no delay between them. Add a broken job to see the retries."),
-        (PAID_TWICE, "The queue rejected A's report, but the payment was already made. Switch the fix on."),
+        (PAID_TWICE, "The queue rejected A's report, but can't undo the payment. Switch the fix on."),
         (f"cure zombie off; {PAID_TWICE}; play; 2", "the queue accepted A's late report."),
         (
             f"{PAID_TWICE}; cure twice on",

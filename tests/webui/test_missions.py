@@ -226,7 +226,7 @@ def test_after_a_detour_the_page_says_what_is_still_possible(client: FlaskClient
 
 def test_the_words_of_a_mission_are_explained(client: FlaskClient) -> None:
     said = words(client.get("/missions/no_cap").text)
-    assert "The delay between a failed attempt and the next." in said
+    assert "The delay between a failed attempt and the next attempt." in said
     assert "A priority class" not in said
 
 

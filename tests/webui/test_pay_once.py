@@ -362,13 +362,13 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_a_learner_who_has_read_no_lesson_is_not_sent_to_jupyter(tmp_path, monkeypatch):
+def test_a_learner_who_has_read_no_lesson_begins_with_a_notebook(tmp_path, monkeypatch):
     monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")
     tab = Tab(tmp_path, "/build?task=pay")
     tab.save(with_pay(KEYED))
     play_to_the_end(tab)
     tab.wait_for("Continue to part two")
-    assert 'href="/lessons/02b_heartbeats"' in tab.html
+    assert 'href="/lab/tree/02b_heartbeats.ipynb"' in tab.html
 
 
 @pytest.mark.slow

@@ -271,7 +271,7 @@ def _late_report(advice: Advice) -> str:
         return f"With the token check off, the queue accepted {late.lease.worker_id}'s late report."
     if advice.news.is_cured:
         return "The queue rejected the late report."
-    return f"The queue rejected {late.lease.worker_id}'s report, but the payment was already made."
+    return f"The queue rejected {late.lease.worker_id}'s report, but can't undo the payment."
 
 
 def _crash(advice: Advice) -> str:

@@ -72,7 +72,8 @@ def _lesson_passages(idea: Idea) -> Iterator[Passage]:
             continue
         text = _TAG.sub("", without_jupyter("".join(cell["source"])))
         if cell is notebook["cells"][0]:
-            _, text = split_title(text)
+            _, below_title = split_title(text)
+            _facts, _, text = below_title.strip().partition("\n\n")  # those name other lessons
             href = url_for("texts.lesson", name=idea.lesson)
         else:
             href = url_for("texts.lesson", name=idea.lesson, _anchor=f"at-{cell['id']}")

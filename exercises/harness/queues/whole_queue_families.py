@@ -332,7 +332,7 @@ YEAR_MILLIS = 365 * 24 * 3_600_000
     ),
 )
 def anything(case: Case, kind: type[WholeQueue]) -> None:
-    """The check tried many sequences of calls, and this one failed. Compare each step with the task's rules.
+    """The check tried many sequences of calls. Compare each step of this one with the rules.
 
     The full script stays hidden. A report shows only a shrunken version, with other times.
     """

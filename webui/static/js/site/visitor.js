@@ -119,11 +119,11 @@ function showSkip(link, { step, lesson }) {
 
 /** On the course's last screen, show the exercises that have passed, and of a queue the tasks that have. */
 function showBuilt(section, { steps }) {
-  const rows = [...section.querySelectorAll("[data-exercise]")];
+  const rows = [...section.querySelectorAll("[data-work]")];
   for (const row of rows) {
-    const tasks = steps.filter(({ exercise, task }) => exercise === row.dataset.exercise && Number.isInteger(task));
+    const tasks = steps.filter(({ exercise, task }) => exercise === row.dataset.work && Number.isInteger(task));
     const passed = tasks.filter((task) => !isOpen(task)).length;
-    row.hidden = !passed && isOpen({ key: `exercises/${row.dataset.exercise}` });
+    row.hidden = !passed && isOpen({ key: `exercises/${row.dataset.work}` });
     if (passed) row.append(`${passed} of ${tasks.length} tasks`);
   }
   if (rows.length) find(rows.every(({ hidden }) => hidden) ? "#kept-here" : "#nothing-built").remove();

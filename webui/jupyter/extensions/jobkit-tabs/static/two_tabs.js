@@ -23,7 +23,9 @@
     if (place < 0) return;
     panel.content.deselectAll();
     panel.content.activeCellIndex = place;
-    await panel.content.scrollToItem(place, "start");
+    panel.content.scrollToItem(place, "start");
+    await panel.sessionContext.ready; // until about then, cells change their heights while they're being drawn
+    if (panel.content.activeCellIndex === place) panel.content.scrollToItem(place, "start");
   }
 
   /** Open the notebook that the board asks for. */
