@@ -67,7 +67,7 @@ class _Job:
 
 
 class KeyedQueue:
-    """A queue that recognises repeated requests."""
+    """A queue that recognizes repeated requests."""
 
     def __init__(self) -> None:
         self._jobs: dict[str, _Job] = {}

@@ -61,7 +61,7 @@ class Store:
 
 
 class KeyedQueue:
-    """A queue that recognises repeated requests."""
+    """A queue that recognizes repeated requests."""
 
     def __init__(self) -> None:
         pass  # Add what your queue has to remember.

@@ -18,7 +18,7 @@ def import_sales(context: Context, source: Any, db: sqlite3.Connection) -> None:
 
 
 def _write(db: sqlite3.Connection, page: list[tuple[str, int]], start: int) -> None:
-    """Commit a page. A row's line is its position in the file, so the table recognises a repeat."""
+    """Commit a page. A row's line is its position in the file, so the table recognizes a repeat."""
     rows = [(line, product, cents) for line, (product, cents) in enumerate(page, start)]
     db.executemany("INSERT OR IGNORE INTO sales VALUES (?, ?, ?)", rows)
     db.commit()

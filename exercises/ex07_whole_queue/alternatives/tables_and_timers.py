@@ -1,6 +1,6 @@
 """Another right answer: tables of jobs by state, and a heap of timers with the earliest on top.
 
-Timers are never removed early. Each has its lease's token, by which an outdated timer is recognised.
+Timers are never removed early. Each has its lease's token, by which an outdated timer is recognized.
 """
 
 import heapq

@@ -58,7 +58,7 @@ class Store:
 
 
 class KeyedQueue:
-    """A queue that recognises repeated requests with one dict of request keys for each tenant."""
+    """A queue that recognizes repeated requests with one dict of request keys for each tenant."""
 
     def __init__(self) -> None:
         self._tenants: dict[str, dict[str, tuple[str, int]]] = {}
