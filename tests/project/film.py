@@ -1,4 +1,4 @@
-"""Records the manual's pictures in Chromium: the front page, two notebooks, ex18. `make picture` runs this."""
+"""Records the manual's pictures in Chromium: the front page, three notebooks, ex18. `make picture` runs this."""
 
 from contextlib import contextmanager
 from io import BytesIO
@@ -11,6 +11,7 @@ from playwright.sync_api import sync_playwright
 from jobqueue import ManualClock
 from tests.browser.conftest import CHROMIUM, MISSING, served
 from tests.browser.lab import wake_a_zombie
+from tests.exercises import grown_queue_stages
 from tests.exercises.own_queue_stages import after_task
 from webui import create_app
 from webui.front.visitors import Visitors
@@ -120,7 +121,7 @@ def save_gif(frames, file):
 
 @contextmanager
 def in_jupyter(page, notebook):
-    """Open a notebook as `jobkit lab` does, and run its first cell of code."""
+    """Open a notebook as `jobkit lab` does, and run its first cell of code. Yield the folder `answers`."""
     with TemporaryDirectory() as name, listen("127.0.0.1", 0) as sock, serving(create_app(), sock):
         folder = Path(name)
         lessons = folder / "answers" / "lessons"
@@ -133,7 +134,7 @@ def in_jupyter(page, notebook):
                 page.keyboard.press("Control+b")
             page.locator(".jp-CodeCell .cm-content").first.click()
             page.keyboard.press("Shift+Enter")
-            yield
+            yield lessons.parent
 
 
 def photograph_notebook(page, file):
@@ -165,6 +166,21 @@ def photograph_puzzle(page, file):
         Image.open(BytesIO(page.screenshot(clip=both))).save(file, quality=90)
 
 
+def photograph_real_run(page, file):
+    """Run lesson 14's zombie on an answer to ex19, and save the cell with its picture."""
+    with in_jupyter(page, "14_your_queue_for_real.ipynb") as answers:
+        (answers / "ex19_your_queue_grows.py").write_text(grown_queue_stages.after_task(6), encoding="utf-8")
+        project = page.locator(".jp-CodeCell", has_text="lesson.Project()")
+        zombie = page.locator(".jp-CodeCell", has_text='run.freeze("A")')
+        for cell in project, zombie:
+            cell.locator(".cm-content").click()
+            page.keyboard.press("Shift+Enter")
+        project.get_by_text("is your answer to ex19").wait_for()
+        zombie.get_by_text("paid twice").wait_for()
+        project.locator(".cm-content").click()  # or the next cell's blue frame would reach into the picture
+        Image.open(BytesIO(zombie.screenshot())).save(file, quality=90)
+
+
 def photograph_build(page, file):
     """Let an answer to ex18 refuse the zombie, and save the screen."""
     with TemporaryDirectory() as name, served({"WORK_FOLDER": name, "EDITOR_KEY": "film"}) as site:
@@ -187,4 +203,5 @@ if __name__ == "__main__":
         photograph_notebook(browser.new_page(viewport={"width": 1200, "height": 870}), DOCS / "notebook.webp")
         # So tall that Jupyter, which draws only the visible cells, draws the whole lesson.
         photograph_puzzle(browser.new_page(viewport={"width": 1000, "height": 6000}), DOCS / "puzzle.webp")
+        photograph_real_run(browser.new_page(viewport={"width": 1000, "height": 6000}), DOCS / "for-real.webp")
         photograph_build(browser.new_page(viewport={"width": 1366, "height": 768}), DOCS / "build.webp")
