@@ -8,13 +8,24 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Collection, Iterable, Mapping
     from pathlib import Path
 
 
 def slow(*values: Any) -> Any:
     """Return one case of a test, marked so that `make test` leaves it out."""
     return pytest.param(*values, marks=pytest.mark.slow)
+
+
+def weekly(*values: Any) -> Any:
+    """Return one case of a test, marked so that the check of each commit leaves it out."""
+    return pytest.param(*values, marks=pytest.mark.weekly)
+
+
+def weekly_except(samples: Collection[str], cases: Collection[str]) -> list[Any]:
+    """Return all cases. The samples run for each commit, and the others each week."""
+    assert set(samples) <= set(cases)
+    return [case if case in samples else weekly(case) for case in cases]
 
 
 def one_in(step: int, cases: Iterable[Any]) -> list[Any]:

@@ -7,12 +7,13 @@ import os
 import sys
 import threading
 from collections import Counter
+from functools import partial
 from typing import TYPE_CHECKING
 
 import pytest
 
 from exercises.grader.process.interpreter import usable_processors
-from tests import children, patience
+from tests import children, passed_checks, patience
 from tests.missing_tools import MissingTools, ModuleWithTools
 
 if TYPE_CHECKING:
@@ -84,6 +85,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(MissingTools(config))
     config.pluginmanager.register(children)
     config.pluginmanager.register(patience)
+    config.pluginmanager.register(passed_checks)
     if config.getoption("--rewrite"):
         os.environ["JOBKIT_WRITE_GOLDEN"] = "1"
     if config.pluginmanager.has_plugin("hypothesispytest"):
@@ -140,6 +142,20 @@ def no_revision_left() -> Iterator[None]:
 def no_board(monkeypatch: pytest.MonkeyPatch) -> None:
     """Whatever else runs on this machine: no board is at the address that reports name."""
     monkeypatch.setenv("JOBKIT_BOARD", "http://127.0.0.1:9/")
+
+
+@pytest.fixture(scope="session", autouse=True)
+def templates_compiled_once(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    """Hundreds of tests start a board of their own, and most of that time would go into its templates."""
+    with pytest.MonkeyPatch.context() as patch:
+        if "flask" in sys.modules:  # the tests of the core don't import it
+            from flask.templating import Environment  # noqa: PLC0415
+            from jinja2 import FileSystemBytecodeCache  # noqa: PLC0415
+
+            compiled = FileSystemBytecodeCache(str(tmp_path_factory.mktemp("templates")))
+            with_cache = partial(Environment, bytecode_cache=compiled)
+            patch.setattr("flask.Flask.jinja_environment", staticmethod(with_cache))
+        yield
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -36,6 +36,11 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             item.add_marker("browser")
 
 
+@pytest.fixture(scope="module", autouse=True)
+def quick_checks(known_passes: None) -> None:
+    """These tests are about pages, so a check that some code has passed needn't run again."""
+
+
 @pytest.fixture(scope="session")
 def browser_type_launch_args() -> dict[str, Any]:
     """Launch the installed Chromium, quiet on the network."""

@@ -15,7 +15,7 @@ from exercises.grader.judging.records import How, Result, Verdict
 from exercises.grader.verify.verify import skipped, verify
 from exercises.harness.databases import sqlite_database
 from exercises.harness.interleaving import WAITS, Interleaving
-from tests.cases import one_in
+from tests.cases import one_in, weekly
 from tests.exercises.graded_answers import named, need_server_for, report_text
 from webui.cli.verify import verify_
 
@@ -159,23 +159,25 @@ UNORDERED = "locks_in_no_fixed_order"
     ("lock", "where", "mistake"),
     [
         ("", LISTED, UNORDERED),
-        ("", f"WHERE number IN (SELECT number FROM jobs {LISTED} ORDER BY number)", UNORDERED),
-        ("", "FROM unnest(%s::bigint[]) AS listed WHERE number = listed", UNORDERED),
-        ("run(some + ' FOR UPDATE', [numbers])", LISTED, UNORDERED),
-        ("run(some + ' ORDER BY run_at, number FOR UPDATE', [numbers])", LISTED, UNORDERED),
-        ("run(some + ' ORDER BY run_at DESC FOR UPDATE', [numbers])", LISTED, UNORDERED),
-        ("run(some + ' ORDER BY number FOR UPDATE SKIP LOCKED', [numbers])", LISTED, UNORDERED),
-        ("for row in run(some, [numbers]): run(one, row)", LISTED, UNORDERED),
-        ("self._connection.cursor().executemany(one, zip(numbers))", LISTED, UNORDERED),
+        weekly("", f"WHERE number IN (SELECT number FROM jobs {LISTED} ORDER BY number)", UNORDERED),
+        weekly("", "FROM unnest(%s::bigint[]) AS listed WHERE number = listed", UNORDERED),
+        weekly("run(some + ' FOR UPDATE', [numbers])", LISTED, UNORDERED),
+        weekly("run(some + ' ORDER BY run_at, number FOR UPDATE', [numbers])", LISTED, UNORDERED),
+        weekly("run(some + ' ORDER BY run_at DESC FOR UPDATE', [numbers])", LISTED, UNORDERED),
+        weekly("run(some + ' ORDER BY number FOR UPDATE SKIP LOCKED', [numbers])", LISTED, UNORDERED),
+        weekly("for row in run(some, [numbers]): run(one, row)", LISTED, UNORDERED),
+        weekly("self._connection.cursor().executemany(one, zip(numbers))", LISTED, UNORDERED),
         ("for number in set(numbers): run(one, [number])", LISTED, "locks_in_a_sets_order"),
         ("for job_id in set(job_ids): run(one, [job_id[1:]])", LISTED, "locks_in_the_callers_order"),
         ("", f"WHERE number IN (SELECT number FROM jobs {LISTED} ORDER BY number FOR UPDATE)", None),
-        ("run(some + ' ORDER BY number DESC FOR NO KEY UPDATE', [numbers])", LISTED, None),
+        weekly("run(some + ' ORDER BY number DESC FOR NO KEY UPDATE', [numbers])", LISTED, None),
         ("for job_id in sorted(job_ids): run(one, [job_id[1:]])", LISTED, None),
-        ("run('SELECT FROM jobs ORDER BY number FOR UPDATE')", LISTED, None),
-        ("run('SELECT pg_advisory_xact_lock(11)')", LISTED, None),
-        ("for number in sorted(numbers): run('SELECT pg_advisory_xact_lock(%s)', [number])", LISTED, None),
-        ("run('LOCK TABLE jobs IN SHARE ROW EXCLUSIVE MODE')", LISTED, None),
+        weekly("run('SELECT FROM jobs ORDER BY number FOR UPDATE')", LISTED, None),
+        weekly("run('SELECT pg_advisory_xact_lock(11)')", LISTED, None),
+        weekly(
+            "for number in sorted(numbers): run('SELECT pg_advisory_xact_lock(%s)', [number])", LISTED, None
+        ),
+        weekly("run('LOCK TABLE jobs IN SHARE ROW EXCLUSIVE MODE')", LISTED, None),
     ],
 )
 def test_a_cancel_loses_a_point_only_if_it_can_deadlock(lock: str, where: str, mistake: str | None) -> None:

@@ -11,9 +11,17 @@ from unittest import mock
 
 import pytest
 
-from exercises import postgres_server
 from exercises.grader.judging import catalogue, runner
-from tests.exercises.graded_answers import MEETING, OWN_ANSWER, built, grade, named, patient, up_to
+from tests.exercises.graded_answers import (
+    MEETING,
+    OWN_ANSWER,
+    built,
+    grade,
+    named,
+    need_server_for,
+    patient,
+    up_to,
+)
 from webui.cli import main
 
 pytestmark = pytest.mark.weekly
@@ -182,9 +190,10 @@ def test_the_debugger_sees_the_real_process_id_in_a_job():
     assert f"('pid', {os.getpid()})" in debug("ex14", answer, "p 'pid', os.getpid()", "continue")
 
 
-@pytest.mark.skipif(bool(postgres_server.missing()), reason="needs PostgreSQL")
 def test_if_a_look_at_the_table_is_marked_it_stops_in_the_call_before():
-    answer = built(catalogue.find("ex11"), "fail_without_the_number")
+    exercise = catalogue.find("ex11")
+    need_server_for(exercise)
+    answer = built(exercise, "fail_without_the_number")
     said = debug("ex11", answer, "continue")
     assert "It stops at the start of the last call of your code." in said
     assert ")fail()\n" in said

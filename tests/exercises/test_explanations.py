@@ -5,13 +5,12 @@ from pathlib import Path
 
 import pytest
 
-from exercises import postgres_server
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.copies import is_copy
 from exercises.grader.judging.misconceptions import edited
 from exercises.playback.player import play_check
-from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
+from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for, patient, report_text, up_to
 
 pytestmark = pytest.mark.slow
 
@@ -119,9 +118,9 @@ def test_an_example_that_raises_on_import_is_named(error):
     assert "calls this on import: `refuse()`" in report_on(("class TokenQueue:", example))
 
 
-@pytest.mark.skipif(bool(postgres_server.missing()), reason="needs PostgreSQL")
 def test_a_with_that_closes_the_connection_is_told_how_to_begin_a_transaction():
     exercise = patient(find("ex11"))
+    need_server_for(exercise)
     source = exercise.text("solution.py").replace("_connection.transaction():", "_connection:")
     result = runner.run(exercise, source.encode(), Path("answer.py"), copies=False)
     assert "`with connection.transaction():`" in " ".join(report_text(result, exercise).split())

@@ -21,7 +21,7 @@ from webui.cli import play
 from webui.jupyter.exercise_notebooks import exercise_notebook
 from webui.jupyter.lite_python import _belongs_in_wheel
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("known_passes")]
 
 PART_ONE = find("ex18")
 PART_TWO = find("ex19")

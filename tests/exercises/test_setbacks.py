@@ -16,6 +16,8 @@ from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import STARTER, after_task
 from webui.cli import main
 
+pytestmark = pytest.mark.usefixtures("known_passes")
+
 EXERCISE = find("ex18")
 FILE = AnswerFile.of(EXERCISE, Path())
 MAX_FOR_MIN = ("at + min(backoff", "at + max(backoff")

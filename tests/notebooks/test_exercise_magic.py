@@ -28,7 +28,7 @@ OWN = EX03.text("solution.py").replace("is not the token of a current lease on",
 WRONG = OWN.replace("now >= job.lease_until", "now > job.lease_until")
 
 
-pytestmark = pytest.mark.usefixtures("no_board")
+pytestmark = pytest.mark.usefixtures("no_board", "known_passes")
 
 
 @pytest.fixture

@@ -20,6 +20,7 @@ from lesson.puzzles.l14_worker import ROUNDS, Played, play, play_round, verdict_
 from lesson.runner import Session, outputs_of
 from nbclient import NotebookClient
 
+from tests.cases import weekly
 from tests.children import Child
 from tests.notebooks.conftest import NOTEBOOKS, read
 from tests.notebooks.for_real import (  # noqa: F401 - fixtures
@@ -198,10 +199,6 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
 
 
 # -- verdicts ----------------------------------------------------------------------------------------------
-
-
-def weekly(*values):
-    return pytest.param(*values, marks=pytest.mark.weekly)
 
 
 @pytest.mark.slow

@@ -24,6 +24,11 @@ def patient_reports(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("webui.cli.board_link._PATIENCE_SECONDS", 60)
 
 
+@pytest.fixture(scope="module", autouse=True)
+def quick_checks(known_passes: None) -> None:
+    """These tests are about pages, so a check that some code has passed needn't run again."""
+
+
 @pytest.fixture(scope="session")
 def shared_app() -> Flask:
     """Return one application for all tests: compiling its routes and templates takes longer than a test."""

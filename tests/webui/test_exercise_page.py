@@ -17,6 +17,7 @@ from exercises.grader.judging.catalogue import catalogue, find, load
 from exercises.grader.judging.stubs import first_method
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
+from tests.cases import weekly_except
 from tests.exercises.graded_answers import need_server_for
 from tests.exercises.own_queue_stages import after_task
 from tests.patience import PATIENCE, until
@@ -30,6 +31,7 @@ from webui.workbench.given_types import types_of
 from webui.workbench.trials import run_example
 
 WITHOUT_SCENES = [exercise.short for exercise in catalogue() if exercise.short not in {"ex18", "ex19"}]
+ONE_OF_EACH_SORT = ["ex01", "ex06", "ex11", "ex13", "ex16"]  # a class, threads, a server, tests and a job
 
 
 @pytest.fixture(autouse=True)
@@ -45,7 +47,7 @@ def jobkit(*arguments):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", WITHOUT_SCENES)
+@pytest.mark.parametrize("name", weekly_except(ONE_OF_EACH_SORT, WITHOUT_SCENES))
 def test_a_starter_a_known_mistake_and_a_right_answer_get_their_verdicts(work, name):
     need_server_for(find(name))
     page = Page(work, name, task=len(find(name).tasks))

@@ -15,6 +15,7 @@ from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import Result
 from jobqueue.display.markup import excerpt
+from tests.cases import weekly_except
 from tests.exercises.graded_answers import built, need_server_for, patient
 from webui import create_app
 from webui.workbench.figures import record_figure
@@ -187,7 +188,7 @@ DANGERS = {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("task", DANGERS)
+@pytest.mark.parametrize("task", weekly_except(["ex06 2", "ex10 4", "ex11 2", "ex14 1", "ex16 2"], DANGERS))
 def test_each_right_answer_meets_the_danger(task):
     short, number = task.split()
     for file in ["solution.py", *sorted(find(short).folder.glob("alternatives/*.py"))]:
