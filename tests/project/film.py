@@ -1,4 +1,4 @@
-"""Records the manual's pictures in Chromium: the front page, three notebooks, ex18. `make picture` runs this."""
+"""Records the manual's pictures in Chromium: the front page, notebooks and ex18. `make picture` runs this."""
 
 from contextlib import contextmanager
 from io import BytesIO

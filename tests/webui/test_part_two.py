@@ -15,6 +15,7 @@ from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.progress.progress_file import Progress, mark
+from tests.cases import weekly
 from tests.webui.exercise_tab import Page, right
 from tests.webui.pages import words
 from webui.workbench.part_two import bad_day
@@ -204,10 +205,10 @@ def test_the_lanes_show_each_call_to_the_bank_a_second_payment_and_a_cut():
 @pytest.mark.parametrize(
     "wait",
     [
-        "real.randint(backoff // 2, backoff)",
-        "int(backoff * real.uniform(0.9, 1.1))",
+        weekly("real.randint(backoff // 2, backoff)"),
+        weekly("int(backoff * real.uniform(0.9, 1.1))"),
         "backoff - real.randint(0, 50)",
-        "2 * backoff - real.randint(0, 50)",
+        weekly("2 * backoff - real.randint(0, 50)"),
     ],
 )
 def test_no_jitter_that_meets_the_text_loses(wait):
