@@ -7,6 +7,7 @@ import pytest
 from flask import render_template
 from jinja2 import StrictUndefined
 
+from exercises import postgres_server
 from exercises.grader.checking import Checked
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
@@ -33,10 +34,13 @@ from webui.workbench.view import View
 from webui.workbench.world import Caption, Frame
 
 LINE = SourceLine(7, "poll", "return None")
+GOOD_END = Caption("The end.", hue="ok")
+RAISED = Caption("Your queue raised an error.", hue="dead", line=LINE)
 WRONG = {"verdict": Verdict.FAIL, "expected": "J1", "got": "None", "trace": ("submit -> J1", "A polls -> None")}
 STUB = {"verdict": Verdict.NOT_ATTEMPTED, "reason": "Still to write.", "line": LINE}
 UNLOADABLE = {"verdict": Verdict.FAIL, "reason": "Python cannot read the file."}
 UNDECIDED = {"verdict": Verdict.INCONCLUSIVE, "how": How.UNDECIDED_RACE, "reason": "No threads here."}
+NO_SERVER = {"verdict": Verdict.INCONCLUSIVE, "reason": postgres_server.NOT_STARTED}
 PARTS_ONE_AND_TWO = ["00", "01", "02", "03", "04", "05", "06", "02b", "07", "08"]
 
 
@@ -75,7 +79,9 @@ def situation(place, open_task=0, failure=WRONG, *, ended=None, early=0, **more)
 
 def scene(moment):
     """Return a place in a scene of four frames, whose second has a button."""
-    ending = Frame(Caption("The end.", hue="dead" if moment == "failed" else "ok"))
+    if moment == "raised at the start":
+        return Playback([Frame(RAISED)], "id", 0)
+    ending = Frame({"failed": Caption("The end.", hue="dead"), "raised": RAISED}.get(moment, GOOD_END))
     frames = [Frame(Caption("")), Frame(Caption(""), "Freeze A"), Frame(Caption("")), ending]
     position = {"opening": 0, "waiting": 1, "replaying": 1, "playing": 2}.get(moment, 3)
     return Playback(frames, "id", position, is_replaying=moment == "replaying")
@@ -103,6 +109,7 @@ def html_of():
 
 
 SETBACK = CloserLook(since_task=2, setback_in=3)
+EMPTIED = CloserLook(loss="Your answer has no code.")
 
 
 @pytest.mark.parametrize(
@@ -118,6 +125,7 @@ SETBACK = CloserLook(since_task=2, setback_in=3)
         (situation("ex18 2", 2, STUB, ended=0, early=2), "checking", "Checking…"),
         (situation("ex17 1", 2, ended=99), "diagnosing", "A check fails. Looking for the cause…"),
         (situation("ex18 2", 1, UNLOADABLE), "unloadable", "Your file can't be checked"),
+        (situation("ex18 2", 1, STUB, closer_look=EMPTIED), "unloadable", "Your file can't be checked"),
         (situation("ex18 2", 2), "failing", "0 of 5 checks pass"),
         (situation("ex18 2", 1), "blocked", "Task 1 must pass first"),
         (situation("ex18 pay", 3), "blocked", "Task 3 must pass first"),
@@ -170,11 +178,31 @@ def is_not_ex14(step):
         (situation("ex08 4", ended=999), None),
         (situation("ex08 4"), "Continue to “Tenants and cost”"),
         (situation("ex01 1", finished=["01"]), "Next task"),
+        (situation("ex11 1", 1, NO_SERVER, finished=["09"]), "Skip to “Capacity and overload”"),
+        (situation("ex11 1", 1), None),
     ],
 )
 def test_where_a_page_leads(given, link):
     found = guidance.next_link(given)
     assert (found and found.words) == link
+
+
+def test_part_two_sends_a_learner_to_the_beginning_of_part_one():
+    link = guidance.next_link(situation("ex19 1", ended=0, file=FileState.WAITS_FOR_PART_ONE))
+    assert (link.to.exercise, link.to.idea.number) == ("ex18", "01")
+
+
+@pytest.mark.parametrize(
+    ("given", "is_held_up"),
+    [
+        (situation("ex18 play", 3), True),
+        (situation("ex18 play", 4), True),
+        (situation("ex18 play", 5), False),
+        (situation("ex18 play", ended=0), False),
+    ],
+)
+def test_a_goal_of_task_4_is_held_up_once_that_task_or_an_earlier_one_has_failed(given, is_held_up):
+    assert given.status.findings.holds_up(4) == is_held_up
 
 
 @pytest.mark.parametrize(
@@ -196,6 +224,10 @@ def test_where_a_page_leads(given, link):
         (situation("ex18 2", 2), scene("failed"), "Freeze A", "See the checks below for details."),
         (situation("ex18 2", 2, STUB), scene("failed"), "Freeze A", "Implement the task, then"),
         (situation("ex18 2", 1), scene("failed"), "Freeze A", "Task 1 must pass first."),
+        (situation("ex18 2", 1, UNLOADABLE), scene("failed"), "Freeze A", "See the checks below"),
+        (situation("ex18 2", 1, closer_look=EMPTIED), scene("failed"), "Freeze A", "See the checks below"),
+        (situation("ex18 3", 2, closer_look=SETBACK), scene("failed"), "Freeze A", "See the checks below"),
+        (situation("ex18 2", 2), scene("raised"), "Freeze A", ""),
         (situation("ex18 2", 2, ended=6), scene("failed"), "Freeze A", ""),
         (
             situation("ex18 8", 8, UNDECIDED),
@@ -213,7 +245,13 @@ def test_where_a_page_leads(given, link):
             "Replay",
             "Add the pay function to your cell",
         ),
-        (situation("ex18 pay", 4, has_pay=True), scene("failed"), "Replay", "Change your pay"),
+        (
+            situation("ex18 pay", 4, has_pay=True, in_cell=True),
+            scene("failed"),
+            "Replay",
+            "Change your pay, then run your cell.",
+        ),
+        (situation("ex18 pay", 4), scene("raised at the start"), "", ""),
         (
             situation("ex18 pay", 3),
             scene("failed"),
@@ -249,6 +287,7 @@ def test_where_a_page_leads(given, link):
         ),
         (situation("ex19 2", 2), scene("held"), "Freeze A", "See the checks below for details."),
         (situation("ex19 day", 6), scene("held"), "Replay", "See the checks below for details."),
+        (situation("ex19 day"), scene("waiting"), "*Freeze A", ""),
         (situation("ex19 day"), scene("held"), "Replay", ""),
         (situation("ex08 1", 1), Playback(), "", ""),
         (situation("ex08 1", 2), Playback(), "*Next task", ""),
