@@ -25,6 +25,8 @@ PROGRESS = (
     "tests/webui/test_one_way.py",
     COMMANDS,
 )
+DECISIONS = ("tests/webui/test_page_decisions.py",)
+FILE_CHOICE = ("tests/exercises/test_file_choice.py", "tests/exercises/test_submissions.py")
 OWN_TESTS = {
     "jobqueue/core.py": CONTRACT,
     "jobqueue/lifecycle.py": CONTRACT,
@@ -33,6 +35,11 @@ OWN_TESTS = {
     "exercises/files.py": ANSWERS,
     "exercises/grader/judging/answers.py": ANSWERS,
     "webui/workbench/editing.py": (EDITOR, "tests/webui/test_site_board.py"),
+    "webui/workbench/status.py": DECISIONS,
+    "webui/workbench/guidance.py": DECISIONS,
+    "exercises/grader/classroom/learner_work/candidates.py": FILE_CHOICE,
+    "exercises/grader/classroom/learner_work/learner_files.py": FILE_CHOICE,
+    "exercises/grader/classroom/grading/comparison.py": FILE_CHOICE,
     "exercises/grader/progress/portable.py": PROGRESS,
     "exercises/grader/progress/progress_file.py": PROGRESS,
 }
@@ -44,6 +51,8 @@ PYTEST_FLAGS = [
     "-pno:cacheprovider",
     "--assert=plain",
     "--tb=line",
+    # mutmut runs pytest again in the same process, which would escape an id twice, and then not find its test.
+    "-odisable_test_id_escaping_and_forfeit_all_rights_to_community_support=true",
 ]
 
 
