@@ -67,7 +67,8 @@ def situation(place, open_task=0, failure=WRONG, *, ended=None, early=0, **more)
     checked = None
     if ended is None:
         progress.note_result(result, b"")
-        checked = Checked(exercise, None, b"", "", result, progress, hints=more.pop("hints", True), warnings=[])
+        hints = more.pop("hints", True)
+        checked = Checked(exercise, None, b"", "", result, progress, hints, more.pop("warnings", []))
 
     in_turn = {result.name: result for result in results[:ended]}
     ahead = {result.name: result for result in results if result.task == early}
@@ -141,6 +142,17 @@ EMPTIED = CloserLook(loss="Your answer has no code.")
 def test_where_a_task_stands(html_of, given, state, verdict):
     assert given.status.state == state
     assert verdict in words(html_of(given))
+
+
+def test_an_answer_that_cannot_run_gets_no_verdict(html_of):
+    assert "Checking…" not in words(html_of(situation("ex18 1", ended=0, problem="Python hung.")))
+    assert "Checking…" not in words(html_of(situation("ex18 1", ended=0, file=FileState.MISSING)))
+    assert "Checking…" in words(html_of(situation("ex18 1", ended=0)))
+
+
+def test_a_pass_that_was_not_saved_says_so(html_of):
+    warning = "Your progress was not saved: the disk is full."
+    assert warning in words(html_of(situation("ex18 2", 3, warnings=[warning])))
 
 
 def is_not_ex14(step):
