@@ -245,7 +245,9 @@ def _raise_unless_loaded(reply: Reply, source: str) -> None:
     if reply["kind"] == "raised":
         if field_line := _field_without_default(reply, line, source):
             raise Unloadable(Verdict.FAIL, NEEDS_A_DEFAULT, field_line)
-        verb = "read" if "SyntaxError" in reply["ancestors"] else "import"
+        # Before Python 3.11.4, a null byte is a ValueError.
+        is_unreadable = "SyntaxError" in reply["ancestors"] or "\0" in source
+        verb = "read" if is_unreadable else "import"
         raise Unloadable(
             Verdict.FAIL, f"Python cannot {verb} the file: {reply['error']}: {reply['message']}{caller}", line
         )
