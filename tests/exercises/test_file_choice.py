@@ -134,6 +134,35 @@ def test_where_a_rule_settles_it_nobody_has_to_look(tmp_path, layout, files, cou
     assert (name.endswith(counts), found.flags) == (True, [])
 
 
+@pytest.mark.parametrize(
+    ("other_place", "other", "is_rival"),
+    [
+        ("1-7 - Ada - Feb 1, 2026 215 PM", EARLY, True),
+        ("1-7 - Ada - Feb 1, 2026 215 PM", STARTER, False),
+        ("1-8 - Ada - Mar 1, 2026 215 PM (1)", EARLY, True),
+    ],
+    ids=["another assignment", "another assignment's starter", "an attempt without a date"],
+)
+def test_a_file_of_the_same_name_from_another_upload(tmp_path, other_place, other, is_rival):
+    files = {"1-8 - Ada - Mar 1, 2026 215 PM/ex18.py": PART_ONE, f"{other_place}/ex18.py": other}
+    flags = sorted_out(tmp_path, files, only=[EX18.id]).flags
+    assert any("Different answers to ex18" in flag for flag in flags) == is_rival
+
+
+def test_a_helper_that_has_the_class_hides_no_rival(tmp_path):
+    answer = "import core\nclass JobQueue(core.JobQueue): ..."
+    files = {"ada/core.py": EARLY, "ada/ex18.py": answer, "ada/queue_final.py": PART_ONE}
+    [flag] = sorted_out(tmp_path, files, only=[EX18.id]).flags
+    assert "ada/ex18.py is graded, and ada/queue_final.py isn't" in flag
+
+
+@pytest.mark.parametrize(("place", "helpers"), [("", ["keys.py"]), ("other/", [])])
+def test_a_module_without_an_owner_serves_only_the_answers_in_its_folder(tmp_path, place, helpers):
+    files = {"ada_1_91_ex18.py": f"import keys\n{PART_ONE}", "bo_2_92_ex18.py": EARLY, f"{place}keys.py": ""}
+    adas, _ = sorted_out(tmp_path, files, only=[EX18.id]).submissions
+    assert list(adas.helpers) == helpers
+
+
 class PoolOfKnownGrades:
     """Stands in for the worker pool. `points` has each source's points of 18, or a grade, or an interrupt."""
 
@@ -475,6 +504,25 @@ WITH_A_HELPER = {f"{attempt}ex18.py": f"import keys\n{PART_ONE}" for attempt in 
 def test_sending_the_same_files_again_does_not_make_them_late(tmp_path, files, late):
     due = datetime(2026, 3, 1, 12).timestamp()  # noqa: DTZ001  a download has the local time
     [learner] = sorted_out(tmp_path, files, due=due).learners.values()
+    assert learner.late == late
+
+
+@pytest.mark.parametrize(
+    ("seconds", "late"),
+    [
+        (0, []),
+        (1, ["ex18 by 1 min"]),
+        (61, ["ex18 by 2 min"]),
+        (7_199, ["ex18 by 120 min"]),
+        (7_200, ["ex18 by 2 h"]),
+        (172_799, ["ex18 by 48 h"]),
+        (172_800, ["ex18 by 2 days"]),
+    ],
+)
+def test_how_late_a_file_is(tmp_path, seconds, late):
+    handed_in_at = datetime(2026, 3, 1, 10).timestamp()  # noqa: DTZ001  a download has the local time
+    found = sorted_out(tmp_path, {f"{ON_TIME}ex18.py": PART_ONE}, due=handed_in_at - seconds)
+    [learner] = found.learners.values()
     assert learner.late == late
 
 
