@@ -163,6 +163,14 @@ def test_a_module_without_an_owner_serves_only_the_answers_in_its_folder(tmp_pat
     assert list(adas.helpers) == helpers
 
 
+def test_of_a_learners_files_only_the_replaced_one_is_listed_as_not_graded(tmp_path):
+    files = {"ada/ex01.py": RIGHT, "ada/ex18.py": PART_ONE, "ada/ex18_old.py": EARLY}
+    found = sorted_out(tmp_path, files, only=[EX01.id, EX18.id])
+    [learner] = found.learners.values()
+    assert learner.not_graded == {PurePosixPath("ada/ex18_old.py"): "ada/ex18.py counts for ex18"}
+    assert (learner.older, found.unassigned) == (["ada/ex18_old.py"], {})
+
+
 class PoolOfKnownGrades:
     """Stands in for the worker pool. `points` has each source's points of 18, or a grade, or an interrupt."""
 
