@@ -69,7 +69,7 @@ plan-test:
 plan-check-commit:
 	@echo "Form, lint, types, notebooks, make test, then a part of the slow tests: about 35 minutes on two processors."
 plan-check:
-	@echo "Form, lint, types, notebooks, exercises, then all tests but the heavy runs: about 50 minutes on two processors."
+	@echo "Form, lint, types, notebooks, exercises, then all tests but the heavy runs: about 100 minutes on two processors."
 plan-check-long:
 	@echo "The heavy runs: about 90 minutes on two processors. Each is named with its rule."
 
