@@ -245,7 +245,7 @@ def _raise_unless_loaded(reply: Reply, source: str) -> None:
     if reply["kind"] == "raised":
         if field_line := _field_without_default(reply, line, source):
             raise Unloadable(Verdict.FAIL, NEEDS_A_DEFAULT, field_line)
-        # Before Python 3.11.4, a null byte is a ValueError.
+        # For a null byte, Debian 12's Python 3.11.2 raises a ValueError instead.
         is_unreadable = "SyntaxError" in reply["ancestors"] or "\0" in source
         verb = "read" if is_unreadable else "import"
         raise Unloadable(
