@@ -185,7 +185,6 @@ def test_a_teachers_checks_are_published_only_on_request(tmp_path, monkeypatch, 
     assert bool(site.notebook_address(find("ex51"))) is is_published
 
 
-@pytest.mark.weekly
 def test_two_answers_take_turns_and_each_draws_the_values_that_it_draws_alone(monkeypatch):
     monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
     monkeypatch.setattr(watchdog, "_ticks", timer_ticks)
@@ -208,6 +207,10 @@ def test_two_answers_take_turns_and_each_draws_the_values_that_it_draws_alone(mo
     in_turn = printed("abab")
     assert in_turn == printed("aabb")
     assert [line[0] + line[-4:] for line in "".join(in_turn).splitlines()] == ["aTrue"] * 2 + ["bTrue"] * 2
+
+    # A page's request can arrive before any command, even before an answer's first load.
+    monkeypatch.setattr(browser_answer.PAGE, "between_commands", browser_answer.BrowserAnswer.step_aside)
+    assert printed("aabb") == in_turn
     assert (Path.cwd(), os.urandom, threading.Lock) == before
 
 

@@ -164,9 +164,10 @@ class BrowserAnswer:
             self._restore.close()
 
     def _leave(self) -> None:
-        self._restore.callback(bookmark())  # else its random tokens would begin again, and repeat
-        self._restore.callback(sys.setrecursionlimit, sys.getrecursionlimit())
-        self._restore.callback(restore, sys.modules, "answer", sys.modules.get("answer"))
+        if self._load is not None:  # before its first load, this state is another answer's
+            self._restore.callback(bookmark())  # else its random tokens would begin again, and repeat
+            self._restore.callback(sys.setrecursionlimit, sys.getrecursionlimit())
+            self._restore.callback(restore, sys.modules, "answer", sys.modules.get("answer"))
         self._undo.close()
         os.chdir(self._former_folder)
         gc.unfreeze()
