@@ -8,25 +8,18 @@ const python = await loadPyodide({
   indexURL: `${site}/static/pyodide/`, packages: ["jobkit", "ipython"], stdout: quiet, stderr: quiet, env: { JOBKIT_STANDS_ALONE: "1" },
 });
 python.runPython(`
-import ast, json, linecache
+import json
+from IPython.core.interactiveshell import InteractiveShell
+
+shell = InteractiveShell.instance()
 
 def failures(cells):
-    names, failed = {"display": lambda *shown: [repr(each) for each in shown]}, []
+    shell.reset()
+    failed = []
     for number, source in enumerate(json.loads(cells)):
-        file = f"<cell {number}>"
-        if source.startswith("%%shop"):
-            line, *body = source.splitlines(True)
-            source = f"lesson.DjangoShop.write({line.split()[1]!r}, {''.join(body)!r})"
-        linecache.cache[file] = (len(source), None, source.splitlines(True), file)
-        *statements, last = ast.parse(source).body
-        try:
-            exec(compile(ast.Module(statements, []), file, "exec"), names)
-            if isinstance(last, ast.Expr):
-                repr(eval(compile(ast.Expression(last.value), file, "eval"), names))
-            else:
-                exec(compile(ast.Module([last], []), file, "exec"), names)
-        except Exception as error:
-            failed.append(f"cell {number}: {error!r}")
+        result = shell.run_cell(source)
+        if not result.success:
+            failed.append(f"cell {number}: {result.error_before_exec or result.error_in_exec!r}")
     return json.dumps(failed)
 `);
 const failed = {};
