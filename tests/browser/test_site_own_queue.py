@@ -187,7 +187,10 @@ def test_the_main_buttons_lead_through_part_two_and_the_kit_agrees(tab, build, t
     file = downloaded(tab, "#hand-in", EX19)
     assert runner.run(EX19, file.encode(), tmp_path / "answer.py").passed
     tab.goto(build.replace("build.html", "course.html"))
-    expect(tab.locator("a.item.done[data-key*=ex19]")).to_have_count(6 - len(undecided))
+    done = tab.locator("a.item.done[data-key*=ex19]")
+    done.first.wait_for()
+    done_steps = [link.get_attribute("data-key").removeprefix("exercises/ex19#task-") for link in done.all()]
+    assert done_steps == (["1", "2", "3", "4", "5", "6", "day"] if has_jspi else ["2", "4", "day"])
 
 
 def test_part_two_can_be_loaded_into_a_browser_that_lacks_part_one(tab, top):  # noqa: F811
