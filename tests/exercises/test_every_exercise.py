@@ -3,6 +3,7 @@
 import re
 from collections import namedtuple
 from collections.abc import Callable
+from dataclasses import replace
 from enum import Enum
 from pathlib import PurePosixPath
 
@@ -12,6 +13,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, catalogue, find, stories
 from exercises.grader.judging.learner_test_runs import MOST_TESTS
 from exercises.grader.judging.records import Result, Verdict
+from exercises.grader.judging.stubs import has_code_for
 from exercises.grader.process.remote_objects import MOST_CALLS
 from exercises.grader.reports import report
 from exercises.grader.wire import pack, unpack
@@ -122,9 +124,9 @@ def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: i
         assert grade(exercise, text).diagnosis.misconception == name, "with that written, it's a slip"
         text = text.partition("    mail.send")[0]
         text = re.sub(r"context\.(lease\.checkpoint|cancelled)", "False", text)
-    if (exercise.short, task) == ("ex18", 4):  # this one still computes the backoff
+    if has_code_for(exercise, text, task):  # what is left of the solution shows that the task is begun
         assert grade(exercise, text).diagnosis.misconception == name, "with that written, it's a slip"
-        text = re.sub(r"backoff = self\.policy.*", "pass", text)
+        exercise = replace(exercise, tasks=tuple(replace(each, code_has="") for each in exercise.tasks))
     result = grade(exercise, text)
     reported = report_text(result, exercise)
     assert result.diagnosis is None
@@ -132,7 +134,8 @@ def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: i
     assert f"\nNext: task {task}, {exercise.tasks[task - 1].title}.\n" in reported
     assert "A first step:" in reported
     assert wrong.title not in reported
-    assert len(reported.splitlines()) <= report.MOST_LINES
+    lines_for_switches = 3 if (exercise.short, task) == ("ex06", 4) else 0  # a shortened race keeps them
+    assert len(reported.splitlines()) <= report.MOST_LINES + lines_for_switches
 
 
 def test_the_first_task_alone_is_followed_by_the_second() -> None:
