@@ -188,7 +188,7 @@ def test_the_main_buttons_lead_through_part_two_and_the_kit_agrees(tab, build, t
     assert runner.run(EX19, file.encode(), tmp_path / "answer.py").passed
     tab.goto(build.replace("build.html", "course.html"))
     done = tab.locator("a.item.done[data-key*=ex19]")
-    done.first.wait_for()
+    done.first.wait_for(state="attached")  # its part of the course is folded
     done_steps = [link.get_attribute("data-key").removeprefix("exercises/ex19#task-") for link in done.all()]
     assert done_steps == (["1", "2", "3", "4", "5", "6", "day"] if has_jspi else ["2", "4", "day"])
 
