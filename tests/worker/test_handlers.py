@@ -216,6 +216,13 @@ def test_a_module_without_handlers_is_refused_with_the_reason(
     assert "importlib" not in reported.output
 
 
+@pytest.mark.parametrize("path", ["/srv/shop/tasks.py", "./tasks.py", "../shop/tasks", "shop/tasks.py"])
+def test_a_path_in_place_of_a_module_is_refused_with_the_way_out(path):
+    reported = CliRunner().invoke(main, ["worker", "--handlers", path, "--db", "memory:"])
+    assert reported.exit_code == 2
+    assert "but found a path. Run the command in the folder" in reported.output
+
+
 @pytest.fixture
 def load(tmp_path, monkeypatch):
     """Return a function that loads the handlers of a module with this text, and `send` for "mail"."""
