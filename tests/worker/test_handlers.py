@@ -216,11 +216,11 @@ def test_a_module_without_handlers_is_refused_with_the_reason(
     assert "importlib" not in reported.output
 
 
-@pytest.mark.parametrize("path", ["/srv/shop/tasks.py", "./tasks.py", "../shop/tasks", "shop/tasks.py"])
+@pytest.mark.parametrize("path", ["/srv/shop/tasks.py", "./tasks.py", "../shop/tasks", r"shop\tasks.py"])
 def test_a_path_in_place_of_a_module_is_refused_with_the_way_out(path):
     reported = CliRunner().invoke(main, ["worker", "--handlers", path, "--db", "memory:"])
     assert reported.exit_code == 2
-    assert "but found a path. Run the command in the folder" in reported.output
+    assert "not by its path: for shop/tasks.py, write shop.tasks" in reported.output
 
 
 @pytest.fixture

@@ -28,10 +28,9 @@ class HandlersError(Exception):
 
 def import_own(module: str) -> ModuleType:
     """Import a module, from the present folder too; raise `HandlersError` if that fails."""
-    if "/" in module:
+    if "/" in module or "\\" in module:
         raise HandlersError(
-            "expected a module's name, such as tasks or shop.tasks, but found a path. "
-            "Run the command in the folder from which Python can import the module"
+            "name a module as Python imports it, not by its path: for shop/tasks.py, write shop.tasks"
         )
     folder = str(Path.cwd())
     if folder not in sys.path:  # an installed command does not look there by itself
