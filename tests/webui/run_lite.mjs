@@ -8,7 +8,7 @@ const python = await loadPyodide({
   indexURL: `${site}/static/pyodide/`, packages: ["jobkit", "ipython"], stdout: quiet, stderr: quiet, env: { JOBKIT_STANDS_ALONE: "1" },
 });
 python.runPython(`
-import json
+import json, sys
 from IPython.core.interactiveshell import InteractiveShell
 
 shell = InteractiveShell.instance()
@@ -17,9 +17,13 @@ def failures(cells):
     shell.reset()
     failed = []
     for number, source in enumerate(json.loads(cells)):
+        # IPython only prints an error from displaying a value, and the cell still succeeds.
+        printed_errors = []
+        shell.showtraceback = lambda *_, **__: printed_errors.append(sys.exception())
         result = shell.run_cell(source)
-        if not result.success:
-            failed.append(f"cell {number}: {result.error_before_exec or result.error_in_exec!r}")
+        error = result.error_before_exec or result.error_in_exec or next(iter(printed_errors), None)
+        if error:
+            failed.append(f"cell {number}: {error!r}")
     return json.dumps(failed)
 `);
 const failed = {};
