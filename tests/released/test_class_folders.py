@@ -22,6 +22,7 @@ from webui.jupyter.own_board import own_board
 pytestmark = pytest.mark.slow
 
 WITH_THEIR_OWN_LESSON = ["10c8dc71", "b2507f08"]
+LESSON_COUNTS = {"10c8dc71": 19, "b2507f08": 19, "36bba253": 20}
 PACKAGES = ("jobqueue", "exercises", "webui")
 ADDED_QUESTION = """
 [ours]
@@ -64,7 +65,7 @@ def code_of(notebook):
     return ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
 
 
-@pytest.mark.parametrize("release", [*WITH_THEIR_OWN_LESSON, "today"])
+@pytest.mark.parametrize("release", [*LESSON_COUNTS, "today"])
 def test_a_student_gets_from_the_first_lesson_to_a_checked_answer(release, home):
     notebooks = hand_out(release, home)
     first = Learner(notebooks)
@@ -93,10 +94,10 @@ for notebook in sorted(Path().glob("[0-9]*.ipynb")):
 """
 
 
-@pytest.mark.parametrize("release", WITH_THEIR_OWN_LESSON)
+@pytest.mark.parametrize("release", LESSON_COUNTS)
 def test_each_lesson_of_an_old_folder_runs_to_its_end(release, home):
     printed_by(RUN_ALL_LESSONS, hand_out(release, home))
-    assert len(Progress.read(home).course.finished) == 19
+    assert len(Progress.read(home).course.finished) == LESSON_COUNTS[release]
 
 
 @pytest.mark.parametrize("release", WITH_THEIR_OWN_LESSON)

@@ -8,6 +8,8 @@ import os
 import shutil
 import subprocess
 import sys
+import tarfile
+from contextlib import ExitStack
 from io import BytesIO
 from pathlib import Path
 
@@ -21,8 +23,10 @@ from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.progress.progress_file import Progress
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, World
+from tests.children import Child
 from tests.notebooks.conftest import NOTEBOOKS, WITH_A_PUZZLE, Session, one_address  # noqa: F401 - a fixture
 from tests.notebooks.first_lesson import learner as kernel  # noqa: F401 - a fixture
+from tests.patience import PATIENCE, until
 from tests.released.copies import COPIES, lessons
 from webui import create_app
 from webui.cli import main
@@ -30,6 +34,7 @@ from webui.live.service import serving_queue
 from webui.workbench.editing import OpenAnswer
 
 from lesson.cell_errors import is_changed  # isort: skip - tests.notebooks.conftest puts it on the path
+from lesson import Project  # isort: skip
 
 pytestmark = pytest.mark.slow
 
@@ -60,14 +65,18 @@ WITH_A_WORKER = {
     ("bb3a49b7", "00_start_here"): "Ready: report-J1.txt",
     ("be4e273b", "00_start_here"): "Ready: report-J1.txt",
     ("b2507f08", "00_start_here"): "Report for Ada",
+    ("36bba253", "00_start_here"): "Report for Ada",
+    ("36bba253", "14_your_queue_for_real"): "Round 1 of 7",
 }
 
 
 @pytest.mark.parametrize(("release", "name"), WITH_A_WORKER)
 def test_a_copy_of_the_lesson_with_a_real_worker_runs_in_a_kernel(kernel, release, name):  # noqa: F811 - the fixture
+    if name.startswith("14") and os.name != "posix":
+        pytest.skip("the lesson needs Unix signals")
     said = "\n".join(kernel.run(cell) for cell in lessons(release)[name])
     assert WITH_A_WORKER[release, name] in said
-    if release != "b2507f08":  # whose lesson has a puzzle instead of this question
+    if release in {"232a99b3", "bb3a49b7", "be4e273b"}:  # later releases have a puzzle instead
         assert "The answer is “1 report, 2 emails”" in said
 
 
@@ -89,7 +98,7 @@ def test_without_a_server_the_recording_answers_each_statement_of_a_copy(monkeyp
     assert "not in the recorded run" not in "\n".join(map(session.text, session.shown))
 
 
-@pytest.mark.parametrize("release", ["10c8dc71", "b2507f08"])
+@pytest.mark.parametrize("release", ["10c8dc71", "b2507f08", "36bba253"])
 def test_a_copy_is_not_taken_for_an_edited_lesson(release):
     is_edited = {}
     for name, cells in lessons(release).items():
@@ -279,3 +288,33 @@ def test_an_answer_opens_with_all_its_versions(release, tmp_path):
     ]
     answer.go_back("task-2", None)
     assert answer.text == files["answers/.versions/ex18_your_own_queue/task-2.py"]
+
+
+@pytest.mark.skipif(os.name != "posix", reason="the lesson needs Unix signals")
+@pytest.mark.parametrize("release", releases_with("project.tar.gz"))
+def test_a_project_keeps_its_code_its_pass_and_its_jobs(release, tmp_path, monkeypatch):
+    """The worker has won every round. Ann's invoice is paid, and Bob's is still in the queue."""
+    folder = tmp_path / "answers" / "my-queue"
+    folder.mkdir(parents=True)
+    with tarfile.open(KEPT / release / "project.tar.gz") as archive:
+        files = {Path(file.name).name: archive.extractfile(file).read() for file in archive if file.isfile()}
+    for name, content in files.items():
+        (folder / name).write_bytes(content)
+
+    monkeypatch.chdir(tmp_path)
+    project = Project()  # brings the given files up to date
+    assert project.edited == []
+    assert "It has passed" in project.summary().text
+    for name in "my_queue.py", "worker.py":
+        assert (folder / name).read_bytes() == files[name]
+
+    def payments():
+        return subprocess.check_output([sys.executable, "shop.py"], cwd=folder, text=True, timeout=PATIENCE)
+
+    with ExitStack() as running:
+        for program in "server.py", "bank.py":
+            server = Child([sys.executable, program], cwd=folder, stdout=subprocess.PIPE, text=True)
+            assert "is ready" in running.enter_context(server).stdout.readline()
+        assert payments() == "Ann: $40\n"
+        running.enter_context(Child([sys.executable, "worker.py", "A"], cwd=folder))
+        until(lambda: payments() == "Ann: $40\nBob: $40\n")
