@@ -1,10 +1,12 @@
 """The grader is graded, and the grading itself must be able to find a fault."""
 
+import json
 import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise, catalogue, load
@@ -13,6 +15,7 @@ from exercises.grader.verify import verify_files
 from exercises.grader.verify.verdicts_file import as_text
 from exercises.grader.verify.verify import PARTS, QUICK_PARTS, verify
 from tests.exercises.graded_answers import EXERCISE, need_server_for
+from webui.cli import main
 
 pytestmark = pytest.mark.slow
 
@@ -94,6 +97,42 @@ def test_nothing_is_written_as_long_as_something_is_wrong(copy: Path) -> None:
         "ex03_tokens: verdicts.toml is not written, as long as something else is wrong",
     ]
     assert (copy / "verdicts.toml").read_text(encoding="utf-8") == agreed
+
+
+@pytest.mark.parametrize("flags", [[], ["ex51"], ["ex51", "--quick"]], ids=["all", "one", "quick"])
+def test_a_teachers_reworded_report_passes_with_a_note_until_it_is_written(tmp_path, flags):
+    def jobkit(*arguments):
+        result = CliRunner().invoke(main, [*arguments, "--exercises", str(tmp_path)])
+        assert result.exit_code == 0, result.output
+        return result.output
+
+    jobkit("new-exercise", "mine")
+    path = tmp_path / "ex51_mine" / "verdicts.toml"
+    path.write_text(path.read_text(encoding="utf-8").replace("; got", ", but got", 1), encoding="utf-8")
+
+    assert "ex51_mine, note: for 1 of " in jobkit("verify", *flags)
+    (note,) = json.loads(jobkit("verify", "ex51", "--json"))["ex51_mine"]["notes"]
+    assert note.endswith("--write")
+    assert "note:" not in jobkit("verify", "ex51", "--write")
+    assert "note:" not in jobkit("verify", "ex51")
+
+
+@pytest.mark.usefixtures("two_will_do")
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ('["zombie_fails"]', '["zombie_fails", "handed_out"]'),
+        ('["zombie_fails"]', "[]"),
+        ('accepted = ["zombie_fails"]', 'silent = ["zombie_fails"]'),
+    ],
+    ids=["one more check", "one check less", "another label"],
+)
+def test_a_teachers_reworded_report_hides_no_change_in_the_failing_checks(copy, old, new):
+    edit(copy / "verdicts.toml", "; got", ", but got")
+    assert list(PARTS["written verdicts"](load(copy))) == []
+    edit(copy / "verdicts.toml", old, new)
+    (problem,) = PARTS["written verdicts"](load(copy))
+    assert problem.startswith("verdicts.toml says something else")
 
 
 @dataclass(frozen=True, slots=True)

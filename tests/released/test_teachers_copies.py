@@ -1,13 +1,16 @@
 """A teacher's renumbered copy of any released exercise still loads, grades, and names its known mistakes."""
 
 from dataclasses import replace
+from pathlib import PurePath
 
 import pytest
 
+from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find, load
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.verify.grading_pool import graded
+from exercises.grader.verify.verify_mistakes import mistake_problems, verdicts_problems
 from tests.exercises.graded_answers import need_server_for
 from tests.released.sources import RELEASES, sources
 
@@ -77,3 +80,28 @@ def test_a_copy_grades_and_names_a_mistake_whose_label_has_a_new_detail(copy):
     answer = copy.mistake("renewal_may_shorten").applied_to(copy.text("solution.py"))
     (result,) = graded(copy, [answer], hosts=1)
     assert result.diagnosis.misconception == "renewal_may_shorten"
+
+
+@pytest.mark.parametrize(("release", "name"), [("36bba253", "ex08_hhhnnl_and_borrowing")])
+def test_the_verdicts_of_a_copy_are_verified(copy):
+    assert list(mistake_problems(copy, quick=True)) == []
+    assert list(verdicts_problems(copy, quick=True)) == []
+
+
+@pytest.mark.parametrize(("release", "name"), [("36bba253", "ex08_hhhnnl_and_borrowing")])
+def test_a_copy_with_other_words_in_its_reports_tells_a_mistake_from_one_that_fails_alike(copy):
+    solution = copy.text("solution.py")
+    reworded = copy.text("verdicts.toml").replace("; got", ", but got").replace("<-- here", "(here)")
+    (copy.folder / "verdicts.toml").write_text(reworded, encoding="utf-8")
+
+    def diagnosis_of(key):
+        answer = solution.replace("(-priority,", f"({key},")
+        result = runner.run(load(copy.folder), answer.encode(), PurePath("answer.py"), copies=False)
+        assert result.named(Verdict.FAIL)
+        return result.diagnosis
+
+    assert diagnosis_of("0").misconception == "all_alike_within"
+    assert diagnosis_of("-abs(priority)") is None
+
+    (copy.folder / "solution.py").write_text("# Withheld.", encoding="utf-8")
+    assert diagnosis_of("0") is None

@@ -7,13 +7,15 @@ this command once for each. The missions count as one more result (`verify_missi
 import json
 from collections.abc import Sequence
 from contextlib import closing
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
+from textwrap import indent
 
 import click
 
 from exercises.grader.judging.catalogue import Exercise, catalogue, find, own_folder
 from exercises.grader.lines import Line
 from exercises.grader.verify.verify import skipped, verify
+from exercises.grader.verify.verify_mistakes import wording_notes
 from webui.cli.common import one_line_errors
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import examples, say, show
@@ -66,7 +68,8 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
     Right answers must pass; each known mistake must be found and named. What each mistake fails is written in
     the exercise's verdicts.toml and must be so. For each mission, the fewest moves are proven again.
 
-    With a folder of your own exercises and no NAME, it checks only those.
+    With a folder of your own exercises and no NAME, it checks only those. In your own exercises, a report
+    whose text differs from the one in verdicts.toml only gets a note.
 
     --quick can miss that a mistake now fails one more check, so it can't be used with --write.
     """
@@ -76,7 +79,7 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
     problems = sum(len(result.problems) for result in results.values())
     has_failed = problems > 0 or not results
     if as_json:
-        say(json.dumps({key: asdict(result) for key, result in results.items()}))
+        say(json.dumps({key: result.as_json() for key, result in results.items()}))
     else:
         verified = [result for result in results.values() if not result.skipped]
         how = " with --quick" if quick else ""
@@ -106,7 +109,8 @@ def _verify_one(exercise: Exercise, options: _Options) -> Verified:
         problems = verify(
             exercise, lambda part: options.progress(f"  {part}"), write=options.write, quick=options.quick
         )
-        result = Verified(skipped="", problems=tuple(problems))
+        notes = () if problems or options.write else tuple(wording_notes(exercise, quick=options.quick))
+        result = Verified(skipped="", problems=tuple(problems), notes=notes)
     _show_result(exercise, result, options)
     return result
 
@@ -142,3 +146,5 @@ def _show_result(exercise: Exercise, result: Verified, options: _Options) -> Non
     if result.skipped:
         options.progress(f"{exercise.id}: skipped. {result.skipped}")
     options.show_problems(result.problems)
+    for note in result.notes:
+        options.progress(indent(note, "  "))

@@ -27,6 +27,14 @@ class Verified:
 
     skipped: str
     problems: tuple[str, ...]
+    notes: tuple[str, ...] = ()  # remarks that don't fail the verification
+
+    def as_json(self) -> dict[str, object]:
+        """Return the result as `--json` prints it, with the key `notes` only if there are any."""
+        fields: dict[str, object] = {"skipped": self.skipped, "problems": self.problems}
+        if self.notes:
+            fields["notes"] = self.notes
+        return fields
 
 
 def verify_in_parallel(
@@ -62,7 +70,7 @@ def _verify_in_process(
         running.discard(process)
     try:
         result = json.loads(out)[exercise.id]
-        return Verified(result["skipped"], tuple(result["problems"]))
+        return Verified(result["skipped"], tuple(result["problems"]), tuple(result.get("notes", ())))
     except (ValueError, LookupError):
         last_line = (err.strip() or "it said nothing").splitlines()[-1]
         return Verified(skipped="", problems=(f"{exercise.id}: the verification broke off: {last_line}",))

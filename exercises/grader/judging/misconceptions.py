@@ -46,7 +46,12 @@ def read_verdicts(folder: Path) -> dict[str, list[Written]]:
     path = folder / FILE
     if not path.is_file():
         return {}
-    table = tomllib.loads(path.read_text(encoding="utf-8"))
+    return parse_verdicts(path.read_text(encoding="utf-8"))
+
+
+def parse_verdicts(text: str) -> dict[str, list[Written]]:
+    """Parse the text of a verdicts.toml into the records of each mistake's variants, by id."""
+    table = tomllib.loads(text)
     return {name: [_read_written(**form) for form in forms] for name, forms in table.items()}
 
 

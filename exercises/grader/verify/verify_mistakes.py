@@ -21,7 +21,7 @@ from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import FILE as VERDICTS_FILE
-from exercises.grader.judging.misconceptions import Form, Misconception, Written
+from exercises.grader.judging.misconceptions import Form, Misconception, Written, parse_verdicts
 from exercises.grader.judging.records import BY_A_GAP, CheckResult, Result, Verdict
 from exercises.grader.reports import report
 from exercises.grader.verify.grading_pool import Text, graded
@@ -79,7 +79,10 @@ def mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str
 
 
 def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
-    """Yield a diff if verdicts.toml differs from the checks that the known mistakes really fail."""
+    """Yield a diff if verdicts.toml differs from the checks that the known mistakes really fail.
+
+    In the kit's exercises, the reports must match too. A teacher's reports can be from an earlier release.
+    """
     try:
         found = found_verdicts(exercise, quick=quick, ignore_chance=True)
     except BadExerciseError:
@@ -87,6 +90,8 @@ def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[st
     path = exercise.folder / VERDICTS_FILE
     written = path.read_text(encoding="utf-8") if path.is_file() else ""
     if without_builtin_messages(found) == without_builtin_messages(written):
+        return
+    if exercise.is_own and _parse_failures(found) == _parse_failures(written):
         return
     changes = difflib.unified_diff(
         written.splitlines(),
@@ -99,6 +104,35 @@ def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[st
     shown = list(islice(changes, MOST_DIFF_LINES))
     command = f"jobkit verify {exercise.as_argument} --write"
     yield "\n".join([f"{VERDICTS_FILE} says something else; if that is wanted: {command}", *shown])
+
+
+def wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+    """Yield a note if the reports in a teacher's verdicts.toml differ from today's.
+
+    Call this only for an exercise in which `verify` has found no problem.
+    """
+    if not exercise.is_own:
+        return
+    found = parse_verdicts(found_verdicts(exercise, quick=quick, ignore_chance=True))
+    reworded = 0
+    for mistake in exercise.misconceptions:
+        recorded = without_builtin_messages(mistake.forms[0].written.report)
+        if recorded != without_builtin_messages(found[mistake.id][0].report):
+            reworded += 1
+    if reworded:
+        yield (
+            f"{exercise.id}, note: for {reworded} of {len(found)} mistakes, the report's text differs from "
+            f"the one in {VERDICTS_FILE}. That isn't a problem, because the recorded checks still fail.\n"
+            f"To record the new text: jobkit verify {exercise.as_argument} --write"
+        )
+
+
+def _parse_failures(text: str) -> dict[str, list[Mapping[str, str]]]:
+    """Return what a verdicts.toml records apart from the reports: how each variant fails each check."""
+    failures = {}
+    for mistake, variants in parse_verdicts(text).items():
+        failures[mistake] = [variant.fails for variant in variants]
+    return failures
 
 
 def without_builtin_messages(text: str) -> str:
