@@ -110,7 +110,9 @@ def test_a_teachers_reworded_report_passes_with_a_note_until_it_is_written(tmp_p
     path = tmp_path / "ex51_mine" / "verdicts.toml"
     path.write_text(path.read_text(encoding="utf-8").replace("; got", ", but got", 1), encoding="utf-8")
 
-    assert "ex51_mine, note: for 1 of " in jobkit("verify", *flags)
+    *_, finding, advice, _summary = jobkit("verify", *flags).splitlines()
+    assert finding.startswith("  ex51_mine, note: for 1 of ")
+    assert advice.startswith("  To record the new text: jobkit verify ex51")
     (note,) = json.loads(jobkit("verify", "ex51", "--json"))["ex51_mine"]["notes"]
     assert note.endswith("--write")
     assert "note:" not in jobkit("verify", "ex51", "--write")
@@ -133,6 +135,8 @@ def test_a_teachers_reworded_report_hides_no_change_in_the_failing_checks(copy, 
     edit(copy / "verdicts.toml", old, new)
     (problem,) = PARTS["written verdicts"](load(copy))
     assert problem.startswith("verdicts.toml says something else")
+    assert '+fails.accepted = ["zombie_fails"]' in problem
+    assert "but got" not in problem
 
 
 @dataclass(frozen=True, slots=True)
@@ -257,6 +261,8 @@ def test_a_stray_file_is_found_out(copy: Path) -> None:
             "by_id_only: two misconceptions of this id",
         ),
         ("exercise.toml", "[1.handed_out]\n", "[1.handed_out]\npoints = 0\n", "worth at least one point"),
+        ("verdicts.toml", "report = ", "report ", "verdicts.toml can't be read: Expected '='"),
+        ("verdicts.toml", "report = ", "text = ", "verdicts.toml can't be read"),
     ],
 )
 def test_a_contradiction_in_the_folder_is_reported_in_one_line(

@@ -8,7 +8,6 @@ import json
 from collections.abc import Sequence
 from contextlib import closing
 from dataclasses import dataclass
-from textwrap import indent
 
 import click
 
@@ -147,4 +146,5 @@ def _show_result(exercise: Exercise, result: Verified, options: _Options) -> Non
         options.progress(f"{exercise.id}: skipped. {result.skipped}")
     options.show_problems(result.problems)
     for note in result.notes:
-        options.progress(indent(note, "  "))
+        for line in note.splitlines():
+            options.progress(f"  {line}")

@@ -46,7 +46,11 @@ def read_verdicts(folder: Path) -> dict[str, list[Written]]:
     path = folder / FILE
     if not path.is_file():
         return {}
-    return parse_verdicts(path.read_text(encoding="utf-8"))
+    try:
+        return parse_verdicts(path.read_text(encoding="utf-8"))
+    except (ValueError, TypeError, AttributeError) as problem:
+        advice = "Repair it, or delete it and run `jobkit verify` with `--write`."
+        raise BadExerciseError(f"{folder.name}: {FILE} can't be read: {problem}. {advice}") from problem
 
 
 def parse_verdicts(text: str) -> dict[str, list[Written]]:

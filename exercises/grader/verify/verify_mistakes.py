@@ -89,9 +89,10 @@ def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[st
         return  # an edit doesn't apply, which `mistake_problems` reports
     path = exercise.folder / VERDICTS_FILE
     written = path.read_text(encoding="utf-8") if path.is_file() else ""
+    if exercise.is_own:
+        found = _without_reports(found, exercise.short)
+        written = _without_reports(written, exercise.short)
     if without_builtin_messages(found) == without_builtin_messages(written):
-        return
-    if exercise.is_own and _parse_failures(found) == _parse_failures(written):
         return
     changes = difflib.unified_diff(
         written.splitlines(),
@@ -122,17 +123,17 @@ def wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     if reworded:
         yield (
             f"{exercise.id}, note: for {reworded} of {len(found)} mistakes, the report's text differs from "
-            f"the one in {VERDICTS_FILE}. That isn't a problem, because the recorded checks still fail.\n"
+            f"the one in {VERDICTS_FILE}. The same checks still catch each mistake.\n"
             f"To record the new text: jobkit verify {exercise.as_argument} --write"
         )
 
 
-def _parse_failures(text: str) -> dict[str, list[Mapping[str, str]]]:
-    """Return what a verdicts.toml records apart from the reports: how each variant fails each check."""
-    failures = {}
-    for mistake, variants in parse_verdicts(text).items():
-        failures[mistake] = [variant.fails for variant in variants]
-    return failures
+def _without_reports(text: str, short: str) -> str:
+    """Return the text of a verdicts.toml with only the failures, in alphabetical order."""
+    verdicts = {}
+    for mistake, variants in sorted(parse_verdicts(text).items()):
+        verdicts[mistake] = [Written(dict(sorted(variant.fails.items()))) for variant in variants]
+    return as_text(short, verdicts)
 
 
 def without_builtin_messages(text: str) -> str:
