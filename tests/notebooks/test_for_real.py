@@ -99,9 +99,9 @@ def decided(project, number):
 DECIDING_ROUNDS = {
     "Leave it as it is": ([2], "printed 22 pages, which takes 2.2 s, without extending its lease of 1 s"),
     "Use the token as the key": ([3], "so the bank saw two different payments. A token changes with each"),
-    "Ignore the bank's error": ([6], "Its `pay` raised `ConnectionError`, and it called `complete` anyway"),
+    "Ignore the bank's error": ([6], "`ConnectionError`, but your worker called `complete` anyway"),
     "Use the name as the key": (ROUNDS, ""),
-    "Check before paying": ([7], "A's `has_paid` returned False, but B paid before A did"),
+    "Check before paying": ([7], "the invoice was still unpaid, but B paid it before A did"),
 }
 WALK = {
     "kill-worker": ["paid once", "killed from"],
@@ -207,10 +207,10 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
     ("number", "edits", "words"),
     [
         (1, ["name, 1000", "name, 1001"], "Your worker's `poll` asked for a lease of 1.001 s."),
-        (1, [PAY, f"{COMPLETE}; {PAY}"], "No `pay` for 'Ann' reached the bank before `complete` did."),
+        (1, [PAY, f"{COMPLETE}; {PAY}"], "no `pay` call for 'Ann' before your worker called `complete`."),
         (1, [PAY, "pass"], "Your worker completed Ann's job, but the invoice isn't paid."),
-        (1, [RENEW, "queue.renew(lease.job_id, 1000)"], "wrong name or argument. A called renew('J1', 1000)"),
-        (1, ["name, 1000", "name, '1000'"], "wrong name or argument. A called poll('A', '1000')"),
+        (1, [RENEW, "queue.renew(lease.job_id, 1000)"], "method name or arguments. A called renew('J1', 1000)"),
+        (1, ["name, 1000", "name, '1000'"], "method name or arguments. A called poll('A', '1000')"),
         (1, ["json.loads", "json.load"], "Worker A crashed in worker.py, at “invoice = json.load("),
         (1, ['invoice["dollars"]', 'invoice["pages"]'], "paid 2 dollars for Ann's invoice, not 40."),
         (1, ["lease.payload", "lease.data"], "this lease or view has no field data, only job_id, token,"),
@@ -222,20 +222,20 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
         (1, ["while True:", "while True"], "at “while True”, with SyntaxError"),
         (1, ["while True:", "while False:"], "Worker A quit with the exit code 0."),
         (1, ["while True:", "while True:\n    while True: print('x' * 999)"], "printed more than 1 MB"),
-        (2, ["print_page(invoice, page)", "pass"], "completed Ann's job without printing 22 pages"),
-        (2, ["lease.token, 1000", "'T', 1000"], "Your worker passed 'T' to `renew`, which isn't a token of J1"),
-        (5, ["time.sleep(0.1)", "pass"], "called the dead server 25 times, with hardly any pause"),
+        (2, ["print_page(invoice, page)", "pass"], "completed Ann's job without printing 22 of its pages"),
+        (2, ["lease.token, 1000", "'T', 1000"], "passed 'T' as the token to `renew`, but the queue never"),
+        (5, ["time.sleep(0.1)", "pass"], "server was down, your worker called it 25 times with hardly"),
         (5, ["time.sleep(0.1)", "raise"], "with ConnectionError: no response from the queue"),
         weekly(2, ["lease.token, 1000", "lease.token, 1"], "without extending its lease of 1 s"),
-        weekly(3, [f", {KEY}", ""], "paid Ann's invoice 2 times. Without the same key in both calls"),
+        weekly(3, [f", {KEY}", ""], "paid Ann's invoice 2 times. The two `pay` calls didn't share a key"),
         weekly(4, ["pass  #", "raise  #"], "at “queue.renew(lease.job_id, lease.token, 1000)”, with Illegal"),
-        weekly(4, [KEY, 'key=invoice["dollars"]'], "The bank ignored the key 40, since another invoice had"),
-        weekly(6, [PAY, FIVE_TRIES], "Its `pay` raised `ConnectionError`, and it called `complete` anyway"),
+        weekly(4, [KEY, 'key=invoice["dollars"]'], "another invoice had already used the key 40"),
+        weekly(6, [PAY, FIVE_TRIES], "`ConnectionError`, but your worker called `complete` anyway"),
         weekly(
-            6, [PAY, FIVE_TRIES.replace("range(5)", "range(99)").replace("0.05", "0")], "dead bank 25 times"
+            6, [PAY, FIVE_TRIES.replace("range(5)", "range(99)").replace("0.05", "0")], "called it 25 times"
         ),
         weekly(1, [COMPLETE, "pass"], "but never called `complete`"),
-        weekly(1, ["while True:", "while True:\n    time.sleep(99)"], "Your worker hangs, or pauses for too"),
+        weekly(1, ["while True:", "while True:\n    time.sleep(99)"], "your code hangs or pauses for too"),
     ],
 )
 def test_a_wrong_worker_is_told_its_mistake(number, edits, words):
@@ -246,7 +246,7 @@ def test_a_wrong_worker_is_told_its_mistake(number, edits, words):
 @pytest.mark.parametrize(
     ("number", "edits", "words"),
     [
-        (4, [" or token != job.token", ""], "accepted A's `renew` for J1, although its token wasn't the"),
+        (4, [" or token != job.token", ""], "accepted A's `renew` for J1, although the token wasn't the"),
         (1, ["token != job.token", "token == job.token"], "rejected A's `renew` for J1, although the lease"),
         (1, ["max(job.lease_until, now", "max(job.until, now"], "raised an error. A called renew("),
         (
@@ -295,7 +295,7 @@ def test_a_stalled_worker_is_replayed_and_then_undecided(monkeypatch):
     played = play_round(project, 2)
     assert played.is_undecided
     assert "Undecided: A's lease expired" in verdict_on([played]).text
-    assert "in 2 tries" in played.faults[0]
+    assert "tried 2 times" in played.faults[0]
 
 
 @pytest.mark.slow
@@ -331,8 +331,8 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
     assert "hasn't passed every round" in project.summary().text
     (project.folder / "shop.py").write_text("")
     text = l14_worker.worker("", SOLUTION).text
-    assert "This try began with round 2, which failed last time." in text
-    assert "your edited `shop.py`, so the fault may be there" in text
+    assert "This run started with round 2, because that round failed last time." in text
+    assert "You've edited `shop.py`, so the bug may be there" in text
     failing = set()
     text = l14_worker.worker("", SOLUTION).text
     assert [line[:9] for line in text.splitlines() if "Round" in line][:2] == ["✓ Round 1", "✓ Round 2"]

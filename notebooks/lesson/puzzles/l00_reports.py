@@ -1,4 +1,4 @@
-"""Lesson 00's puzzle: `page(name, queue, make_report)` answers at once, and the report is still made."""
+"""Lesson 00's puzzle: `page(name, queue, make_report)` responds immediately, and the report is still made."""
 
 import threading
 from collections.abc import Callable, Iterator
@@ -34,10 +34,13 @@ def _visit(page: Callable[..., object], visitor: str) -> Round:
     if waited:
         faults.append(f"{visitor} waited {duration(waited)}, because your page called make_report itself.")
     elif not queue.list_jobs():
-        faults.append("The page is fast, but the queue got no job. So the worker has nothing to do.")
+        faults.append("Your page is fast, but it didn't submit a job, so the worker has nothing to do.")
 
     if answer is None and not faults:
-        faults.append(f'Your page returns nothing, so {visitor} sees no answer. Keep return "Thank you!".')
+        faults.append(
+            f"Your page returned None, so {visitor} sees an empty page. "
+            'The last line of your function should be: return "Thank you!"'
+        )
 
     made_in_page = len(reports)
     work = []
@@ -49,13 +52,13 @@ def _visit(page: Callable[..., object], visitor: str) -> Round:
     faults += _wrong_deliveries(queue, reports, visitor)
 
     in_page = [Bar("run", 0, waited, "loading")] if waited else []
-    site = Lane("person", f"{visitor}'s page", "", in_page, EndLabel("ok", "answered"))
+    site = Lane("person", f"{visitor}'s page", "", in_page, EndLabel("ok", "responded"))
     worker = Lane("report", "The worker", "", work, EndLabel("wait", "idle"))
     lanes = [
-        with_outcome(site, f"waited {duration(waited)}" if waited else "no wait", is_right=not waited),
+        with_outcome(site, f"waited {duration(waited)}" if waited else "didn't wait", is_right=not waited),
         with_outcome(worker, _made(by_worker), is_right=by_worker == [visitor]),
     ]
-    success = "The page answered at once, and the worker made the report."
+    success = "Your page responded immediately, and the worker made the report."
     return Round(f"{visitor} asks for a report", faults, success, draw(lanes, "Who does the slow work?"))
 
 
@@ -70,13 +73,19 @@ def _wrong_deliveries(queue: JobQueue, reports: list[str], visitor: str) -> list
     faults = []
     if left := [job for job in queue.list_jobs() if job.type != "report"]:
         faults.append(
-            f"The worker only takes jobs of the type 'report', and yours has the type {left[0].type!r}."
+            f"The worker only runs jobs of the type 'report', but your job has the type {left[0].type!r}."
         )
     elif queue.list_jobs() and not reports:
-        faults.append("Your job wasn't ready when the worker looked for it. The page only has to submit it.")
+        faults.append(
+            "Your job wasn't ready when the worker asked for work. Your page only has to submit the job."
+        )
     if others := [name for name in reports if name != visitor]:
-        made = f"A report was made for {others[0]!r}" if others[0] else "Your job has no payload"
-        faults.append(f"{made}, but the variable name holds {visitor!r}.")
+        if others[0]:
+            faults.append(f"A report was made for {others[0]!r}, but this visitor's name is {visitor!r}.")
+        else:
+            faults.append(
+                f"Your job has no payload, so the worker can't tell that the report is for {visitor}."
+            )
     if reports.count(visitor) > 1:
-        faults.append(f"{visitor} got {reports.count(visitor)} reports.")
+        faults.append(f"{visitor} got {reports.count(visitor)} reports instead of one.")
     return faults

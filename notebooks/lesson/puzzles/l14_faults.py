@@ -53,13 +53,13 @@ def queue_faults(trace: Trace) -> Iterator[str]:
         has_its_token = note.arguments.get("token") == lease.token and not lease.is_reported
         is_surely_valid = not lease.is_reported and note.ended_at < lease.until
         if note.is_delivery and job_id in done:
-            yield f"Your queue delivered {job_id} again, although it had accepted its `complete`."
+            yield f"Your queue delivered {job_id} again, although the job was already completed."
         elif note.is_delivery and is_surely_valid:
-            yield f"Your queue gave {job_id} to {note.who}, although its previous lease hadn't expired."
+            yield f"Your queue gave {job_id} to {note.who}, although the job's previous lease hadn't expired."
         elif note.what in _NEED_A_TOKEN:
             call = f"{note.who}'s `{note.what}` for {job_id}"
             if note.outcome == "ok" and not has_its_token:
-                yield f"Your queue accepted {call}, although its token wasn't the current one."
+                yield f"Your queue accepted {call}, although the token wasn't the job's current token."
             elif note.outcome == "ok" and note.at > lease.until:
                 yield f"Your queue accepted {call}, although the lease had expired."
             elif note.outcome == "rejected" and has_its_token and is_surely_valid:
@@ -74,13 +74,16 @@ def _wrong_expiries(trace: Trace) -> Iterator[str]:
     for note in granted:
         millis = note.arguments["lease_millis"]
         if note.value["lease_until"] < note.at + millis:
-            yield f"Your queue's `{note.what}` gave a shorter lease than the {duration(millis)} requested."
+            yield (
+                f"Your queue's `{note.what}` gave a shorter lease than the {duration(millis)} "
+                "that the worker asked for."
+            )
 
     last_poll_at = max((note.at for note in trace.find("poll", "ok")), default=0)
     for job_id, status in trace.statuses.items():
         ends = [note.value["lease_until"] for note in granted if note.job_id == job_id]
         if status == "RUNNING" and ends and last_poll_at > max(ends):
-            yield f"Your queue's `poll` didn't expire the lease on {job_id}, so nobody could take over."
+            yield f"Your queue's `poll` didn't expire the lease on {job_id}, so no worker could retry the job."
 
 
 def worker_faults(trace: Trace) -> Iterator[str]:
@@ -91,7 +94,10 @@ def worker_faults(trace: Trace) -> Iterator[str]:
     for note in trace.find(outcome="rejected"):
         token = note.arguments.get("token")
         if note.what in _NEED_A_TOKEN and (note.job_id, token) not in given:
-            yield f"Your worker passed {token!r} to `{note.what}`, which isn't a token of {note.job_id}."
+            yield (
+                f"Your worker passed {token!r} as the token to `{note.what}`, "
+                f"but the queue never issued that token for {note.job_id}."
+            )
 
     printed = "".join(trace.printed.values())
     for job_id, invoice in trace.invoices.items():
@@ -107,7 +113,7 @@ def worker_faults(trace: Trace) -> Iterator[str]:
                 yield f"Your worker paid {dollars!r} dollars for {name}'s invoice, not {invoice['dollars']}."
         unprinted = [page for page in range(invoice["pages"]) if f"{name}: page {page + 1} of" not in printed]
         if trace.is_done(job_id) and unprinted:
-            yield f"Your worker completed {name}'s job without printing {counted(len(unprinted), 'page')}."
+            yield f"Your worker completed {name}'s job without printing {len(unprinted)} of its pages."
 
 
 def with_blame(trace: Trace) -> str:
@@ -119,7 +125,7 @@ def with_blame(trace: Trace) -> str:
         is_well_formed = type(millis) is int and millis > 0 and are_strings and is_known_job
         if is_well_formed and "my_queue.py" in trace.printed["server"]:  # that's in the traceback
             return f"Your queue raised an error. {trace.problem}"
-        return f"Your worker made a call with a wrong name or argument. {trace.problem}"
+        return f"Your worker made a call with the wrong method name or arguments. {trace.problem}"
     return trace.problem
 
 
@@ -129,7 +135,7 @@ def long_lease(trace: Trace) -> str:
         if (millis := note.arguments["lease_millis"]) > LONGEST_LEASE:
             return (
                 f"Your worker's `{note.what}` asked for a lease of {duration(millis)}. If the worker dies, "
-                f"the invoice is blocked for that long. The limit is {duration(LONGEST_LEASE)}."
+                f"its invoice is stuck for that long. The longest lease allowed is {duration(LONGEST_LEASE)}."
             )
     return ""
 
@@ -149,19 +155,21 @@ def _why_twice(trace: Trace, name: str) -> str:
     told_unpaid = {note.who for note in _about(trace, "has_paid", name) if note.value is False}
     if first.who != second.who and {first.who, second.who} <= told_unpaid:
         return (
-            f"{second.who}'s `has_paid` returned False, but {first.who} paid before {second.who} did. "
-            "A check and a payment are two calls, and a worker can freeze between them."
+            f"When {second.who} called `has_paid`, the invoice was still unpaid, "
+            f"but {first.who} paid it before {second.who} did. "
+            "The check and the payment are separate calls, so a worker can freeze between them."
         )
-    return "Without the same key in both calls, the bank can't recognize a duplicate request."
+    return "The two `pay` calls didn't share a key, so the bank couldn't recognize the duplicate request."
 
 
 def _why_unpaid(trace: Trace, name: str) -> str:
     tries = _about(trace, "pay", name)
     if not tries:
-        return f"No `pay` for {name!r} reached the bank before `complete` did."
+        return f"The bank got no `pay` call for {name!r} before your worker called `complete`."
     if tries[-1].outcome == "down":
-        return "Its `pay` raised `ConnectionError`, and it called `complete` anyway."
-    return f"The bank ignored the key {tries[-1].arguments.get('key')!r}, since another invoice had used it."
+        return "The call to `pay` raised `ConnectionError`, but your worker called `complete` anyway."
+    key = tries[-1].arguments.get("key")
+    return f"The bank ignored the payment, because another invoice had already used the key {key!r}."
 
 
 def outlasted_lease(trace: Trace, stalled_millis: int) -> str:
@@ -182,7 +190,8 @@ def outlasted_lease(trace: Trace, stalled_millis: int) -> str:
         if note.who == lease.set_by.who and pages * PAGE_MILLIS - stalled_millis >= millis:
             return (
                 f"Your worker printed {counted(pages, 'page')}, which takes {duration(pages * PAGE_MILLIS)}, "
-                f"without extending its lease of {duration(millis)}. So it lost the job while it was working."
+                f"without extending its lease of {duration(millis)}. "
+                "The lease expired while the worker was still busy with the job."
             )
     return ""
 
@@ -193,12 +202,15 @@ def why_waiting(trace: Trace) -> str:
         notes = [note for note in trace.notes if note.who == worker]
         is_stopped = notes[-1].what in {"freeze", "kill"}
         if not is_stopped and trace.ended_at - notes[-1].at > _SILENCE_MILLIS:
-            return f"Your worker hangs, or pauses for too long: {worker} made no call in the last 5 s."
+            return f"Worker {worker} made no call in the last 5 s, so your code hangs or pauses for too long."
     for job_id, invoice in trace.invoices.items():
         deliveries = sum(note.is_delivery and note.job_id == job_id for note in trace.notes)
         got = f"Your worker got {invoice['name']}'s invoice {counted(deliveries, 'time')}"
         if trace.statuses.get(job_id) == "DEAD":
-            return f"{got} without finishing it. The queue allowed no more attempts, so it's a dead letter."
+            return f"{got} without completing it. The job is now a dead letter, so the queue won't retry it."
         if deliveries > 1 and not any(note.job_id == job_id for note in trace.find("complete")):
-            return f"{got}, but never called `complete`. If it catches every exception, it may hide an error."
+            return (
+                f"{got}, but never called `complete`. "
+                "If your code catches every exception, it may be hiding an error."
+            )
     return ""
