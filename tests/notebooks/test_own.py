@@ -160,7 +160,7 @@ def test_a_rule_that_makes_no_sense_is_a_sentence(rule: str, nonsense, said: str
 
 
 @pytest.mark.parametrize(
-    ("body", "words"), [("while True: pass", "an endless loop"), ("time.sleep(3600)", "a real sleep")]
+    ("body", "words"), [("while True: pass", "an endless loop"), ("time.sleep(3600)", "you can't sleep here")]
 )
 @pytest.mark.parametrize(
     "call",

@@ -19,7 +19,7 @@ from typing import Any
 
 from jobqueue import JobQueueError, Lease, ManualClock
 
-WAITS_FOREVER = "waits forever: your code has taken the lock before, and hasn't released it."
+WAITS_FOREVER = "would wait forever, because your code has already acquired the lock and hasn't released it."
 
 _MOST_LINES = 5000
 """How many lines one call can run while its clock stands still."""
@@ -62,8 +62,11 @@ def call_for_millis(function: Callable[..., Any], arguments: Iterable[object], *
     results = call(list, map(function, arguments))  # in one call: in a browser, tracing is slow to turn on
     for millis in results:
         if not isinstance(millis, int | float) or not least <= millis < math.inf:
-            raise Stop(f"Your function returned {millis!r}. Return a number of milliseconds, {least} or more.")
-    return [round(min(millis, 10**12)) for millis in results]  # the queue refuses a huge number
+            raise Stop(
+                f"Your function returned {millis!r}. "
+                f"It must return a number of milliseconds that is at least {least}."
+            )
+    return [round(min(millis, 10**12)) for millis in results]  # the queue rejects a huge number
 
 
 class _Guard:
@@ -114,10 +117,10 @@ class _Guard:
         elif self._lines > _MOST_LINES:
             self.reason = (
                 f"{_place(frame, frame.f_lineno)}: this looks like an endless loop. "
-                f"It was stopped after {_MOST_LINES:,} steps."
+                f"The puzzle stopped your code after {_MOST_LINES:,} steps."
             )
             if self._clock:
-                self.reason += " No time passed in them. To wait, call clock.advance(1000)."
+                self.reason += " The clock didn't move during those steps. To wait, call clock.advance(1000)."
 
     def _stop(self) -> Stop:
         # Python turns off a trace function that raises. If the learner's code drops this `Stop`, go on tracing.
@@ -137,7 +140,7 @@ def _refuse_waits(frame: FrameType, event: str, function: object) -> None:
     lock = getattr(function, "__self__", None) if event == "c_call" else None
     is_held = isinstance(lock, LockType) and lock.locked()
     if is_held and _is_learners(frame) and _is_blocking_acquire(frame, function):
-        raise Stop(f"{_place(frame, frame.f_lineno)}: this {WAITS_FOREVER}")
+        raise Stop(f"{_place(frame, frame.f_lineno)}: this call {WAITS_FOREVER}")
     _refuse_sleep(frame, event, function)
 
 
@@ -158,9 +161,7 @@ def _refuse_sleep(frame: FrameType, event: str, function: object) -> None:
 
 def _about_sleep(frame: FrameType, line: int) -> str:
     advice = " To wait, call clock.advance(1000)." if "clock" in frame.f_code.co_varnames else ""
-    return (
-        f"{_place(frame, line)}: a real sleep was stopped, since the puzzle doesn't run in real time.{advice}"
-    )
+    return f"{_place(frame, line)}: you can't sleep here, because the puzzle doesn't run in real time.{advice}"
 
 
 def _is_learners(frame: FrameType) -> bool:
@@ -178,14 +179,14 @@ def _describe(error: BaseException) -> str:
     words = f"{type(error).__name__}: {message.rstrip('.')}."
     places = [(frame, line) for frame, line in traceback.walk_tb(error.__traceback__) if _is_learners(frame)]
     if not places:
-        return f"{words} Keep the cell's first and last line as they were."
+        return f"{words} Check that you haven't changed the cell's first or last line."
     frame, line = places[-1]
     if isinstance(error, NameError) and "sleep(" in _place(frame, line):  # an import wouldn't help
         return _about_sleep(frame, line)
     if isinstance(error, JobQueueError) and (name := _leftover(frame, line)):
         return (
-            f"{_place(frame, line)}: the queue rejected this call. It uses {name}, which is left over from "
-            "another cell and doesn't change from job to job. Use your current lease instead."
+            f"{_place(frame, line)}: the queue rejected this call. The variable {name} is left over from "
+            "another cell, so it doesn't belong to this job. Use your current lease instead."
         )
     return f"{_place(frame, line)}: {words}{_suggestion(error, frame)}"
 
@@ -213,7 +214,7 @@ def _suggestion(error: BaseException, frame: FrameType) -> str:
             if hasattr(value, error.name):
                 return f" Did you mean {name}.{error.name}?"
         if error.name in {"math", "random", "statistics", "threading", "time"}:
-            return f" Write import {error.name} first."
+            return f" Add “import {error.name}” at the top of the cell."
         known = [*frame.f_locals, *frame.f_globals, *frame.f_builtins]
 
     public = [name for name in known if not name.startswith("_")]

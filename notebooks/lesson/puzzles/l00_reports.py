@@ -38,7 +38,7 @@ def _visit(page: Callable[..., object], visitor: str) -> Round:
 
     if answer is None and not faults:
         faults.append(
-            f"Your page returned None, so {visitor} sees an empty page. "
+            f"Your page returned None, so {visitor} gets no response. "
             'The last line of your function should be: return "Thank you!"'
         )
 

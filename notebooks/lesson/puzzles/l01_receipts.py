@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 
 from jobqueue import EventLog, JobQueue, JobQueueError, ManualClock, RetryPolicy
+from jobqueue.simulation.narration import listed
 from lesson.puzzles.guard import Stop, call, is_about_none
 from lesson.puzzles.rounds import Round, counted, draw, duration, lanes_of, with_outcome
 
@@ -16,11 +17,11 @@ def play(worker: Callable[..., object]) -> Iterator[Round]:
     quiet = _Shop({"Ada": 0, "Bo": 0, "Cy": 0, "Di": 0})
     yield quiet.play(worker, "Round 1 of 2: four ready jobs")
     bad = _Shop({"Eve": 0, "Flo": 0, "Cy": 0, "Di": 16_000}, cut_during="Cy")
-    yield bad.play(worker, "Round 2 of 2: a power cut, and a late job")
+    yield bad.play(worker, "Round 2 of 2: a power cut, and a job that isn't ready yet")
 
 
 class _Shop:
-    """A queue with each customer's receipt and when it's due, and the mail server."""
+    """A queue with each customer's receipt and when it's due, and the email server."""
 
     def __init__(self, orders: dict[str, int], cut_during: str = "") -> None:
         self.clock = ManualClock()
@@ -44,12 +45,14 @@ class _Shop:
                 names_by_fault.setdefault(fault, []).append(name)
             note = f"power cut at {duration(self.cut_at)}" if self.cut_at and name == self.cut_during else ""
             if self.emails[name] and not self._is_done(name):
-                note = "the job isn't done"
+                note = "job not completed"
             lanes.append(
                 with_outcome(lane, f"got {counted(self.emails[name], 'email')}", note, is_right=not fault)
             )
-        faults += [f"{', '.join(names)}: {fault}." for fault, names in names_by_fault.items()]
-        return Round(title, faults, "Each customer got 1 email, and all 4 jobs are done.", draw(lanes))
+        faults += [fault.format(names=listed(names)) for fault, names in names_by_fault.items()]
+        return Round(
+            title, faults, "Your worker sent each customer one email and completed all four jobs.", draw(lanes)
+        )
 
     def _run(self, worker: Callable[..., object]) -> str:
         """Run the worker until the power fails or the shop closes. Return why it ended earlier, if it did."""
@@ -57,7 +60,9 @@ class _Shop:
         def send(name: str) -> None:
             if not isinstance(name, str) or name not in self.jobs:
                 given = repr(name) if isinstance(name, str) else f"a {type(name).__name__}"
-                raise Stop(f"send needs the name of today's customer, lease.payload, but got {given}.")
+                raise Stop(
+                    f"Your worker passed {given} to send(). Pass the customer's name, which is lease.payload."
+                )
             if name == self.cut_during and not self.cut_at:
                 self.clock.advance(_SEND_MILLIS // 2)
                 self.cut_at = self.clock.now()
@@ -70,27 +75,37 @@ class _Shop:
         except Stop as stop:
             if is_about_none(stop.__cause__):
                 return (
-                    f"At {duration(self.clock.now())}, your worker used None as a lease, and crashed. "
-                    "A poll returns None when no job is ready."
+                    f"At {duration(self.clock.now())}, your worker crashed because it used None as a lease. "
+                    "The queue's poll() returns None when no job is ready."
                 )
             if str(stop) and not isinstance(stop.__cause__, JobQueueError):
                 raise
             return str(stop)
         if all(map(self._is_done, self.jobs)):
             return ""
-        return f"Your worker returned at {duration(self.clock.now())}, with jobs still to do."
+        return f"Your function returned at {duration(self.clock.now())}, before every job was completed."
 
     def _is_done(self, name: str) -> bool:
         return self.queue.view(self.jobs[name]).status == "SUCCEEDED"
 
     def _fault(self, name: str) -> str:
+        """Return what went wrong for a customer, with `{names}` for all to whom it happened; else ""."""
         emails = self.emails[name]
         if self._is_done(name):
             if not emails:
-                return "reported as done before any email went out. The queue never retries a job that is done"
-            return "got the email more than once" if emails > 1 else ""
+                return (
+                    "{names} got no email, although your worker reported success. "
+                    "The queue never retries a completed job."
+                )
+            return "{names} got the same email more than once." if emails > 1 else ""
         if emails:
-            return "sent, but not reported as done in time. When a lease ends, its job is ready again"
+            return (
+                "Your worker emailed {names}, but didn't report success in time. "
+                "If a lease expires without a report, the queue delivers the job again."
+            )
         if lease_until := self.queue.view(self.jobs[name]).lease_until:
-            return f"no email, and no poll can get the job until its lease ends at {duration(lease_until)}"
-        return f"no email by {duration(_CLOSES_AT)}"
+            return (
+                "{names} got no email. "
+                f"The queue can't deliver the job again until its lease expires at {duration(lease_until)}."
+            )
+        return f"{{names}} got no email within {duration(_CLOSES_AT)}."

@@ -24,7 +24,7 @@ _ROUNDS = {
         JobType("login code", [1000, 2000, 4000, 1000], slow=4000, patience=15_000),
         JobType("video", [40_000, 50_000, 90_000, 40_000], slow=90_000, patience=300_000),
     ],
-    "Round 2 of 2: other jobs, on a bad day": [
+    "Round 2 of 2: invoices and reports, on a slow day": [
         JobType("invoice", [3000, 20_000, *[2000, 3000] * 12], slow=23_000, patience=75_000),
         JobType("report", [500_000, 400_000, 600_000], slow=690_000, patience=2_000_000),
     ],
@@ -41,36 +41,36 @@ def play(lease_for: Callable[..., object]) -> Iterator[Round]:
             found, picture = _try_lease(job_type, lease_millis)
             faults += found
             pictures.append(picture)
-        success = "Each slow job ran once, and each crashed job was taken over in time."
+        success = "Each slow job ran only once. After each crash, another worker took over in time."
         yield Round(title, faults, success, stacked(pictures))
 
 
 def _try_lease(job_type: JobType, lease_millis: int) -> tuple[list[str], Shown]:
     slow = _run(job_type.name, "Slow job", lease_millis, job_type.slow)
-    crashed = _run(job_type.name, "Crash", lease_millis, min(job_type.past), crashes="A")
+    crashed = _run(job_type.name, "Worker crash", lease_millis, min(job_type.past), crashes="A")
     runs = slow.view("J1").attempts
     stuck_millis = crashed.history("J1")[1].started_at
     is_in_time = stuck_millis <= job_type.patience
 
     faults = []
     if runs > 1:
-        faults.append(f"A slow {job_type.name} ran {runs} times. {_why_too_short(job_type, lease_millis)}")
+        faults.append(f"A slow {job_type.name} job ran {runs} times. {_why_too_short(job_type, lease_millis)}")
     if not is_in_time:
         faults.append(
-            f"After a crash, the {job_type.name} was stuck for {duration(stuck_millis)}, "
-            f"until its lease expired. Its user waits only {duration(job_type.patience)}."
+            f"After a worker crashed, its {job_type.name} job was stuck for {duration(stuck_millis)}, "
+            f"until the lease expired. This type of job may be stuck for at most {duration(job_type.patience)}."
         )
 
     stuck = f"stuck for {duration(stuck_millis)}"
     is_done = crashed.view("J1").status == "SUCCEEDED"
-    note = f"limit: {duration(job_type.patience)}" if is_done else "then each retry ran out of time"
+    note = f"limit: {duration(job_type.patience)}" if is_done else "then every retry's lease expired too"
     lanes = [
         with_outcome(
             lanes_of(slow)[0], counted(runs, "run"), f"needs {duration(job_type.slow)}", is_right=runs == 1
         ),
         with_outcome(lanes_of(crashed)[0], stuck, note, is_right=is_in_time and is_done),
     ]
-    return faults, draw(lanes, f"{job_type.name}s: your lease is {duration(lease_millis)}")
+    return faults, draw(lanes, f"Your lease for {job_type.name} jobs: {duration(lease_millis)}")
 
 
 def _run(name: str, title: str, lease_millis: int, work_millis: int, crashes: str = "") -> JobQueue:
@@ -92,9 +92,13 @@ def _run(name: str, title: str, lease_millis: int, work_millis: int, crashes: st
 
 
 def _why_too_short(job_type: JobType, lease_millis: int) -> str:
-    needs = f"It needs {duration(job_type.slow)}"
+    needs = f"The job takes {duration(job_type.slow)}"
     if lease_millis == job_type.slow:
-        return f"{needs}, exactly as long as your lease. But at lease_until, a lease has already expired."
+        return (
+            f"{needs}, which is exactly as long as your lease. "
+            "A report that arrives exactly at the lease's expiry time is already too late."
+        )
+    words = f"{needs}, but your lease expired after {duration(lease_millis)}."
     if job_type.slow > max(job_type.past):
-        needs += f" today (the longest so far took {duration(max(job_type.past))})"
-    return f"{needs}, and your lease expired after {duration(lease_millis)}."
+        words += f" Before today, the slowest job of this type took {duration(max(job_type.past))}."
+    return words

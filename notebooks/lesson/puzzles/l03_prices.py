@@ -14,8 +14,9 @@ _STEP_MILLIS = 1000
 _LEASE_MILLIS = 5000
 _ATTEMPTS = 3
 _ABOUT_REDRIVES = (
-    "One warning: in an extra run, the job died and a person retried it, so its attempts started over. "
-    "There, your zombie brought the old price back. lease.generation never starts over."
+    "However, the zombie did overwrite the new price in an extra test. "
+    "In that test, the job ran out of attempts and someone restarted it, which reset lease.attempt. "
+    "Unlike the attempt count, lease.generation is never reset."
 )
 
 
@@ -31,11 +32,11 @@ class Saved(NamedTuple):
 def play(work: Callable[..., object]) -> Iterator[Round]:
     """Freeze a worker before it can ask about its lease, and after. Then wake one during its rival's lease."""
     yield _Site(work, ("A", "B"), "render", ("tea: €4", "tea: €5")).play(
-        "Round 1 of 3: A freezes inside render"
+        "Round 1 of 3: A freezes inside render()"
     )
-    yield _Site(work, ("B", "A"), "save", ("tea: €7", "tea: €6")).play("Round 2 of 3: B freezes inside save")
+    yield _Site(work, ("B", "A"), "save", ("tea: €7", "tea: €6")).play("Round 2 of 3: B freezes inside save()")
     last = _Site(work, ("A", "B"), "render", ("tea: €2", "tea: €3"), has_power_cut=True).play(
-        "Round 3 of 3: B's power fails before it reports, and A wakes up during B's lease"
+        "Round 3 of 3: B loses power before it reports, and then A wakes up during B's lease"
     )
     if not last.faults and _fails_after_redrive(work):
         last = last._replace(success=f"{last.success} {_ABOUT_REDRIVES}")
@@ -88,19 +89,21 @@ class _Site:
     def play(self, title: str) -> Round:
         self._run(self.zombie)
         if self.freeze is None:
-            raise Stop(f"{self.zombie} got the job first, but never called {self.freezes_in}.")
+            raise Stop(f"Worker {self.zombie} got the job first, but never called {self.freezes_in}().")
         if self.has_power_cut:
             self.clock.advance_to(self.queue.view(self.job).lease_until or self.clock.now())
             self._run("C")
         faults = [
-            f"The queue refused {worker}'s call, and {worker} crashed: nothing caught the IllegalStateError."
+            f"Worker {worker} crashed with an IllegalStateError when the queue rejected its call."
             for worker in self.crashed
         ]
         if fault := self._page_fault():
             faults.append(fault)
         if not self._is_done():
-            faults.append("The job isn't done: no worker reported it as done in time.")
-        success = "The new price stayed, the job is done, and the zombie survived."
+            faults.append(
+                "The job wasn't completed, because no worker reported success while it held the lease."
+            )
+        success = "The site kept the new price, the job was completed, and the zombie didn't crash."
         return Round(title, faults, success, self._picture(self.freeze))
 
     def _run(self, worker: str) -> None:
@@ -111,9 +114,12 @@ class _Site:
 
         def save(page: str, version: float = 0) -> None:
             if page not in (self.old_page, self.new_page):
-                raise Stop("save needs the page that render() has returned.")
+                raise Stop("The first argument of save() must be the page that render() returned.")
             if not isinstance(version, int | float):
-                raise Stop(f"save needs a number as its version, but got {version!r}. Try print(lease).")
+                raise Stop(
+                    f"The version must be a number, but your code passed {version!r} to save(). "
+                    "To see what a lease contains, try print(lease)."
+                )
             self._step(worker, "save")
             self._publish(worker, page, version)
 
@@ -158,23 +164,36 @@ class _Site:
 
     def _page_fault(self) -> str:
         if not self.saved:
-            return "Nobody saved a page."
+            return "No worker saved a page."
         if self._is_done() and self.queue.view(self.job).generation == 1:
             return (
-                f"{self.zombie} reported before its page was saved. So when it froze, nobody could take over."
+                f"Worker {self.zombie} completed the job before its page was saved. "
+                f"When {self.zombie} froze, the queue had no reason to give the job to another worker."
             )
         first = self.saved[0]
         stale = next((saved for saved in self.saved if saved.page == self.old_page), None)
         if stale is None:
             return ""
         if stale is first:
-            return f"{self.successor} saved no page, and {self.zombie} saved the old price."
-        fault = f"{self.zombie} woke up inside {self.freezes_in}, and saved the old price over the new one."
+            return (
+                f"Worker {self.successor} didn't save the new price, "
+                f"so the site accepted {self.zombie}'s old price."
+            )
+        fault = (
+            f"Worker {self.zombie} woke up inside {self.freezes_in}() "
+            "and overwrote the new price with the old one."
+        )
         if stale.version > first.version:
-            return f"{fault} Its version, {stale.version}, was higher than {first.worker}'s, {first.version}."
+            return (
+                f"{fault} The site accepted the old page because its version ({stale.version}) "
+                f"was higher than the new page's version ({first.version})."
+            )
         if self.freezes_in == "save" and self.froze_with_lease:
-            fault += " It still held the lease when it called save, so no check before that call can help."
-        return f"{fault} Both pages had version {stale.version}."
+            fault += (
+                f" Checking the lease first can't prevent this, because {self.zombie} "
+                "still held the lease when it called save()."
+            )
+        return f"{fault} The site accepted the old page because both pages had version {stale.version}."
 
     def _picture(self, freeze: Bar) -> Shown:
         is_alive = self.zombie not in self.crashed
@@ -192,7 +211,9 @@ class _Site:
 
         is_done = self._is_done()
         lanes = [
-            with_outcome(lanes_of(self.queue)[0], "done" if is_done else "not done", is_right=is_done),
+            with_outcome(
+                lanes_of(self.queue)[0], "completed" if is_done else "not completed", is_right=is_done
+            ),
             with_outcome(zombie, "survived" if is_alive else "crashed", is_right=is_alive),
             with_outcome(site, shows if pages else "has no page", versions, is_right=pages == {self.new_page}),
         ]

@@ -24,7 +24,10 @@ _ATTEMPTS = 150
 _LEAST_GROWTH = 1.5  # from the first two waits to the mean of all; more than chance gives to jitter alone
 _LONG_WAIT_MILLIS = 10_000
 """Waits that are this long on average spare the bank, even if they stop growing after the first."""
-_ABOUT_XOR = "Your code uses ^, which is XOR in Python: 2 ^ 3 is 1. For a power, write 2 ** 3."
+_ABOUT_XOR = (
+    "Your code uses ^, which means XOR in Python, so 2 ^ 3 is 1. To raise 2 to the power of 3, write 2 ** 3."
+)
+_MUST_GROW = "Your delays need to grow more as the outage continues."
 _LOOKS = {"bank down": "other", "bank overloaded": "bad", "paid": "good"}
 
 
@@ -44,20 +47,30 @@ class Outage(NamedTuple):
     most_calls: int | None = None
 
 
-_RUSH = Outage("The rush: 1,000 payments, and the bank is down for 3 s", payments=1000, back=3)
+_RUSH = Outage("The rush: 1,000 payments, with the bank down for 3 s", payments=1000, back=3)
 _OUTAGES = (
     _RUSH,
-    Outage("50 payments, and the bank is down for 5 minutes", payments=50, back=300, step=10, most_calls=4500),
-    Outage("A hiccup: 50 payments, and the bank is down for 1 s", payments=50, back=1, grace=5),
     Outage(
-        "50 payments, and the bank is down for 7 minutes", payments=50, back=420, step=10, needs_growth=True
+        "A long outage: 50 payments, with the bank down for 5 minutes",
+        payments=50,
+        back=300,
+        step=10,
+        most_calls=4500,
+    ),
+    Outage("A hiccup: 50 payments, with the bank down for 1 s", payments=50, back=1, grace=5),
+    Outage(
+        "A longer outage: 50 payments, with the bank down for 7 minutes",
+        payments=50,
+        back=420,
+        step=10,
+        needs_growth=True,
     ),
 )
 
 
 @dataclass
 class Payment:
-    """One job, with the bank's latest answer to it, and each wait that it got."""
+    """One job, with the bank's latest answer to it, and each delay that it got."""
 
     run_at: int = 0
     answer: str = ""
@@ -97,12 +110,18 @@ def _play(wait: Callable[..., object], outage: Outage) -> Round:
     run = _run(wait, outage, payments)
     faults = []
     if unpaid := [payment for payment in payments if payment.answer != "paid"]:
-        missed = f"Still unpaid {outage.grace} s after the bank was back: {len(unpaid):,} of {len(payments):,}."
+        missed = (
+            f"{len(unpaid):,} of {len(payments):,} payments still hadn't succeeded "
+            f"{outage.grace} s after the bank came back."
+        )
         faults = [missed, _cause(unpaid, run[outage.back :])]
     calls = sum(second.calls for second in run)
     if not faults:
         faults = _lack_of_rest(outage, payments, calls)
-    success = f"All were paid within {len(run) - outage.back} s of its return, with {calls:,} calls."
+    success = (
+        f"Every payment succeeded within {len(run) - outage.back} s after the bank came back. "
+        f"The bank got {calls:,} calls in total."
+    )
     return Round(outage.title, faults, success, _chart(run, outage))
 
 
@@ -110,8 +129,9 @@ def _lack_of_rest(outage: Outage, payments: list[Payment], calls: int) -> list[s
     """Return the faults of a run in which all were paid, but the bank wasn't spared while it was down."""
     if outage.most_calls and calls > outage.most_calls:
         return [
-            f"All were paid, but with {calls:,} calls. The goal is at most {outage.most_calls:,}.",
-            "The waits have to grow more.",
+            f"Every payment succeeded, but the bank got {calls:,} calls.",
+            f"The goal is at most {outage.most_calls:,} calls.",
+            _MUST_GROW,
         ]
     if not outage.needs_growth:
         return []
@@ -123,10 +143,10 @@ def _lack_of_rest(outage: Outage, payments: list[Payment], calls: int) -> list[s
     if usual >= _LEAST_GROWTH * early:
         return []
     return [
-        f"All were paid, but with {calls:,} calls, and they hardly slowed down while the bank was down.",
-        f"On average, the first two waits were {duration(first)} and {duration(second)}.",
-        f"The average of all waits was {duration(usual)}.",
-        "The waits have to grow more.",
+        f"Every payment succeeded, but the retries hardly slowed down, so the bank got {calls:,} calls.",
+        f"On average, a payment's first delay was {duration(first)}, and its second was {duration(second)}.",
+        f"Over the whole outage, the average delay was {duration(usual)}.",
+        _MUST_GROW,
     ]
 
 
@@ -162,32 +182,46 @@ def _run(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -
 
 
 def _cause(unpaid: list[Payment], after_outage: list[Second]) -> str:
-    """Return what the unpaid payments' waits were like, and what came of that."""
+    """Return what the unpaid payments' delays were like, and what came of that."""
     longest = max(max(payment.waits) for payment in unpaid)
     answers = [payment.answer for payment in unpaid]
     if longest < 1000:  # noqa: PLR2004 - a second
-        return f"Their longest wait was {longest} ms, so they called the bank every second. 1000 ms are 1 s."
+        return (
+            f"The unpaid payments called the bank every second, because their longest delay was {longest} ms. "
+            "Remember that your function returns milliseconds, not seconds."
+        )
     if "dead" in answers:
         dead = counted(answers.count("dead"), "payment")
-        return f"{dead} used up all {_ATTEMPTS} attempts. No wait grew beyond {duration(longest)}."
+        return (
+            f"{dead} used up all {_ATTEMPTS} attempts. "
+            f"No unpaid payment had a delay of more than {duration(longest)}."
+        )
 
     if answers.count("bank overloaded") <= _CAPACITY:
         waits = max(unpaid, key=lambda payment: payment.waits[-1]).waits
         if len(waits) == 1:
-            return f"The very first wait is too long: up to {duration(waits[0])}."
-        return f"A wait got too long: after attempt {len(waits)}, a payment had to wait {duration(waits[-1])}."
+            return (
+                "The first delay is too long. "
+                f"One payment had to wait {duration(waits[0])} for its first retry."
+            )
+        return (
+            "The later delays are too long. "
+            f"After attempt {len(waits)}, one payment had to wait {duration(waits[-1])} for its retry."
+        )
     return _cause_of_overload(unpaid, after_outage)
 
 
 def _cause_of_overload(unpaid: list[Payment], after_outage: list[Second]) -> str:
     peak = max(second.calls for second in after_outage)
-    overload = f"Up to {peak:,} came back in one second, and overloaded the bank."
+    overload = f"As many as {peak:,} retries arrived in the same second, which overloaded the bank."
     waits = unpaid[0].waits
     if any(payment.waits != waits for payment in unpaid):
-        return f"Their waits differ, but not by enough. {overload}"
+        return f"The payments got different delays, but the delays were too close together. {overload}"
     if len(set(waits)) == 1:
-        return f"They failed together, and each waited exactly {duration(waits[0])}. {overload}"
-    return f"The wait changes with each attempt, but it's the same for all of them. {overload}"
+        return (
+            f"All the payments failed together, and then each waited exactly {duration(waits[0])}. {overload}"
+        )
+    return f"Your delay depends on the attempt, but it's the same for every payment. {overload}"
 
 
 def _chart(run: list[Second], outage: Outage) -> Shown:

@@ -7,6 +7,7 @@ from http import HTTPStatus
 from typing import NamedTuple
 
 from jobqueue import EventLog, JobQueue, Lease, ManualClock, RetryPolicy
+from jobqueue.simulation.narration import listed
 from lesson.puzzles.guard import Stop, call
 from lesson.puzzles.rounds import Round, counted, draw, lanes_of, with_outcome
 
@@ -49,18 +50,27 @@ _BATCHES = {
     },
 }
 _FAULTS = {
-    "lost": "reported as done, but never resized. No dead letter tells anybody about it",
-    "no report": "a lease expired without a report, so the queue knows only “lease expired”",
-    "not done": "resized, but the job wasn't reported as done",
-    "dead too soon": "given up, although a later attempt would have worked",
-    "retried in vain": "retried, although the status says that the request itself is wrong",
-    "not tried": "given up without a call to resize",
-    "cancelled": "cancelled, so no dead letter tells anybody about it",
+    "lost": (
+        "Your worker reported success for {photos}, although the resize hadn't succeeded. "
+        "A completed job never becomes a dead letter, so nobody will notice the problem."
+    ),
+    "no report": (
+        "Your worker let a lease expire without a report for {photos}. "
+        "Without a report, the only error that the queue can record is “lease expired”."
+    ),
+    "not completed": "Your worker resized {photos}, but didn't report success.",
+    "dead too soon": "Your worker gave up on {photos}, although a later attempt would have succeeded.",
+    "needless retries": "The queue retried {photos}, although the status means that no retry can succeed.",
+    "not tried": "Your worker gave up on {photos} without calling resize().",
+    "cancelled": (
+        "Your worker cancelled {photos}. "
+        "A cancelled job isn't a dead letter, so nobody will notice the problem."
+    ),
 }
 
 
 def play(work: Callable[..., object]) -> Iterator[Round]:
-    """Call `work` for each hand-out of two batches. The second has other names and statuses."""
+    """Call `work` for each delivery of two batches. The second has other names and statuses."""
     for title, photos in _BATCHES.items():
         yield _Batch(photos).play(work, title)
 
@@ -83,7 +93,10 @@ class _Batch:
                 continue
             next_at = min(job.lease_until or job.next_run_at for job in unfinished)
             if next_at <= self.clock.now():
-                raise Stop("The queue hands out no more photos. Call only its complete and fail.")
+                raise Stop(
+                    "The queue has stopped delivering photos. "
+                    "In this puzzle, call only queue.complete() and queue.fail()."
+                )
             self.clock.advance_to(next_at)
 
         names_by_fate: dict[str, list[str]] = {}
@@ -97,26 +110,31 @@ class _Batch:
                 with_outcome(labelled, fate, counted(self.calls[name], "call"), is_right=fate not in _FAULTS)
             )
         faults = [
-            f"{', '.join(names)}: {_FAULTS[fate]}." for fate, names in names_by_fate.items() if fate in _FAULTS
+            _FAULTS[fate].format(photos=listed(names))
+            for fate, names in names_by_fate.items()
+            if fate in _FAULTS
         ]
         success = (
-            f"{len(self.resized)} photos are resized, and {len(self.queue.dead_letters())} are dead letters."
+            f"Your worker resized {len(self.resized)} photos. "
+            f"The other {len(self.queue.dead_letters())} are dead letters."
         )
         return Round(title, faults, success, draw(lanes))
 
     def _attempt(self, work: Callable[..., object], lease: Lease) -> None:
         if lease.job_id not in self.jobs.values() or lease.generation > _ATTEMPTS:
             raise Stop(
-                "Your code put a photo back with fresh attempts, so the queue could never give up on it."
+                "Your code put a photo back in the queue without using up an attempt, "
+                "so the queue could never give up on that photo."
             )
         calls_before = self.calls.total()
 
         def resize(name: str) -> None:
             if name != lease.payload:
-                raise Stop("resize needs the name of this job's photo, lease.payload.")
+                raise Stop("The argument of resize() must be this photo's name, which is lease.payload.")
             if self.calls.total() > calls_before:
                 raise Stop(
-                    f"Your code retried {name} at once. Report the failure: the queue retries with backoff."
+                    f"Your code called resize() twice for {name} in the same attempt. "
+                    "If a call fails, report the failure, and the queue will retry the job after a backoff."
                 )
             self.calls[name] += 1
             self.clock.advance(_CALL_MILLIS)
@@ -136,7 +154,7 @@ class _Batch:
         if job.status == "SUCCEEDED":
             return "resized" if name in self.resized else "lost"
         if name in self.resized:
-            return "not done"
+            return "not completed"
         if job.status == "CANCELLED":
             return "cancelled"
         if not self.calls[name]:
@@ -144,4 +162,4 @@ class _Batch:
         if photo.works_from:
             return "dead too soon"
         is_wrong_request = photo.status < HTTPStatus.INTERNAL_SERVER_ERROR
-        return "retried in vain" if is_wrong_request and job.attempts > 1 else "dead letter"
+        return "needless retries" if is_wrong_request and job.attempts > 1 else "dead letter"

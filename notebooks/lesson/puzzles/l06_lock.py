@@ -13,11 +13,14 @@ def play(kind: Any) -> Iterator[Round]:
     times_locked = _poll_alone(kind)
     race = Race(kind, "poll", "AB")
     if race.found.startswith("No verdict"):
-        raise Stop(f"{race.found.rstrip('.')}. Use the lock that __init__ makes, self.lock.")
+        raise Stop(f"{race.found.rstrip('.')}. Use self.lock, the lock that __init__() creates.")
     if race.got_nothing:
-        raise Stop("A new object of your class had no job left. Make its jobs and owners in __init__.")
+        raise Stop(
+            "A new instance of your class had no jobs left. "
+            "Create the jobs and their owners in __init__(), so that instances don't share them."
+        )
     faults = [_use_of_lock(kind, times_locked)] if race.found else []
-    yield Round("Two threads poll at once", faults, "Each got a job of its own.", race.shown())
+    yield Round("Two threads poll at the same time", faults, "Each thread got a different job.", race.shown())
 
 
 class _WatchedLock:
@@ -33,7 +36,7 @@ class _WatchedLock:
 
     def acquire(self, *_args: object, **_kwargs: object) -> bool:
         if not self._lock.acquire(blocking=False):
-            raise Stop(f"A poll {WAITS_FOREVER}")
+            raise Stop(f"Your poll() {WAITS_FOREVER}")
         self.times_taken += 1
         return True
 
@@ -44,14 +47,16 @@ class _WatchedLock:
         self.release()
 
     def __call__(self) -> None:
-        raise Stop("A lock isn't a function. Write with self.lock: without parentheses.")
+        raise Stop("A lock isn't a function, so write “with self.lock:” without parentheses.")
 
 
 def _poll_alone(kind: Any) -> int:
     """Check four polls in a row, and return how often the first one took a lock of its queue."""
     queue = call(kind)
     if not hasattr(queue, "poll"):
-        raise Stop("Your class has no method poll. Is its def indented like that of __init__?")
+        raise Stop(
+            "Your class has no poll() method. Check that “def poll” is indented as far as “def __init__”."
+        )
     attributes = {**vars(type(queue)), **vars(queue)}
     locks = {name: _WatchedLock(value) for name, value in attributes.items() if hasattr(value, "acquire")}
     vars(queue).update(locks)
@@ -62,17 +67,26 @@ def _poll_alone(kind: Any) -> int:
     has_duplicate = any(job is not None and jobs.count(job) > 1 for job in jobs)
     if None in jobs[:2] or has_duplicate:
         raise Stop(
-            f"Even without threads, four polls return {jobs}. "
-            "The first two must each get a job, and no job may go out twice."
+            f"Even without threads, four polls in a row returned {jobs}. "
+            "The first two polls must each return a job, and no job may be returned twice."
         )
     return times_locked
 
 
 def _use_of_lock(kind: Any, times_locked: int) -> str:
     if times_locked > 1:
-        return f"Your poll takes a lock {times_locked} times. Whenever it holds none, the other thread can run."
+        return (
+            f"Your poll() acquires a lock {times_locked} times. "
+            "The other thread can run whenever your code isn't holding the lock."
+        )
     if times_locked == 1:
-        return "Your poll takes the lock, but the threads still get in each other's way. What runs outside it?"
+        return (
+            "Your poll() acquires the lock, but the threads still interfere with each other. "
+            "Which lines run without the lock?"
+        )
     if {"Lock", "RLock"} & set(kind.poll.__code__.co_names):
-        return "Your poll makes a lock of its own. A lock only keeps out threads that wait for the same lock."
-    return "Your poll never takes self.lock, so nothing keeps the other thread out."
+        return (
+            "Your poll() creates a new lock on each call. "
+            "A lock only keeps another thread out if both threads use the same lock."
+        )
+    return "Your poll() never acquires self.lock, so nothing keeps the other thread out."
