@@ -7,7 +7,7 @@ import pytest
 
 from jobqueue import ManualClock
 from tests.webui.front_visitor import GuidedVisitor, Visitor
-from tests.webui.pages import Parsed
+from tests.webui.pages import Parsed, words
 from webui.front import replay, visitors
 from webui.front.troubles import TROUBLES
 from webui.front.workers import TICK
@@ -75,6 +75,64 @@ def test_a_first_discovery_holds_until_the_visitor_goes_on_and_a_repeated_one_do
     visitor.wait_for(TROUBLES[trouble].title)
     visitor.world.run(50)
     assert (visitor.world.is_stopped, visitor.world.queue) == (False, queue)
+
+
+def main_links(page):
+    return [words(text) for text in re.findall(r'<a class="[^"]*\bprimary\b[^>]*>(.*?)</a>', page, re.DOTALL)]
+
+
+def come_back(visitor, address="/"):
+    """Finish a lesson, and open the front page again."""
+    visitor.client.post("/progress/finished", data={"lesson": "00"})
+    visitor.html = visitor.client.get(address).text
+
+
+def test_a_newcomers_main_button_is_freeze(visitor):
+    assert (visitor.nudged, main_links(visitor.html)) == (["freeze A"], [])
+
+
+@pytest.mark.parametrize("cards", ["", "twice-cured.zombie-cured"])
+def test_a_returning_learners_only_main_button_continues_the_course(visitor, cards):
+    visitor.client.set_cookie("world", f"gone:{cards}")
+    come_back(visitor)
+    assert main_links(visitor.html) == ["Continue the course →"]
+    for _ in range(3):  # each tick draws the picture again
+        assert visitor.caption.startswith("Welcome back. Continue the course")
+        assert visitor.nudged == []
+        visitor.post("tick")
+
+
+def test_a_returning_learner_who_plays_gets_the_tour(visitor):
+    come_back(visitor)
+    visitor.press("pause", "play")
+    assert visitor.caption.startswith("Next: freeze a worker")
+    assert visitor.nudged == ["freeze A"]
+
+
+def test_a_lessons_frame_has_no_course_to_continue(visitor):
+    come_back(visitor, "/play")
+    assert (visitor.caption, visitor.nudged) == ("Start here: press Freeze on a worker.", ["freeze A"])
+
+
+def test_the_score_counts_only_the_fixes_that_the_visitor_switched_on(visitor):
+    def score():
+        return words(re.search(r'id="six".*?<span>(.*?)</span>', visitor.html, re.DOTALL)[1])
+
+    visitor.make_a_zombie()
+    visitor.press("wake A")
+    visitor.wait_for_hold()
+    assert score() == "You've caused 2. The token check was on from the start."
+    visitor.press(visitor.offer, "again")
+    visitor.wait_for_hold()
+    assert score() == "You've caused 2 and fixed 1. The token check was on from the start."
+
+
+def test_the_label_beside_a_dead_jobs_worker_continues_its_status(visitor):
+    discover(visitor, "dead")
+    status, label = re.search(
+        r'class="status">([^<]*failed)</b>.*?class="payment"><b>(.*?)</b>', visitor.html, re.DOTALL
+    ).groups()
+    assert words(f"{status} {label}").endswith("'s job failed for the last time")
 
 
 def test_a_script_that_knows_no_holds_keeps_its_clock_going(app):

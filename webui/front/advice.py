@@ -36,6 +36,7 @@ class Advice:
         is_forgotten: whether a new world stands in for the visitor's own, which is gone.
         is_on_site: whether the page belongs to a site of files, where Python runs in the browser.
         waits_for_python: whether that Python has yet to start.
+        is_returning: whether the visitor has begun the course, so that the page's main button continues it.
     """
 
     world: World
@@ -46,6 +47,7 @@ class Advice:
     is_forgotten: bool = False
     is_on_site: bool = False
     waits_for_python: bool = False
+    is_returning: bool = False
 
     @property
     def what(self) -> str:
@@ -69,6 +71,11 @@ class Advice:
         if self.news.what == "next" and is_in_order and not self.waits_for_python:
             return self.world.discoveries.next_trouble
         return None
+
+    @property
+    def welcomes_back(self) -> bool:
+        """Whether the caption points to the course first. Until the visitor plays, no move stands out."""
+        return self.is_returning and not self.world.has_played and bool(self.asked)
 
     @property
     def has_ended(self) -> bool:

@@ -122,13 +122,18 @@ def _next(advice: Advice) -> str:
         return f"**Worker {advice.down[0]} is still down.** Restart the worker, or press Next."
     if not world.bank.is_up:
         return "**The bank is still down.** Switch the bank on, or press Next."
-    return _next_trouble(world)
+    return _next_trouble(advice)
 
 
-def _next_trouble(world: World) -> str:
-    if not world.discoveries.found and how_to_cause("zombie", world) == TROUBLES["zombie"].how.lower():
+def _next_trouble(advice: Advice) -> str:
+    world = advice.world
+    goal = world.discoveries.next_trouble
+    if advice.welcomes_back:
+        return f"**Welcome back.** Continue the course, or break the queue: {how_to_cause(goal, world)}"
+    is_newcomer = not advice.is_returning and not world.discoveries.found
+    if is_newcomer and how_to_cause("zombie", world) == TROUBLES["zombie"].how.lower():
         return "**Start here:** press Freeze on a worker."
-    if goal := world.discoveries.next_trouble:
+    if goal:
         return f"**Next:** {how_to_cause(goal, world)}"
     return "**You broke the queue in six ways, and saw all six fixes work.** Each fix links to its lesson."
 

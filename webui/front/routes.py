@@ -52,14 +52,16 @@ def page() -> str:
     if not existing and not requested:  # only the cookie remembers it, so the visitor just starts afresh
         name = ""
 
+    standing = learner.progress().course
+    is_returning = not is_bare and bool(standing.begun or standing.finished)
     with world.lock:
         return render_template(
             "front/page.html",
             name=name,
             is_bare=is_bare,
-            standing=learner.progress().course,
+            standing=standing,
             listings=listings(),
-            **picture_here(world, is_forgotten=bool(name) and not existing),
+            **picture_here(world, is_forgotten=bool(name) and not existing, is_returning=is_returning),
         )
 
 
@@ -81,7 +83,9 @@ def move() -> Response:
         visitors().keep(name, world)
 
         if is_fragment_wanted():
-            picture = render_template("front/world.html", name=name, is_bare=is_bare, **picture_here(world))
+            # The form carries this, so that a tick doesn't have to read the progress.
+            variables = picture_here(world, is_returning="returning" in request.form)
+            picture = render_template("front/world.html", name=name, is_bare=is_bare, **variables)
             response = Response(picture, mimetype="text/html")
             if not requested:  # the address names the new world, so that Reload and Back find it
                 response.headers["HX-Replace-Url"] = address
@@ -96,11 +100,17 @@ def move() -> Response:
     return response
 
 
-def picture_here(world: World, *, is_forgotten: bool = False) -> dict[str, Any]:
+def picture_here(world: World, *, is_forgotten: bool = False, is_returning: bool = False) -> dict[str, Any]:
     """Return the picture's variables. On a site of files, the first picture waits for Python."""
     site: Any = current_app.jinja_env.globals.get("site")
     waits = bool(site and site.waits_for_python())
-    return picture_of(world, is_forgotten=is_forgotten, is_on_site=bool(site), waits_for_python=waits)
+    return picture_of(
+        world,
+        is_forgotten=is_forgotten,
+        is_on_site=bool(site),
+        waits_for_python=waits,
+        is_returning=is_returning,
+    )
 
 
 def play(world: World, move: str) -> None:
