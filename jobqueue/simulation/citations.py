@@ -47,7 +47,7 @@ _RULES = {
 }
 _MISSED = _transition_rule("miss", Lifecycle.missed)
 _EXHAUSTED = _transition_rule("bury", Lifecycle.exhausted)
-_STATE_FORBIDS = Rule("the queue refuses what the job's state doesn't allow", Lifecycle.cancelled)
+_STATE_FORBIDS = Rule("the queue rejects what the job's state doesn't allow", Lifecycle.cancelled)
 _OUTSIDE = Rule(
     "no token can undo work done outside the queue, so receivers must tolerate duplicates",
     Lifecycle.completed,

@@ -254,7 +254,7 @@ def _dropped(event: Event, _: int | None) -> str:
 
 
 def _refused(event: Event, _: int | None) -> str:
-    return f"{_refused_call(event)}. Refused: {_refusal_reason(event)}"
+    return f"{_refused_call(event)}. Rejected: {_refusal_reason(event)}"
 
 
 def _refused_call(event: Event) -> str:
@@ -280,7 +280,7 @@ def _refusal_reason(event: Event) -> str:
     if detail["reason"] == "lease_expired":
         return f"that lease expired at {seconds(detail['ended_at'])}"
     if detail["reason"] == "stale_generation":
-        return f"the job has been handed out again since, and is now {detail['status']}"
+        return f"the job has since been delivered again, and is now {detail['status']}"
     return f"the job is {detail['status']}"
 
 

@@ -340,6 +340,11 @@ def _effects(entries: Sequence[Entry]) -> Iterator[Effect]:
             yield Effect(entry.worker, entry.at, str(entry.job_id), _fate_of_report(entries, index))
 
 
+def outcome_word(outcome: str) -> str:
+    """Return the word that pictures show for a `Bar.outcome` or an `Effect.fate`."""
+    return "rejected" if outcome == "refused" else outcome
+
+
 def _fate_of_report(entries: Sequence[Entry], effect_index: int) -> str:
     """Return what became of the report after the effect at this index; "lost" if no entry says."""
     job_id = entries[effect_index].job_id

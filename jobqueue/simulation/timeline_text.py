@@ -9,12 +9,12 @@ frozen or dead. A *zombie* is a worker that goes on after its lease has expired;
 `ghost_until`.
 """
 
-from jobqueue.simulation.timeline import Bar, Mark, Rest, Timeline
+from jobqueue.simulation.timeline import Bar, Mark, Rest, Timeline, outcome_word
 from jobqueue.simulation.units import seconds
 
 _TIME_WIDTH = 11
 _MARK_VERBS = {
-    "refused": "is refused",
+    "refused": "is rejected",
     "believed": "is accepted",  # a zombie's report
     "crashed": "crashes",
     "restarted": "restarts",
@@ -62,7 +62,7 @@ def _bar_text(bar: Bar) -> str:
     if bar.end is None:
         return f"{held}, lease until {seconds(bar.lease_until)}"
 
-    text = f"{held}, {bar.outcome} at {seconds(bar.end)}"
+    text = f"{held}, {outcome_word(bar.outcome)} at {seconds(bar.end)}"
     if bar.ghost_until is not None:
         text += f"; keeps working as a zombie until {seconds(bar.ghost_until)}"
     return text

@@ -98,11 +98,11 @@ def test_a_poll_that_a_limit_holds_back_says_so() -> None:
 
 
 REFUSALS = {
-    "zombie": (3, "Refused: that lease expired at 10.0 s."),
+    "zombie": (3, "Rejected: that lease expired at 10.0 s."),
     "at_once": (2, "B polls and gets J2"),
-    "two_holders": (4, "Refused: the current lease is J1:2"),
+    "two_holders": (4, "Rejected: the current lease is J1:2"),
     "same_token": (3, "token J1:2"),
-    "undead": (3, "tries to renew its lease on J1 with token J1:1. Refused"),
+    "undead": (3, "tries to renew its lease on J1 with token J1:1. Rejected"),
     "last_instant": (4, "A's lease on J1 expires"),
     "crash_loop": (4, "attempt 2 of 3"),
     "no_cap": (5, "backs off for 4.0 s"),

@@ -57,7 +57,7 @@ def test_a_queue_is_drawn_up_to_its_clock_and_nothing_is_settled(has_log):
     queue.poll("A", 5000)
     clock.advance(9000)
     assert lesson.timeline(queue, by="band").text.startswith("Timeline until 9.0 s: A holds J1 from 0.0 s")
-    assert "next call will notice" in lesson.timeline(queue).text
+    assert "will notice that on its next call" in lesson.timeline(queue).text
     assert "It's 9" in lesson.scene(queue, A="frozen").text
     assert queue.sweep() == 1
 

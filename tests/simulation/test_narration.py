@@ -115,12 +115,12 @@ def never_a_token_of_an_ended_job() -> tuple[Story, tuple[object, ...]]:
 
 
 FOUND: dict[Callable[[], tuple[Story, tuple[object, ...]]], tuple[str, str]] = {
-    held_by_another: ("A", "Refused: the current lease is J1:2, held by B until 12.0 s"),
-    ran_out: ("A", "Refused: that lease expired at 6.0 s"),
-    ran_out_twice: ("A", "Refused: the job has been handed out again since, and is now DEAD"),
-    done_already: ("A", "Refused: the job is SUCCEEDED"),
-    never_a_token: ("operator", "Refused: the current lease is J1:1, held by A until 6.0 s"),
-    never_a_token_of_an_ended_job: ("operator", "Refused: the job is SUCCEEDED"),
+    held_by_another: ("A", "Rejected: the current lease is J1:2, held by B until 12.0 s"),
+    ran_out: ("A", "Rejected: that lease expired at 6.0 s"),
+    ran_out_twice: ("A", "Rejected: the job has since been delivered again, and is now DEAD"),
+    done_already: ("A", "Rejected: the job is SUCCEEDED"),
+    never_a_token: ("operator", "Rejected: the current lease is J1:1, held by A until 6.0 s"),
+    never_a_token_of_an_ended_job: ("operator", "Rejected: the job is SUCCEEDED"),
 }
 ASKED = {
     "complete": "tries to complete J1",
@@ -148,10 +148,10 @@ def test_a_refused_token_is_reported_with_what_was_found(
 @pytest.mark.parametrize(
     ("operation", "text"),
     [
-        ("cancel", "tries to cancel J1. Refused: the current lease is J1:1, held by A until 6.0 s"),
+        ("cancel", "tries to cancel J1. Rejected: the current lease is J1:1, held by A until 6.0 s"),
         (
             "retry_dead",
-            "tries to redrive J1. Refused: it is RUNNING, and only a DEAD job can be redriven",
+            "tries to redrive J1. Rejected: it is RUNNING, and only a DEAD job can be redriven",
         ),
     ],
 )
@@ -160,7 +160,7 @@ def test_a_refused_operator_is_told_what_the_job_is(operation: str, text: str) -
     sentence = narrate(Story().refused(operation, "J1"), 2)
     assert (sentence.who, sentence.text) == ("operator", text)
     assert sentence.rule is not None
-    assert sentence.rule.text == "the queue refuses what the job's state doesn't allow"
+    assert sentence.rule.text == "the queue rejects what the job's state doesn't allow"
 
 
 def everything() -> tuple[Event, ...]:
@@ -293,7 +293,7 @@ def of_a_tenant(queue: JobQueue, _: ManualClock) -> None:
             {"limits": Limits(max_queued=1)},
             (
                 "producer",
-                "tries to submit another job. Refused: the limit on waiting jobs is reached",
+                "tries to submit another job. Rejected: the limit on waiting jobs is reached",
                 "",
             ),
         ),
@@ -320,9 +320,9 @@ def test_a_key_with_other_content_is_refused_without_the_payloads() -> None:
     """The producer learns that the key stands for another job; neither payload is shown."""
     who, text, rule = last_sentence(other_content)
     assert (who, rule) == ("producer", "")
-    assert text.startswith("tries to submit another job. Refused: ")
-    assert "one" not in text.partition("Refused")[2].split()
-    assert "two" not in text.partition("Refused")[2].split()
+    assert text.startswith("tries to submit another job. Rejected: ")
+    assert "one" not in text.partition("Rejected")[2].split()
+    assert "two" not in text.partition("Rejected")[2].split()
 
 
 @pytest.mark.parametrize("name", SCENARIOS)

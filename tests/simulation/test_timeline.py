@@ -258,7 +258,7 @@ def test_the_picture_is_described_in_words() -> None:
     assert picture.summary() == (
         "Timeline until 41.0 s: A holds J1 from 0.0 s, attempt 1, token J1:1, expired at 30.0 s; "
         "B holds J1 from 31.0 s, attempt 2, token J1:2, succeeded at 41.0 s; "
-        "A holds J2 from 36.0 s, attempt 1, token J2:1, succeeded at 39.0 s; A is refused at 35.0 s"
+        "A holds J2 from 36.0 s, attempt 1, token J2:1, succeeded at 39.0 s; A is rejected at 35.0 s"
     )
 
 

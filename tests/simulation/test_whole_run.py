@@ -107,7 +107,7 @@ def test_a_question_about_an_order_numbers_the_jobs_as_they_finish(name, places)
     ("name", "words"),
     [
         ("life_of_a_job", {"mail J1", "mail J2", "invoice J3"}),
-        ("zombie", {"refused", "accepted"}),
+        ("zombie", {"rejected", "accepted"}),
         ("effect_then_crash", {"A sends the mail", "A crashes"}),
         ("lost_acknowledgement", {"A charges the card", "is lost"}),
         ("retry_storm", {"10 old", "8 new", "payments"}),
@@ -184,7 +184,7 @@ def test_every_wrong_guess_has_its_label_at_every_width(name):
 
 def test_each_effect_says_what_became_of_its_report():
     said = " ".join(written(first_row("zombie").row, WIDTHS[-1]))
-    assert "A's report refused" in said
+    assert "A's report rejected" in said
     assert "A sends it;" in said
     assert "B's report accepted" in said
     assert "A's report is lost" in written(first_row("lost_acknowledgement").row, WIDTHS[-1])

@@ -143,7 +143,7 @@ def test_a_late_report_is_refused_because_its_lease_expired(learner: FlaskClient
     """Nobody has looked at the job since; that it is still RUNNING is no reason to refuse its holder."""
     write(folder, SOLUTION)
     _, story = played(learner, check="late_and_alone")
-    assert "Refused: that lease expired at 10.0 s." in json.dumps(story)
+    assert "Rejected: that lease expired at 10.0 s." in json.dumps(story)
 
 
 def test_no_step_of_a_recording_goes_back_in_time(learner: FlaskClient, folder: Path) -> None:

@@ -123,9 +123,9 @@ def test_what_cannot_be_done_says_why_and_changes_nothing(
 
 
 def test_a_refusal_of_the_queue_is_a_step_of_the_story(app: Flask) -> None:
-    """Whoever cancels a running job sees the queue refuse it."""
+    """Whoever cancels a running job sees the queue reject it."""
     client = BoardClient(app, "zombie", 4)
-    assert "Refused" in last(client.do("cancel", target="J1"))
+    assert "Rejected" in last(client.do("cancel", target="J1"))
 
 
 def test_without_a_script_an_action_leads_to_the_page_that_shows_it(app: Flask) -> None:

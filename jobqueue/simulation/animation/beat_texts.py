@@ -77,7 +77,7 @@ _MARKS = {
     "wake": "{worker} wakes up",
     "crash": "{worker} crashes",
     "expire": "lease expires",
-    "refuse": "refused",
+    "refuse": "rejected",
     "dead": "dead letter",
     "redrive": "redrive",
     "lost": "report lost",

@@ -13,6 +13,7 @@ from jobqueue.simulation.animation.story_row import StoryRow
 from jobqueue.simulation.captions.measures import When
 from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.drawing.rows import Line, Pin, Span
+from jobqueue.simulation.timeline import outcome_word
 from jobqueue.simulation.units import brief
 from jobqueue.simulation.world import World
 
@@ -86,7 +87,7 @@ def _explain_unaccepted_effects(story: StoryRow) -> None:
     """Label a side effect with what the worker did, such as "A sends the mail", if its report didn't count.
 
     `drawing/outside_lane.py` labels an effect with its report, and leaves it "plain" if none arrived.
-    "Refused" alone would read as if the mail hadn't gone out.
+    "Rejected" alone would read as if the mail hadn't gone out.
     """
     job_types = {job.job_id: job.type for job in story.timeline.jobs}
     effect_at = {effect.at: effect for effect in story.timeline.effects}
@@ -102,7 +103,7 @@ def _explain_unaccepted_effects(story: StoryRow) -> None:
             pins[index] = replace(pin, words=(two_lines,))
         elif effect.fate == "refused" and pin.look == "ghost" and pin.sign.startswith("icon-"):
             verb, *_ = action.split()
-            two_lines = f"{effect.worker} {verb} it;\n{effect.worker}'s report refused"
+            two_lines = f"{effect.worker} {verb} it;\n{effect.worker}'s report rejected"
             pins[index] = replace(pin, words=(two_lines, *pin.words))
 
 
@@ -118,7 +119,7 @@ def _show_duplicates_as_harm(story: StoryRow) -> None:
         if effect.job_id in seen:
             kind = kind_of(job_types[effect.job_id])
             if has_late_report:  # then it matters whose report counts
-                words = (f"a duplicate;\n{effect.worker}'s report {effect.fate}", *pin.words)
+                words = (f"a duplicate;\n{effect.worker}'s report {outcome_word(effect.fate)}", *pin.words)
             else:
                 words = (
                     f"{effect.worker} {kind.action} again".replace(" the ", "\nthe "),

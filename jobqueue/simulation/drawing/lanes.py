@@ -12,7 +12,7 @@ from typing import NamedTuple
 from jobqueue.model import BANDS
 from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.drawing.rows import AFTER, BEFORE, FAILED, Lane, Pin, Span, Words
-from jobqueue.simulation.timeline import Bar, Cap, Gap, Life, Timeline
+from jobqueue.simulation.timeline import Bar, Cap, Gap, Life, Timeline, outcome_word
 from jobqueue.simulation.units import brief_rounded, seconds
 
 _ENDINGS = {"done": ("ok", "✓"), "dead": ("dead", "dead"), "cancelled": ("wait", "cancelled")}
@@ -266,5 +266,5 @@ def bar_words(bar: Bar) -> str:
     if bar.end is None:
         parts.append(f"lease until {seconds(bar.lease_until)}")
     else:
-        parts.append(f"{bar.outcome} at {seconds(bar.end)}")
+        parts.append(f"{outcome_word(bar.outcome)} at {seconds(bar.end)}")
     return ", ".join(parts)

@@ -10,12 +10,12 @@ from dataclasses import replace
 
 from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.drawing.rows import Lane, Pin, Span, Words
-from jobqueue.simulation.timeline import Effect, Mark, Timeline
+from jobqueue.simulation.timeline import Effect, Mark, Timeline, outcome_word
 from jobqueue.simulation.units import brief_rounded
 
 _MARK_STYLES = {
     "crashed": ("dead", "face-crashed", "crashes"),
-    "refused": ("ghost", "face-refused", "is refused"),
+    "refused": ("ghost", "face-refused", "is rejected"),
     "believed": ("dead", "face-zombie", "is accepted"),
     "effect": ("plain", "icon-invoice", "sends the invoice"),  # only `jobkit compare` makes this mark
 }
@@ -119,8 +119,9 @@ def _effect_pins(effect: Effect, icon: str, *, show_job: bool) -> list[Pin]:
     subjects = [report]
     if show_job:
         subjects.insert(0, f"{effect.job_id}: {report}")
-    wordings = [f"{subject}\n{effect.fate}" for subject in subjects]
-    short = f"{effect.worker}:\n{effect.fate}"
+    fate = outcome_word(effect.fate)
+    wordings = [f"{subject}\n{fate}" for subject in subjects]
+    short = f"{effect.worker}:\n{fate}"
 
     if effect.fate == "accepted":
         return [replace(pin, look="ok", words=(*wordings, short, f"{effect.worker} ✓"))]

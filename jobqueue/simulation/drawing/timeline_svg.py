@@ -21,7 +21,7 @@ from jobqueue.simulation.drawing.time_axis_style import STYLE
 from jobqueue.simulation.timeline import Cap, Timeline, Wait
 from jobqueue.simulation.units import seconds
 
-_REPORT_VERBS = {"refused": "is refused", "believed": "is accepted"}
+_REPORT_VERBS = {"refused": "is rejected", "believed": "is accepted"}
 """The kinds of `Mark` that the description mentions, with their verbs. "believed" is a zombie's report."""
 _MOST_JOB_LANES = 6
 
