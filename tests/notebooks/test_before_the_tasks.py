@@ -39,7 +39,9 @@ RULES = {
         "waits": ["J1 DEAD after 3 attempts: lease expired"],
         "redrive": ["J1 PENDING from 15000 ms, with 0 attempts"],
     },
-    "07_priorities_and_fairness": {"order": ["login code", "overdue", "receipt", "news"]},
+    "07_priorities_and_fairness": {
+        "order": ["A gets: login code", "A gets: overdue", "A gets: receipt", "A gets: news"]
+    },
     "08_durability_and_idempotency": {
         "shelf": ["In the store: {'status': 'PENDING', 'attempts': 0}"],
         "restart": ["A has T1, and B has T1. The zombie's token is accepted."],

@@ -91,15 +91,15 @@ def _raise_for_trouble(view: JobView) -> None:
     for worker in WORKERS.values():
         if not running and not worker.was_killed:
             raise LessonError(
-                "The worker has stopped. Fix what it says below, and run `worker.restart()`.",
+                "The worker has stopped. Fix the error in its log below, and then run `worker.restart()`.",
                 worker.log[-_MOST_LOG_LINES:],
             )
     # The words of the worker's log for a job that it can't run.
     refusal = f"no handler for its type {view.type!a}"
     if running and all(any(refusal in line for line in worker.log) for worker in running):
         raise LessonError(
-            "The name in `@handler(...)` has to be the one in `queue.submit(...)`. Fix it, run the cell "
-            "that you changed, and start the worker again.",
+            "The job type in `@handler(...)` must match the type in `queue.submit(...)`. Fix the type, "
+            "run the cell that you changed, and start the worker again.",
             [line for line in running[0].log if refusal in line],
         )
 
@@ -150,8 +150,9 @@ def _worker_row(view: JobView) -> list[str]:
     leased = f"{view.id} leased: {view.type}, attempt {view.attempts},"  # as a worker logs it
     log = chain.from_iterable(worker.log for worker in running)
     if is_leased and any(line.startswith(leased) for line in log):
-        return ["working", "The worker is working", "it runs your function"]
-    return ["idle", "The worker is idle", "it waits for a lease to expire" if is_leased else "it polls"]
+        return ["working", "The worker is working", "it's running your handler"]
+    remark = "it's waiting for a lease to expire" if is_leased else "it's waiting for the next job"
+    return ["idle", "The worker is idle", remark]
 
 
 def _log_since_lease(job: str, log: list[str]) -> list[str]:

@@ -11,15 +11,16 @@ from lesson.scene_parts import halves
 def three_programs() -> Shown:
     """Draw your site, the queue and a worker, with the four calls between them."""
     rows = [
-        _box("Your site", "a program of its own", look="plain"),
-        _arrows("↓ 1. submits a job", "↑ 4. reads the result"),
-        _box("The queue (a database)", "keeps the jobs, in a file or on a server", look="ready"),
-        _arrows("↓ 2. gives a job when the worker asks", "↑ 3. the worker reports the result"),
-        _box("A worker", "a program of its own", look="run"),
+        _box("Your site", "your web application", look="plain"),
+        _arrows("↓ 1. your site submits a job", "↑ 4. your site reads the result"),
+        _box("The queue (a database)", "stores the jobs in a file or on a server", look="ready"),
+        _arrows("↓ 2. the worker asks for a job and gets it", "↑ 3. the worker reports the result"),
+        _box("A worker", "a separate program", look="run"),
     ]
     text = (
-        "Your site submits a job to the queue, a database. A worker asks the queue for a job, and reports the "
-        "result to it. Your site reads the result there. The site and the worker are separate programs."
+        "Your site submits a job to the queue, which is a database. A worker asks the queue for a job, runs "
+        "the job, and reports the result. Your site then reads the result from the queue. The site and the "
+        "worker are separate programs."
     )
     return halves(Shown("".join(rows), text), right=[], titles=["Three parts"])
 

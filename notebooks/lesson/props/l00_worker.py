@@ -98,8 +98,8 @@ class WorkerProcess:
             )
         if not self.is_running:
             raise LessonError(
-                "The worker didn't start. Fix what it says below, run the cell that you changed, and then run "
-                "this one again.",
+                "The worker didn't start. Fix the error in its log below, run the cell that you changed, "
+                "and then run this cell again.",
                 self.log,
             )
 

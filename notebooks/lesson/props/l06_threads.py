@@ -18,7 +18,7 @@ from lesson.props.l06_calls import ThreadCalls, describe_results, got_nothing, i
 from lesson.props.l06_trace import show_trace
 from lesson.scene_parts import setup
 
-_NOTHING_TO_RACE_FOR = "But every call returned None, so this can't show that a job goes to only one thread."
+_NOTHING_TO_RACE_FOR = "But every call returned None, so no job was delivered that the test could check."
 
 
 class Race:
@@ -42,7 +42,7 @@ class Race:
         if self._failing is None:
             words = f"✓ No race in {self.tried} schedules. Each ended as if the calls had run one by one."
             return Shown(card([tag("b", words)], right=True), words)
-        words = f"✗ {self.found}. Found among {self.tried} schedules:"
+        words = f"✗ {self.found}. The test tried {self.tried} schedules, and this one fails:"
         return show_trace(words, self._calls, self._failing, right=False)
 
     def __repr__(self) -> str:
@@ -95,7 +95,7 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     is_safe = not is_plainly_wrong(outcome)
     if is_safe and got_nothing(outcome):
         return message_card([f"No thread hangs. {_NOTHING_TO_RACE_FOR}"])
-    words = f"{describe_results(outcome)}. {'✓ Safe this time.' if is_safe else '✗ The race strikes.'}"
+    words = f"{describe_results(outcome)}. {'✓ Safe this time.' if is_safe else '✗ This order causes the bug.'}"
     return show_trace(words, calls, outcome, right=is_safe)
 
 

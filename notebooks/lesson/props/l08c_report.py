@@ -34,8 +34,8 @@ class ProducerReport(Report):
 
     def _coverage(self) -> str:
         return (
-            "A story is one run. Whichever step crashed, froze or failed, each order got one job. "
-            "The test places one order and counts its jobs. It doesn't check payloads, or try several orders."
+            "A story is one run of the test. No matter which step crashed, froze or failed, every saved order "
+            "got exactly one job. Each story places a single order, and doesn't check the job's payload."
         )
 
     def _paragraphs_after_failure(self, story: Story) -> list[str]:  # noqa: ARG002 - as in `Report`
