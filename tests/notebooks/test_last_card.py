@@ -1,0 +1,34 @@
+"""A lesson's last card says when the puzzle is still open."""
+
+# ruff: noqa: F811 - imported fixtures
+
+import re
+
+import pytest
+
+from exercises.grader.progress.progress_file import Progress
+from tests.notebooks.conftest import prose
+from tests.notebooks.first_lesson import learner  # noqa: F401 - fixtures
+
+pytestmark = pytest.mark.slow
+
+OPEN = "The puzzle is still open."
+
+
+def test_the_last_card_follows_the_latest_verdict_of_each_round(learner):
+    solution = re.findall(r"(?s)```python\n(.*?)```", prose("04_backoff_and_jitter"))[-1]
+    finish = 'lesson.finish("04")'
+    assert OPEN not in learner.run("import lesson, random", finish)  # an earlier kernel may have solved it
+
+    assert OPEN in learner.run('lesson.puzzle("rush", lambda attempt: 10_000)', finish)
+    assert Progress.read(learner.folder).course.finished == ["04"]
+    assert OPEN in learner.run(solution, 'lesson.puzzle("outages", wait)', finish)
+    assert OPEN not in learner.run('lesson.puzzle("rush", wait)', finish)
+    assert OPEN in learner.run('lesson.puzzle("rush", lambda attempt: 10_000)', finish)
+
+
+def test_the_last_card_of_lesson_14_follows_the_projects_worker(learner):
+    finish = 'lesson.finish("14")'
+    assert OPEN in learner.run("import lesson", finish)
+    assert OPEN in learner.run('project = lesson.Project(); project.save_worker("pass")', finish)
+    assert OPEN not in learner.run("project.note_solved()", finish)
