@@ -92,7 +92,7 @@ def jupyter(
     token = secrets.token_hex(16)
     environment = {
         **os.environ,
-        **settings(scratch / "settings", work, board_url),
+        **settings(scratch / "settings", work, board_url, lessons_path),
         ADDRESS_VARIABLE: board_url,
         "JUPYTER_TOKEN": token,
         SIGNED_IN_VARIABLE: secrets.token_hex(8),

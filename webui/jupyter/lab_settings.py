@@ -8,13 +8,14 @@ import os
 import sys
 from pathlib import Path
 
+from webui.jupyter.copies import NOTEBOOKS, originals
 from webui.jupyter.proxy import SIGN_IN_PATH
 
 EXTENSIONS = Path(__file__).with_name("extensions")
 """The folder with the kit's extension of JupyterLab, which shares two browser tabs with the board."""
 
 LAB_EXTENSIONS = Path(__file__).with_name("lab_extensions")
-"""The folder with the extension that shows cells in a column. Unlike `EXTENSIONS`, a hub never loads it."""
+"""The extensions that show cells in a column, save edits, and close finished lessons. No hub loads them."""
 
 # Starts a terminal's shell in the work folder ($1), with the folder of the `jobkit` program ($2) on the PATH.
 _TERMINAL = 'cd "$1"; PATH="$2:$PATH"; export PATH; exec "${SHELL:-/bin/sh}"'
@@ -31,19 +32,21 @@ DEFAULTS = {
 _LAB_DEFAULTS = DEFAULTS | {_NOTEBOOK: {"codeCellConfig": {"lineNumbers": True, "lineWrap": True}}}
 
 
-def settings(folder: Path, work: Path, board_url: str = "") -> dict[str, str]:
+def settings(folder: Path, work: Path, board_url: str = "", lessons_path: str = "") -> dict[str, str]:
     """Write settings that are added to the reader's own; return the variables that lead Jupyter to them.
 
     Args:
         folder: where to write them.
         work: where terminals open.
         board_url: where the board is, for the extension in `EXTENSIONS`.
+        lessons_path: the lessons' folder as a path from Jupyter's root, such as "lessons/".
     """
     lab_config = folder / "labconfig"
     lab_config.mkdir(parents=True)
     page_config = {
         "disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True},
         "jobkitBoard": board_url,
+        "jobkitLessons": [lessons_path + lesson.name for lesson in originals(NOTEBOOKS)],
         "jobkitSignIn": SIGN_IN_PATH,
     }
     (lab_config / "page_config.json").write_text(json.dumps(page_config), encoding="utf-8")
