@@ -220,7 +220,7 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
             "at “1 / 0”, called from “while f():”, with Zero",
         ),
         (1, ["while True:", "while True"], "at “while True”, with SyntaxError"),
-        (1, ["while True:", "while False:"], "Worker A quit with the exit code 0."),
+        (1, ["while True:", "while False:"], "Worker A quit with exit code 0."),
         (1, ["while True:", "while True:\n    while True: print('x' * 999)"], "printed more than 1 MB"),
         (2, ["print_page(invoice, page)", "pass"], "completed Ann's job without printing 22 of its pages"),
         (2, ["lease.token, 1000", "'T', 1000"], "passed 'T' as the token to `renew`, but the queue never"),
@@ -401,11 +401,11 @@ def test_the_end_of_a_run_puts_no_error_into_a_workers_output(monkeypatch):
     [
         (lambda run: run.kill("C"), "No process called C is running."),
         (lambda run: run.start("../A"), "must have 1 to 10 letters or digits"),
-        (lambda run: run.start("A", "A"), "A is running already."),
+        (lambda run: run.start("A", "A"), "A is already running."),
         (lambda run: run.submit("Ann"), "The server isn't running"),
         (
             lambda run: [run.start("server"), run.submit("Ann"), run.submit("Ann")],
-            "Ann has an invoice already.",
+            "Ann already has an invoice.",
         ),
         (
             lambda run: [Path("answers/my-queue/bank.py").unlink(missing_ok=True), run.start("bank")],

@@ -76,16 +76,16 @@ def test_a_saved_pass_counts_for_exactly_that_text(answers):
     state.answer = mark(QUEUE.encode())
     state.passed = True
     progress.write()
-    assert "`my_queue.py` is your answer to ex19." in lesson.Project().text
+    assert "`my_queue.py` is your queue from ex19." in lesson.Project().text
 
 
 def test_a_changed_answer_is_brought_in_only_if_it_passes(answer):
-    assert "`my_queue.py` is your answer to ex19." in lesson.Project().text
+    assert "`my_queue.py` is your queue from ex19." in lesson.Project().text
     assert "jobqueue" not in text_of("my_queue.py")
     answer.write_text(QUEUE + "# new\n", encoding="utf-8")
     assert "# new" in text_of("my_queue.py")
     answer.write_text(QUEUE + "# unfinished\n", encoding="utf-8")
-    assert "hasn't passed its checks, so `my_queue.py` stays as it was" in lesson.Project().text
+    assert "hasn't passed its checks, so `my_queue.py` wasn't updated" in lesson.Project().text
     assert "# new" in text_of("my_queue.py")
 
 
@@ -135,7 +135,7 @@ def test_the_cell_replaces_what_it_wrote_itself():
     for cell in [STARTER, SOLUTION, BETTER, SOLUTION]:
         assert save(cell) == ""
         assert text_of("worker.py") == cell
-    assert "is now `worker.backup-1.py`" in save(STARTER)
+    assert "was saved as `worker.backup-1.py`" in save(STARTER)
     assert (text_of("worker.py"), text_of("worker.backup-1.py")) == (STARTER, SOLUTION)
 
 
@@ -156,7 +156,7 @@ def test_a_fresh_copy_of_the_lesson_loses_no_earlier_worker():
     l14_project._saved_by_this_kernel.clear()
     assert "so the rounds run that file" in save(STARTER)
     assert text_of("worker.py") == SOLUTION
-    assert "is now `worker.backup-1.py`" in save(BETTER)
+    assert "was saved as `worker.backup-1.py`" in save(BETTER)
     assert text_of("worker.backup-1.py") == SOLUTION
 
 

@@ -175,7 +175,7 @@ def photograph_real_run(page, file):
         for cell in project, zombie:
             cell.locator(".cm-content").click()
             page.keyboard.press("Shift+Enter")
-        project.get_by_text("is your answer to ex19").wait_for()
+        project.get_by_text("is your queue from ex19").wait_for()
         zombie.get_by_text("paid twice").wait_for()
         project.locator(".cm-content").click()  # or the next cell's blue frame would reach into the picture
         Image.open(BytesIO(zombie.screenshot())).save(file, quality=90)

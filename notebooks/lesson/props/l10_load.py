@@ -28,7 +28,7 @@ def backlog_chart(waiting: Sequence[int], full: int = 0) -> Shown:
     else:
         says = f"The backlog is gone after {waiting.index(0) + 1} s."
     seconds = range(1, len(waiting) + 1)
-    return bars({"waiting": waiting}, seconds, title="Jobs that wait", axis="second", full=full, says=says)
+    return bars({"waiting": waiting}, seconds, title="Waiting jobs", axis="second", full=full, says=says)
 
 
 @cache
@@ -50,12 +50,12 @@ def load_chart(run: LoadRun, most_attempts: int = 0, most_waiting: int = 0) -> S
     if outage := run.settings.outage:
         title += f"; the bank is down from {outage.start // 1000} s to {outage.stop // 1000} s"
     last = run.samples[-1]
-    attempts = f"Attempts: {last.done:,} succeed, {last.wasted:,} fail."
-    backlog = f"The backlog ends at {last.backlog:,}."
+    attempts = f"In total, {last.done:,} attempts succeeded and {last.wasted:,} failed."
+    backlog = f"At the end, the backlog is {last.backlog:,}."
     parts = [
-        legend({"attempts that succeed, per second": "good", "attempts that fail": "wasted"}),
+        legend({"successful attempts per second": "good", "failed attempts per second": "wasted"}),
         curves.draw(run, curves.attempts(run), attempts, full=most_attempts),
-        legend({"jobs that wait": "plain"}),
+        legend({"waiting jobs": "plain"}),
         curves.draw(run, curves.backlog(run), backlog, full=most_waiting),
         curves.time_axis(run),
     ]

@@ -83,7 +83,7 @@ class Processes:
         _, _, last_traceback = self.output(name).rpartition("Traceback (most recent call last)")
         places = list(_PLACE.finditer(last_traceback))
         if status == 0 or not places:
-            return f"quit with the exit code {status}."
+            return f"quit with exit code {status}."
         theirs = [place for place in places if place["path"].endswith(("worker.py", "my_queue.py"))]
         *callers, place = theirs or places[-1:]
         where = f"in {Path(place['path']).name}, at “{place['code'].strip()}”"

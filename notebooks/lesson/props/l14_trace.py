@@ -138,7 +138,7 @@ def _invoice_lane(trace: Trace, job_id: str) -> Lane:
     if payments == 1 and not trace.is_done(job_id):
         return with_outcome(lane, "paid once", "but the job isn't done", is_right=False)
     words = {0: "not paid", 1: "paid once", 2: "paid twice"}.get(payments, f"paid {payments} times")
-    return with_outcome(lane, words, "says the bank", is_right=payments == 1)
+    return with_outcome(lane, words, "according to the bank", is_right=payments == 1)
 
 
 def _process_lane(trace: Trace, name: str, notes: list[Note]) -> Lane:
