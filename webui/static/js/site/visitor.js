@@ -137,7 +137,9 @@ function fillCard(card, words, button) {
 /** Point the front page's button to the next step. */
 function showOnward(button, course) {
   button.href = outlook(course, read()).step?.href ?? `${TOP}course.html`;
-  if (read().begun) button.firstChild.textContent = "Continue ";
+  if (!read().begun) return;
+  button.firstChild.textContent = "Continue ";
+  button.classList.add("primary");
 }
 
 /** Fill the map's card with the next step, or with the end of the path. */
@@ -179,6 +181,7 @@ function keepWorld({ elements }) {
     elements.world.value ||= read().world;
     elements.cards.value ||= read().cards;
   }
+  if (read().begun) elements.world.form.insertAdjacentHTML("beforeend", '<input type="hidden" name="returning" value="1">');
   const keep = () => change(() => ({ world: elements.world.value, cards: elements.cards.value }));
   new MutationObserver(keep).observe(elements.world.form, { subtree: true, attributeFilter: ["value"] });
 }
