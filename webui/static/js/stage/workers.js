@@ -234,12 +234,12 @@ function verdict(view, { name }, report) {
     isSame = shown === current,
     card = (hue, title, ...more) => h(".record.verdict", { key: `${kind} ${shown}`, class: hue }, h("b", title), more);
   if (kind === "fail") return card("ink", "✕ Failed", h("small", fateOf(view, job, name)));
-  if (!view.plan.tokens) return card(kind === "done" ? "ok" : "ink", kind === "done" ? `✓ ${job} is done` : "✕ Refused");
+  if (!view.plan.tokens) return card(kind === "done" ? "ok" : "ink", kind === "done" ? `✓ ${job} is done` : "✕ Rejected");
   const why = !current ? "nobody holds the job" : !isSame ? "not the current token" : task?.lost ? "from a zombie" : "too late",
     side = (label, tag) => h("span", h("small", label), tag);
   return card(
     kind === "refuse" ? "ink" : isWrong ? "dead" : "ok",
-    kind === "refuse" ? `✕ Refused: ${why}` : isWrong ? `Accepted, though ${why}` : `✓ Accepted: ${job} is done`,
+    kind === "refuse" ? `✕ Rejected: ${why}` : isWrong ? `Accepted, though ${why}` : `✓ Accepted: ${job} is done`,
     isChecked(view, report) && isWrong && !isSame
       ? h("small.unchecked", "the rule never compared these")
       : task?.lost && h("small.earlier", lossWords(name, task.lost)),
