@@ -9,6 +9,7 @@ A story goes this way: scenario -> world -> events -> animation, narration or dr
 
     world.py        plays a scenario on a real queue; engine.py is its event loop, worker.py its workers
     chronicle.py    what happened in a world: the queue's events, and what the queue can't see
+    journal.py      the same for a queue that a lesson's cells call
     guarantees/     checks each event against what the queue promises
 
     animation/      the steps that the board plays

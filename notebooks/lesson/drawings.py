@@ -44,7 +44,7 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
             shapes.append(box(x=x - 3, y=y - 3, width=56, height=52, look="dr-ring"))
             shapes.append(text("yours", x=104 + row_width, y=y + 28, look="dr-bold dr-pink"))
     height = 18 + _ROUND_SPACING * ceil(len(slots) / len(cycle))
-    return drawing(shapes, f"Hand-outs: {' '.join(bands)}", height=height, width=170 + row_width)
+    return drawing(shapes, f"Deliveries: {' '.join(bands)}", height=height, width=170 + row_width)
 
 
 def _fill_slots(cycle: str, bands: str) -> list[int | None]:

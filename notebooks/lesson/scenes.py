@@ -45,6 +45,11 @@ def scene(log: Source, now: int | None = None, *, leases: bool = False, **others
             The log has the last word: see `_true_state`. For a receiver it's an icon and a remark:
             `The_bank=("bank", "1 charge")`.
     """
+    return scene_of(log, now, others, leases=leases)
+
+
+def scene_of(log: Source, now: int | None, others: Mapping[str, str | Sequence[str]], *, leases: bool) -> Shown:
+    """Draw a `scene` whose actors can have any names, even "log" or "now"."""
     past = past_of(log, now)
     events = [event for event in past.events if event.at <= past.now]
     history = past._replace(events=events).timeline()

@@ -85,7 +85,7 @@ def show_widget(widget: Any, still: Shown | str, metadata: dict[str, Any] | None
     # A script tag in a widget doesn't run, so the JavaScript is the `onload` of the style.
     widget.children += (ipywidgets.HTML(tag("style", raw=_WIDGET_STYLE + hide_still, onload=_KEY_HANDLER)),)
 
-    note = tag("p", raw=rich(f"**To go on from here,** {GO_ON}."), cls="jobkit-go-on")
+    note = tag("p", raw=rich(f"**To continue from here,** {GO_ON}."), cls="jobkit-go-on")
     html = tag("style", raw=_NO_DEAD_WIDGET) + tag(
         "div", raw=still.html + note, cls=f"jobkit-still still-{name}"
     )

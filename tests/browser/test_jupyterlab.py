@@ -242,6 +242,8 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
                 cell.get_by_text("Now run the next cell.").wait_for()
             elif cell_id == "invoices-reveal":
                 expect(cell).to_contain_text("The answer is “2”. You guessed “1”.")
+                board = page.frame_locator(".jobkit-pinned iframe")
+                expect(board.get_by_text("The customer got 2 invoices.")).to_be_visible(timeout=60_000)
             elif cell_id == "puzzle":
                 expect(cell).to_contain_text("✗")
                 cell.locator(".cm-content").click()

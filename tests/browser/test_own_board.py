@@ -13,6 +13,7 @@ from tests.browser.lab import (  # noqa: F401 - fixtures
     lab,
     wake_a_zombie,
 )
+from tests.notebooks.conftest import NOTEBOOKS, code_cells
 from tests.webui.notebook_board import Notebook, Page
 from webui.server import listen, serving
 
@@ -182,3 +183,45 @@ def test_a_full_board_is_accessible_and_covers_no_button(page, complaints):
         page.goto("about:blank")
     # Leaving the page can cut off a tick, and htmx logs that.
     complaints[:] = [text for text in complaints if "i#ticker" not in text]
+
+
+@pytest.mark.weekly
+def test_a_lessons_board_pins_itself_follows_the_steps_and_gives_way(lab):
+    lab.page.set_viewport_size({"width": 1366, "height": 650})
+    zombies = code_cells("03_zombies_and_fencing")
+    lab.write(
+        f"import sys; sys.path.insert(0, {str(NOTEBOOKS)!r})\n{zombies['imports']}",
+        *(zombies[cell_id] for cell_id in ("submit", "a-polls", "at-lease-end")),
+        "lesson.board(JobQueue(ManualClock()))",
+        zombies["puzzle"],
+    )
+    lab.run(0)
+    lab.pinned.get_by_text("Your queue will appear here").wait_for()
+    for number in (1, 2, 3):
+        still = lab.run(number).locator(".jk-scene")
+    lab.pinned.get_by_text("A is a zombie").wait_for()
+    expect(still).to_be_hidden()
+    expect(lab.pinned.locator("#caption")).to_be_in_viewport(ratio=1)
+    expect(lab.pinned.locator("#ledger")).to_be_in_viewport(ratio=1)
+
+    lab.page.set_viewport_size({"width": 800, "height": 650})
+    expect(still).to_be_visible()
+    expect(lab.page.locator(".jobkit-own iframe:visible")).to_have_count(0)
+    lab.page.set_viewport_size({"width": 1366, "height": 1800})
+
+    lab.run(4)  # another queue's board stays in its cell
+    lab.inline.get_by_text("This is your queue, live.").wait_for()
+    expect(lab.pinned.get_by_text("A is a zombie")).to_be_visible()
+
+    cover = lab.page.locator(".jobkit-pinned .jobkit-cover")
+    lab.page.locator(".cm-line", has_text="lesson.puzzle(").click()
+    expect(cover).to_be_visible()
+    expect(lab.page.locator(".jobkit-pinned iframe")).to_be_hidden()
+    lab.run(2)
+    expect(cover).to_be_hidden()
+    lab.pinned.get_by_text("A is frozen").wait_for()
+
+    lab.page.route("**/proxy/absolute/**", lambda route: route.abort())
+    expect(lab.run(0).get_by_text("each step will show a still picture")).to_be_visible(timeout=30_000)
+    expect(lab.page.locator(".jobkit-pinned")).to_have_count(0)
+    expect(still).to_be_visible()

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from exercises.course import FIRST_HOUR, PATHS
-from tests.notebooks.conftest import NAMES, code_cells, prose, read, run, run_to
+from tests.notebooks.conftest import NAMES, WITH_STEPS, cells_without_steps, prose, read, run, run_to
 from tests.notebooks.edits import run_all, visible_cells
 
 BEFORE_A_TASK = [idea.lesson for idea in PATHS[FIRST_HOUR].ideas if idea.tasks]
@@ -14,30 +14,44 @@ BEFORE_A_TASK = [idea.lesson for idea in PATHS[FIRST_HOUR].ideas if idea.tasks]
 RULES = {
     "01_life_of_a_job": {
         "one": ["J1 is PENDING and ready from 1000 ms"],
-        "taken-run": ["RUNNING with attempts = 1", "A has J1 until 13000 ms, with the token J1:1"],
-        "done": ["B gets None", "J1 is SUCCEEDED"],
+        "taken-run": ["J1 is RUNNING with attempts = 1", "A has J1 until 13000 ms, with the token J1:1"],
+        "b-polls": ["B gets None"],
+        "done": ["J1 is SUCCEEDED"],
     },
     "02_leases_and_expiry": {
-        "expiry": ["PENDING after attempt 1 with last_error: lease expired"],
-        "retry": ["SUCCEEDED after attempt 2 with last_error: lease expired"],
-        "instant-run": ["A's report at 5000 ms is refused"],
+        "expiry": ["status: PENDING | attempts: 1 | last_error: lease expired"],
+        "retry": ["status: SUCCEEDED | attempts: 2 | last_error: lease expired"],
+        "instant-run": ["A's lease expires at 13500 ms", "A's report at 13500 ms is rejected"],
     },
     "03_zombies_and_fencing": {
-        "b-polls": ["A has J1:1 and B has J1:2"],
+        "b-polls": ["A has the token J1:1 and B has J1:2"],
+        "other-token": ["J3:1 is rejected. The email is RUNNING, last_error: None"],
         "reports": [
-            "B's token: refused. The invoice is RUNNING, with last_error: None",
-            "A's token: accepted. The invoice is PENDING, with last_error: the bank is down",
-            "A's again: refused. The invoice is PENDING, with last_error: the bank is down",
-            "A had generation 1 and its retry has generation 2",
+            "J2:1 is accepted. The email is PENDING, last_error: the server is down",
+            "J2:1 is rejected. The email is PENDING, last_error: the server is down",
         ],
+        "retry": ["A's first generation was 1 and its retry has 2"],
     },
     "04_backoff_and_jitter": {
-        "second-fails": ["PENDING with next_run_at 2000 ms from now"],
-        "behind-run": ["At 5500 ms, B gets the email", "The invoice is ready from 6000 ms"],
+        "fails": ["Failed at 500 ms. Ready again at 1500 ms"],
+        "too-early": ["At 1100 ms, A gets None"],
+        "until-through": [
+            "Attempt 2 starts after a backoff of 1000 ms",
+            "Attempt 3 starts after a backoff of 2000 ms",
+            "Attempt 4 starts after a backoff of 4000 ms",
+            "Attempt 5 starts after a backoff of 8000 ms",
+            "Attempt 6 starts after a backoff of 8000 ms",
+            "At 26000 ms, the job is SUCCEEDED",
+        ],
+        "crash": [
+            "It's now 31500 ms. The lease's expiry time is 31000 ms",
+            "The invoice is ready again at 32000 ms",
+        ],
+        "behind-run": ["At 31500 ms, B gets the email"],
     },
     "05_dead_letters": {
-        "waits": ["J1 DEAD after 3 attempts: lease expired"],
-        "redrive": ["J1 PENDING from 15000 ms, with 0 attempts"],
+        "waits": ["J1 is DEAD | attempts: 3 | last_error: lease expired"],
+        "redrive": ["J1 is PENDING | attempts: 0 | run_at: 15000"],
     },
     "07_priorities_and_fairness": {
         "order": ["A gets: login code", "A gets: overdue", "A gets: receipt", "A gets: news"]
@@ -74,7 +88,7 @@ def test_a_lock_taken_twice_hangs_and_an_rlock_does_not():
 @pytest.mark.parametrize("name", BEFORE_A_TASK)
 def test_a_lesson_is_short_and_ends_with_the_link_to_its_task(name):
     cells = read(name).cells
-    assert len(cells) <= 25
+    assert len(cells) <= (35 if name in WITH_STEPS else 25)
     assert cells[-1].id == "finish"
 
 
@@ -89,7 +103,7 @@ def test_no_lesson_advises_to_run_all_cells_which_would_finish_it(name):
 
 
 def test_a_story_that_ends_early_does_not_advise_to_run_all_cells():
-    cells = code_cells("03_zombies_and_fencing")
+    cells = cells_without_steps("03_zombies_and_fencing")
     cells["a-polls"] = cells["a-polls"].replace("max_attempts=3", "max_attempts=1")
     advice = run_all(cells)["b-polls"]
     assert "Run All Above Selected Cell" in advice

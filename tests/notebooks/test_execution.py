@@ -16,7 +16,7 @@ from exercises.course import IDEAS
 from exercises.postgres_server import NoServerError
 from tests.cases import one_in, slow
 from tests.databases import postgres_url
-from tests.notebooks.conftest import LESSONS, NAMES, NOTEBOOKS, WITH_A_PUZZLE, code_cells, read, run
+from tests.notebooks.conftest import LESSONS, NAMES, NOTEBOOKS, WITH_A_PUZZLE, WITH_STEPS, code_cells, read, run
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -69,7 +69,7 @@ def check_outputs(name: str, first) -> None:
     streams = {o.name for outputs in first.values() for o in outputs if o.output_type == "stream"}
     assert streams <= {"stdout"}
     if name == "03_zombies_and_fencing":
-        assert "jk-scene" in first["invoices"][0]["data"]["text/html"]
+        assert "jk-scene" in first["b-reports"][-1]["data"]["text/html"]
         assert "“2”. You made no guess this time." in first["invoices-reveal"][-1]["data"]["text/plain"]
 
 
@@ -152,7 +152,8 @@ def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
             continue
         if question := ASKED.search(cell.source):
             assert cell.metadata == {"jupyter": {"source_hidden": True}}
-            assert session.shown[cell.id][0].picture, f"{question[1]} has no picture"
+            has_picture = name in WITH_STEPS or session.shown[cell.id][0].picture  # a step draws the queue
+            assert has_picture, f"{question[1]} has no picture"
             asked.append(question[1])
         for revealed in REVEALED.findall(cell.source):
             assert revealed == asked[-1], f"{revealed} is revealed, and {asked[-1]} was asked"

@@ -10,10 +10,9 @@ NAME = "01_life_of_a_job"
 
 def test_the_pictures_have_the_facts_and_not_the_answer(in_order) -> None:
     """A doesn't have the job yet."""
-    assert in_order.shown["taken"][0].picture.text.replace("\xa0", " ").splitlines() == [
-        "It's 3 s.",
-        "The email: ready from 1 s to 3 s.",
-        "A polls: “A job, please.”",
+    assert in_order.shown["one"][-2].text.replace("\xa0", " ").splitlines() == [
+        "It's 1 s.",
+        "The email (job J1): ready.",
     ]
 
 

@@ -1,4 +1,7 @@
-"""A cell that runs twice, too early or in a new kernel says so; a learner's own mistake keeps its traceback."""
+"""A cell that runs twice, too early or in a new kernel says so; a learner's own mistake keeps its traceback.
+
+Numbered steps keep their own order, so for those lessons this is about learners' older copies.
+"""
 
 import subprocess
 import sys
@@ -6,9 +9,9 @@ import sys
 import pytest
 from lesson.cell_errors import disorder, reason
 
-from tests.notebooks.conftest import IDEAS, NAMES, NOTEBOOKS, Session, code_cells
+from tests.notebooks.conftest import IDEAS, NAMES, NOTEBOOKS, Session, cells_without_steps, code_cells
 
-ZOMBIES = code_cells("03_zombies_and_fencing")
+ZOMBIES = cells_without_steps("03_zombies_and_fencing")
 IN_MEMORY = [name for name in IDEAS if name[:2] not in {"06", "08", "09", "10"}]
 
 
@@ -34,7 +37,7 @@ def test_top_to_bottom_is_never_the_wrong_order(name):
 
 
 def test_a_skipped_task_or_a_repeated_look_is_no_wrong_order_and_a_skipped_step_is():
-    cells = code_cells("04_backoff_and_jitter")
+    cells = cells_without_steps("04_backoff_and_jitter")
     story = ["imports", "fails", "work", *["second-fails"] * 2, "until-through"]
     assert disorder([cells[cell] for cell in story]) is None
     assert disorder([cells[cell] for cell in [*story, "crash", "behind-run", "outages"]]) is None
@@ -52,7 +55,7 @@ def test_a_skipped_task_or_a_repeated_look_is_no_wrong_order_and_a_skipped_step_
     ],
 )
 def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(name, section, old, new, is_wrong):
-    cells = code_cells(name)
+    cells = cells_without_steps(name)
     edited, *below = (cells[cell] for cell in section)
     assert bool(disorder([*cells.values(), edited.replace(old, new), *below])) is is_wrong
 
@@ -81,7 +84,7 @@ def test_a_learners_own_mistake_is_left_alone(mistake):
 @pytest.mark.parametrize("name", IN_MEMORY)
 @pytest.mark.slow
 def test_every_cell_explains_itself_when_it_runs_twice_or_alone(name):
-    imports, *cells = code_cells(name).values()
+    imports, *cells = cells_without_steps(name).values()
     found = reasons(imports, *(source for source in cells for _ in range(2)))
     found += [why for source in cells for why in reasons(imports, source)]
     assert found

@@ -6,7 +6,7 @@ import lesson
 import pytest
 from lesson.cell_errors import _names_defined_by, disorder
 
-from tests.notebooks.conftest import code_cells, read, run
+from tests.notebooks.conftest import cells_without_steps, code_cells, read, run, run_to
 from webui import create_app
 from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.own.watch import Watch
@@ -33,8 +33,8 @@ def press(monkeypatch):
     return press
 
 
-def attempts(session):
-    return [(attempt.worker_id, attempt.outcome) for attempt in session.names["play_queue"].history("J1")]
+def attempts(session, job_id):
+    return [(attempt.worker_id, attempt.outcome) for attempt in session.names["queue"].history(job_id)]
 
 
 def test_the_playground_runs_and_folds_nothing():
@@ -103,34 +103,34 @@ def test_the_bakery_gets_its_photo_sooner_when_tenants_take_turns(press):
 
 
 def test_b_gets_the_job_of_a_crashed_worker_and_a_short_lease_never_suffices(press):
-    session = run(LEASES, ["imports", "play"])
+    session = run_to(LEASES, "play")
     press(["step", "crash A", *["step"] * 10])
-    assert attempts(session) == [("A", "expired"), ("B", "succeeded")]
+    assert attempts(session, "J3") == [("A", "expired"), ("B", "succeeded")]
 
     session.run("play", code_cells(LEASES)["play"].replace("5000", "2000"))
     press(["step"] * 40)
-    assert {outcome for _, outcome in attempts(session)} == {"expired"}
+    assert {outcome for _, outcome in attempts(session, "J3")} == {"expired"}
 
 
 def test_a_zombie_sends_a_second_invoice(press):
-    session = run(ZOMBIES, ["imports", "play"])
+    session = run_to(ZOMBIES, "play")
     press(ZOMBIE)
-    assert session.names["sent"] == ["order 1071"] * 2
+    assert session.names["sent"] == ["order 1072"] * 2
 
 
 def test_the_invoice_waits_out_its_backoff_after_the_bank_is_back(press):
-    session = run(BACKOFF, ["imports", "play"])
+    session = run_to(BACKOFF, "play")
     press(["step"] * 18)
     session.run("mine", "bank_is_down = False")
     press(["step"] * 3)
-    assert attempts(session) == [("A", "failed")] * 4
+    assert attempts(session, "J2") == [("A", "expired"), *[("A", "failed")] * 3]
     press(["step"] * 10)
-    assert attempts(session)[4:] == [("A", "succeeded")]
+    assert attempts(session, "J2")[4:] == [("A", "succeeded")]
 
 
 @pytest.mark.parametrize("name", LESSONS)
-def test_playing_disturbs_no_other_cell(name):
-    cells = code_cells(name)
+def test_in_an_older_copy_playing_disturbs_no_other_cell(name):
+    cells = cells_without_steps(name)
     play = cells.pop("play")
     others = list(cells.values())
     assert not any(_names_defined_by(play) & _names_defined_by(source) for source in others)

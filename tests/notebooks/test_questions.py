@@ -153,7 +153,7 @@ def test_a_page_is_there_too_where_widgets_cannot_be_loaded(monkeypatch: pytest.
     lesson.drag(lambda n: lesson.bars({"n": [n]}, [0], title=f"{n} jobs"), "jobs", [8])._ipython_display_()
     assert ["application/vnd.jupyter.widget-view+json" in bundle for bundle in displayed] == [False, True] * 2
     question, _, picture, _ = displayed
-    assert "No buttons here?" in question["text/html"]
+    assert "If you don't see buttons" in question["text/html"]
     for kind in ("text/html", "text/plain"):
         assert "Which state is J1 in?" in question[kind]
         assert "8 jobs" in picture[kind]

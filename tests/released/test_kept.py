@@ -109,6 +109,13 @@ def test_a_copy_is_not_taken_for_an_edited_lesson(release):
     assert [question for question in is_edited if is_edited[question]] == []
 
 
+def test_a_kernel_knows_the_cells_of_the_last_release_without_steps():
+    kept = json.loads((NOTEBOOKS / "lesson/released/cells.json").read_text(encoding="utf-8"))
+    assert len(kept) == 16
+    for name, cells in kept.items():
+        assert list(cells.values()) == [cell.strip() for cell in lessons("36bba253")[name]]
+
+
 def test_an_old_prediction_is_judged_and_a_question_that_is_gone_says_so():
     names = run("056418b", "03_zombies_and_fencing").names
     box, compare = names["lease_end"], names["lesson"].compare

@@ -281,7 +281,7 @@ def test_a_zombies_second_run_is_called_that_whether_or_not_it_hurts(notebook, q
     page.play_until("Now wake A.")
     page.press("wake A")
     text = page.play_until("A is rejected")
-    assert f"A second run of charge() for J1. B got 1 charged, then A got {charges} charged." in text
+    assert f"A second run of charge() for J1. B: 1 charged, then A: {charges} charged." in text
     assert 'class="caption ghost"' in page.html
     assert page.watch.is_paused
     assert queue.view("J1").result == "1 charged"

@@ -1,0 +1,147 @@
+"""A journal of what a notebook's cells do with one queue, including what the queue's events leave out.
+
+No event says that the clock advanced, that a poll got nothing, or that a worker froze or crashed. A lesson's
+pictures need all three. The journal only listens: the queue behaves the same without it.
+"""
+
+from collections import deque
+from collections.abc import Iterable, Mapping
+from functools import wraps
+from typing import Any, Literal, NamedTuple
+
+from jobqueue.clock import ManualClock
+from jobqueue.events import Event, EventKind
+from jobqueue.model import Lease
+from jobqueue.queue import JobQueue
+
+MOST_ENTRIES = 4
+"""How many of a cell's entries are kept. That many fit beside the cells on a laptop."""
+
+WorkerStatus = Literal["working", "idle", "failed", "refused", "empty_poll", "frozen", "zombie", "crashed"]
+
+_STATUS_AFTER: dict[EventKind, WorkerStatus] = {
+    EventKind.LEASED: "working",
+    EventKind.RENEWED: "working",
+    EventKind.RELEASED: "idle",
+    EventKind.COMPLETED: "idle",
+    EventKind.FAILED: "failed",
+    EventKind.REFUSED: "refused",
+}
+_NOT_LISTED = {EventKind.RETRY_SCHEDULED, EventKind.DROPPED}
+
+
+class Note(NamedTuple):
+    """Something that happened to a worker, and that has no event."""
+
+    kind: Literal["empty_poll", "frozen", "crashed"]
+    worker_id: str
+    at: int
+
+
+class Advance(NamedTuple):
+    """The clock moved."""
+
+    start: int
+    end: int
+    kind: str = "advance"
+
+
+class Page(NamedTuple):
+    """What one cell did, and the state in which it left the workers.
+
+    Args:
+        entries: the last entries, oldest first.
+        total: how many entries there were.
+        news: the last entry that isn't an `Advance`.
+        workers: each worker's status, by its name.
+        forgotten: the tokens that workers have lost in a crash.
+    """
+
+    entries: tuple[Event | Note | Advance, ...] = ()
+    total: int = 0
+    news: Event | Note | None = None
+    workers: Mapping[str, WorkerStatus] = {}
+    forgotten: frozenset[str] = frozenset()
+
+
+class Journal:
+    """Records what happens to a queue on a manual clock. `past` has the events that it has missed."""
+
+    def __init__(self, queue: JobQueue, clock: ManualClock, past: Iterable[Event]) -> None:
+        self.queue = queue
+        self._clock = clock
+        self._now = 0
+        self._entries = deque[Event | Note | Advance](maxlen=MOST_ENTRIES)
+        self._total = 0
+        self._news: Event | Note | None = None
+        self._workers: dict[str, WorkerStatus] = {}
+        self._holders: dict[str, str] = {}  # by token, the worker of each lease that was given
+        self._forgotten: set[str] = set()
+
+        for event in past:
+            self._add_event(event, event.at)
+        self._unsubscribe = queue.subscribe(lambda event: self._add_event(event, clock.now()))
+        self._notice_empty_polls()
+
+    def _notice_empty_polls(self) -> None:
+        poll = self.queue.poll
+
+        @wraps(poll)
+        def noticed_poll(*args: Any, **kwargs: Any) -> Lease | None:
+            __tracebackhide__ = True  # IPython leaves this frame out of a traceback
+            lease = poll(*args, **kwargs)
+            if lease is None:
+                self.note("empty_poll", args[0] if args else kwargs["worker_id"])
+            return lease
+
+        vars(self.queue)["poll"] = noticed_poll
+
+    def close(self) -> None:
+        """Stop listening to the queue."""
+        self._unsubscribe()
+        vars(self.queue).pop("poll", None)
+
+    def note(self, kind: Literal["empty_poll", "frozen", "crashed"], worker_id: str) -> None:
+        """Record what has just happened to a worker. That is its status until it calls the queue again."""
+        self._workers[worker_id] = kind
+        if kind == "crashed":
+            self._forgotten.update(token for token, holder in self._holders.items() if holder == worker_id)
+        self._add(Note(kind, worker_id, self._clock.now()), self._clock.now())
+
+    def page(self) -> Page:
+        """Return what has happened since `turn_page`."""
+        self._advance_to(self._clock.now())
+        workers = dict(self._workers)
+        return Page(tuple(self._entries), self._total, self._news, workers, frozenset(self._forgotten))
+
+    def turn_page(self) -> Page:
+        """Return the current page, and begin an empty one."""
+        page = self.page()
+        self._entries.clear()
+        self._total = 0
+        self._news = None
+        return page
+
+    def _add_event(self, event: Event, noticed_at: int) -> None:
+        if event.kind in _NOT_LISTED:
+            return
+        if name := event.worker_id:
+            if event.kind is EventKind.LEASED:
+                self._holders[event.detail["token"]] = name
+            if event.kind in _STATUS_AFTER:
+                self._workers[name] = _STATUS_AFTER[event.kind]
+            elif event.kind is EventKind.LEASE_EXPIRED and self._workers.get(name) == "frozen":
+                self._workers[name] = "zombie"
+        self._add(event, noticed_at)
+
+    def _add(self, entry: Event | Note, now: int) -> None:
+        self._advance_to(now)
+        self._entries.append(entry)
+        self._total += 1
+        self._news = entry
+
+    def _advance_to(self, now: int) -> None:
+        if now > self._now:
+            self._entries.append(Advance(self._now, now))
+            self._total += 1
+            self._now = now
