@@ -4,11 +4,12 @@ A *dead letter* is a job in the state DEAD, and a *redrive* makes it PENDING aga
 `core.py` and `dead_letter_calls.py` apply these rules. Instants are in milliseconds.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from jobqueue.arguments import (
     LARGEST_INTEGER,
+    check_integer,
     check_several,
     check_string,
 )
@@ -50,8 +51,22 @@ def each_once(ids: Iterable[str]) -> dict[str, None]:
     return dict.fromkeys(check_string("ids", job_id) for job_id in check_several("ids", ids))
 
 
+def check_versions(expected: object) -> dict[str, int]:
+    """Return the expected redrive generations of a batch, checked; an empty dict for None."""
+    name = "expected_redrive_generations"
+    if expected is None:
+        return {}
+    if not isinstance(expected, Mapping):
+        raise TypeError(f"{name}: expected a dict of numbers by job id, found {type(expected).__name__}")
+    return {check_string(name, key): check_integer(name, value, low=0) for key, value in expected.items()}
+
+
 def planned(
-    asked: Iterable[str], known: Iterable[Job], first_run_at: int, spread_millis: int
+    asked: Iterable[str],
+    known: Iterable[Job],
+    first_run_at: int,
+    spread_millis: int,
+    expected: Mapping[str, int] | None = None,
 ) -> Iterator[PlannedRedrive]:
     """Yield the plan for each id of a batch of redrives.
 
@@ -60,13 +75,16 @@ def planned(
         known: their jobs that exist, in submission order; unknown ids come last.
         first_run_at: when the first job starts again.
         spread_millis: how much later each job starts than the one before.
+        expected: by id, the `redrive_generation` that a job must still have.
     """
     run_at = first_run_at
     unknown_ids = dict.fromkeys(asked)  # a set that keeps its order
     for job in known:
         del unknown_ids[job.id]
         obstacle = redrive_obstacle(job, run_at, is_corrected=False, deadline=None)
-        if obstacle is None:
+        if job.status is DEAD and expected and is_changed(job, expected.get(job.id)):
+            yield PlannedRedrive(job.id, job, run_at, skip_reason="changed")
+        elif obstacle is None:
             yield PlannedRedrive(job.id, job, run_at, skip_reason=None)
             run_at = min(run_at + spread_millis, LARGEST_INTEGER)
         else:
@@ -119,6 +137,21 @@ def check_redrive(job: Job, run_at: int, *, is_corrected: bool, deadline: int | 
     obstacle = redrive_obstacle(job, run_at, is_corrected=is_corrected, deadline=deadline)
     if obstacle is not None:
         raise _refusal("redrive", job, obstacle.sentence)
+
+
+def is_changed(job: Job, expected: int | None) -> bool:
+    """Return whether a job's `redrive_generation` isn't the expected one; None expects any.
+
+    That number is a dead letter's version, because only a redrive changes a dead letter.
+    """
+    return expected is not None and job.redrive_count != expected
+
+
+def check_version(job: Job, expected: int | None) -> None:
+    """Raise `IllegalStateError` if a job has another version, so that no correction is overwritten unseen."""
+    if is_changed(job, expected):
+        sentence = f"its redrive generation is {job.redrive_count}, not {expected}; read the job again first"
+        raise _refusal("redrive", job, sentence)
 
 
 def check_retry_dead(job: Job, now: int) -> None:

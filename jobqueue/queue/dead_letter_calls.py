@@ -1,7 +1,8 @@
 """The queue's redrives with an actor and a note. The plain `retry_dead` is in `core.py`."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from operator import attrgetter
 
 from jobqueue.arguments import (
@@ -24,7 +25,16 @@ from jobqueue.model import (
     Redrive,
     RedriveRow,
 )
-from jobqueue.redrive import by_place, check_redrive, each_once, partly_done, planned, record_of
+from jobqueue.redrive import (
+    by_place,
+    check_redrive,
+    check_version,
+    check_versions,
+    each_once,
+    partly_done,
+    planned,
+    record_of,
+)
 from jobqueue.store import (
     Access,
 )
@@ -43,6 +53,7 @@ class DeadLetterCalls(CoreQueue):
         payload: Document | None = None,
         deadline_millis: int | None = None,
         unchanged: bool = False,
+        expected_redrive_generation: int | None = None,
     ) -> Redrive:
         """Redrive a DEAD job, with a record of who did it and why.
 
@@ -53,6 +64,8 @@ class DeadLetterCalls(CoreQueue):
             payload: a corrected payload; None keeps the old one.
             deadline_millis: a new deadline; one that has passed must be replaced.
             unchanged: redrive a job after a permanent failure although nothing was corrected.
+            expected_redrive_generation: the job's `redrive_generation` when you read it. If somebody has
+                redriven the job since, this call raises `IllegalStateError`. None skips the check.
         """
         job_id = check_string("job_id", job_id)
         actor = check_name("actor", actor)
@@ -62,9 +75,13 @@ class DeadLetterCalls(CoreQueue):
             payload = check_document("payload", payload)
         if deadline_millis is not None:
             deadline_millis = check_integer("deadline_millis", deadline_millis)
+        expected = expected_redrive_generation
+        if expected is not None:
+            expected = check_integer("expected_redrive_generation", expected, low=0)
         with self._delivery, self._queue_lock, self._transaction(Access(job_id, "redrive")):
             now = self._read_clock_and_expire()
             job = self._find(job_id)
+            check_version(job, expected)
             if deadline_millis is not None and job.status is DEAD:
                 check_deadline(deadline_millis, now, now)
             corrected = unchanged or payload is not None
@@ -72,7 +89,13 @@ class DeadLetterCalls(CoreQueue):
             return self._redrive(job, now, actor, note, payload=payload, deadline=deadline_millis)
 
     def redrive_many(
-        self, ids: Iterable[str], *, actor: str, note: str, spread_millis: int = 0
+        self,
+        ids: Iterable[str],
+        *,
+        actor: str,
+        note: str,
+        spread_millis: int = 0,
+        expected_redrive_generations: Mapping[str, int] | None = None,
     ) -> list[RedriveRow]:
         """Redrive the given jobs, each once, in submission order; one row for each id has the outcome.
 
@@ -81,19 +104,23 @@ class DeadLetterCalls(CoreQueue):
             actor: who redrives them.
             note: the reason, for the audit.
             spread_millis: how much later each starts than the one before, to spread the load.
+            expected_redrive_generations: by id, a job's `redrive_generation` when you read it. A dead letter
+                that has another one now is skipped as `changed`.
         """
         asked = each_once(ids)
         actor = check_name("actor", actor)
         note = check_text("note", note)
         spread_millis = check_integer("spread_millis", spread_millis, low=0)
+        expected = check_versions(expected_redrive_generations)
+        redrive = partial(
+            self._redrive_several, actor=actor, note=note, spread_millis=spread_millis, expected=expected
+        )
         # Jobs that others have locked come in a second transaction, so that the free ones needn't wait.
-        rows, locked_ids = self._redrive_several(asked, actor, note, spread_millis, skips_locked=True)
+        rows, locked_ids = redrive(asked, skips_locked=True)
         if locked_ids:
             done = [row.redrive for row in rows if row.redrive is not None]
             try:
-                later_rows, _ = self._redrive_several(
-                    locked_ids, actor, note, spread_millis, skips_locked=False, done=done
-                )
+                later_rows, _ = redrive(locked_ids, skips_locked=False, done=done)
             except StoreError as error:
                 raise partly_done(len(done), len(asked), locked_ids, error) from error
             rows += later_rows
@@ -123,10 +150,11 @@ class DeadLetterCalls(CoreQueue):
     def _redrive_several(
         self,
         ids: Iterable[str],
+        *,
         actor: str,
         note: str,
         spread_millis: int,
-        *,
+        expected: Mapping[str, int],
         skips_locked: bool,
         done: Sequence[Redrive] = (),
     ) -> tuple[list[RedriveRow], list[str]]:
@@ -159,7 +187,7 @@ class DeadLetterCalls(CoreQueue):
                 first_run_at = now
 
             rows = []
-            for step in planned(free_ids, jobs, first_run_at, spread_millis):
+            for step in planned(free_ids, jobs, first_run_at, spread_millis, expected):
                 if step.job is None or step.skip_reason is not None:
                     rows.append(RedriveRow(step.job_id, "skipped", step.skip_reason, None))
                 else:

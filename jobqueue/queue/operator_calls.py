@@ -1,5 +1,7 @@
 """The queue's calls for operators: look at jobs, pause a type, and clean up."""
 
+from collections.abc import Iterable
+
 from jobqueue.arguments import (
     check_flag,
     check_integer,
@@ -98,6 +100,12 @@ class OperatorCalls(CoreQueue):
         with self._delivery, self._queue_lock, self._transaction(LISTING):
             self._read_clock_and_expire()
             return [view_of(job, self._store.blocked_by(job, self._now)) for job in self._store.search(wanted)]
+
+    def _views(self, ids: Iterable[str]) -> list[JobView]:
+        """Return those of these jobs that exist, in submission order and without `hold`, for the live pages."""
+        with self._delivery, self._queue_lock, self._transaction(LISTING):
+            self._read_clock_and_expire()
+            return list(map(view_of, self._store.find(ids)))
 
     def stats(self) -> Stats:
         """Return statistics, all from the same instant. In memory it looks at every job."""

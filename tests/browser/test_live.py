@@ -461,3 +461,19 @@ def test_on_a_phone_the_navigation_takes_two_rows(page, live):
     expect(page.locator("#pulse")).to_have_text("live")
     row = page.get_by_role("link", name="Overview").bounding_box()
     assert page.get_by_role("navigation", name="Live queue").bounding_box()["height"] < 2.5 * row["height"]
+
+
+@pytest.mark.weekly
+def test_a_typed_correction_outlasts_a_colleagues_redrive(page, live):
+    page.goto(f"{live.url}/jobs/J1")
+    page.get_by_label("Payload (correct it").fill("mine")
+    page.get_by_label("Why").fill("once more")
+    live.store.redrive("J1", actor="bo", note="corrected", payload="right")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("ready")
+    page.get_by_role("button", name="Redrive J1").click()
+    expect(page.locator("#notice")).to_contain_text("J1 was redriven by bo")
+    live.store.cancel("J1")
+    page.mouse.move(0, 0)
+    expect(page.get_by_role("heading", level=1)).to_contain_text("cancelled")
+    expect(page.get_by_label("Payload (correct it")).to_have_value("mine")
+    assert live.store.payload("J1") == "right"

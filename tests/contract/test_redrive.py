@@ -324,3 +324,34 @@ def test_the_call_suggested_by_a_refused_retry_dead_works(make_queue, clock, per
     assert ("deadline_millis" in call) == (deadline == 500)
     eval(call.replace("...", "9000"), {"queue": queue})  # noqa: S307 - as a reader would paste it
     assert queue.poll("w", 1000).job_id == job
+
+
+def test_a_redrive_that_expects_another_version_changes_nothing(one_try: JobQueue) -> None:
+    make_dead_letters(one_try, 1)
+    one_try.redrive("J1", **AUDIT, payload="right", expected_redrive_generation=0)
+    one_try.fail("J1", polled(one_try).token, "busy")
+    for expected in (0, 2):
+        with pytest.raises(IllegalStateError, match=f"its redrive generation is 1, not {expected}"):
+            one_try.redrive("J1", **AUDIT, payload="wrong", expected_redrive_generation=expected)
+    assert (one_try.view("J1").status, one_try.payload("J1")) == ("DEAD", "right")
+    assert one_try.redrive("J1", **AUDIT, expected_redrive_generation=1).redrive_generation == 2
+
+
+def test_a_bulk_redrive_skips_dead_letters_of_another_version(one_try: JobQueue) -> None:
+    ids = make_dead_letters(one_try, 4)
+    one_try.retry_dead("J1")
+    one_try.fail("J1", polled(one_try).token, "busy")
+    one_try.retry_dead("J2")
+    answer = one_try.redrive_many(ids, **AUDIT, expected_redrive_generations={"J1": 0, "J2": 0, "J3": 0})
+    assert [row.reason for row in answer] == ["changed", "wrong_state", None, None]
+
+
+@pytest.mark.one_store("arguments are checked before the store is used")
+@pytest.mark.parametrize(("version", "error"), [(-1, ValueError), ("0", TypeError), (False, TypeError)])
+def test_an_expected_version_must_be_a_count(one_try: JobQueue, version, error) -> None:
+    with pytest.raises(error, match="expected_redrive_generation: "):
+        one_try.redrive("J1", **AUDIT, expected_redrive_generation=version)
+    with pytest.raises(error, match="expected_redrive_generations: "):
+        one_try.redrive_many(["J1"], **AUDIT, expected_redrive_generations={"J1": version})
+    with pytest.raises(TypeError, match="expected a dict"):
+        one_try.redrive_many(["J1"], **AUDIT, expected_redrive_generations=[version])

@@ -385,3 +385,12 @@ def test_statistics_are_the_same_as_at_home(api: Api, store: JobQueue) -> None:
     store.pause("mail")
     operator = api.client_of("operator")
     assert (operator.paused(), operator.stats()) == (["mail"], store.stats())
+
+
+def test_a_redrive_of_another_version_is_refused(api: Api) -> None:
+    api.store.fail(api.store.submit("mail", "right"), api.store.poll("w", 1000).token, permanent=True)
+    operator = api.client_of("operator")
+    with pytest.raises(IllegalStateError, match="its redrive generation is 0, not 1"):
+        operator.redrive("J1", note="x", payload="wrong", expected_redrive_generation=1)
+    operator.redrive("J1", note="x", unchanged=True, expected_redrive_generation=0)
+    assert api.store.payload("J1") == "right"

@@ -7,6 +7,7 @@ from functools import cache
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
+from tests.databases import opened_places
 from tests.http.api_calls import Api, Given
 from webui import create_app
 from webui.auth import Access
@@ -71,6 +72,16 @@ def store(clock: ManualClock) -> JobQueue:
 @pytest.fixture
 def live(store: JobQueue, clock: ManualClock) -> Live:
     return Live(store, clock)
+
+
+@pytest.fixture(params=["memory", "sqlite", pytest.param("postgres", marks=pytest.mark.slow)])
+def each_live(request, live: Live, clock: ManualClock, tmp_path):
+    """Yield the pages of a queue in each store."""
+    if request.param == "memory":
+        yield live
+        return
+    for place in opened_places(request.param, tmp_path):
+        yield Live(place.open(clock, RetryPolicy(1, 1000, 60_000)), clock)
 
 
 @pytest.fixture

@@ -76,7 +76,7 @@ def test_the_confirmation_counts_what_can_be_redriven(live) -> None:
     assert "Redrive 3 dead letters?" in words(html)
     assert "3 of the 6 can't be redriven here. 2 have passed their deadlines." in words(html)
     assert "1 failed permanently. Redrive it from its own page" in words(html)
-    assert fields(html) == {"ids": "J1 J2 J3", "count": "3"}
+    assert fields(html) == {"ids": "J1 J2 J3", "version": "0 0 0", "count": "3"}
     assert notice_of(live.act("/dead/redrive", **fields(html), note="x")) == "3 of 3 dead letters redriven."
 
 
@@ -115,6 +115,8 @@ def test_nothing_ticked_is_no_fault(live) -> None:
     [
         {"ids": "J1 J2", "count": "1"},
         {"ids": "J1"},
+        {"ids": "J1 J2", "count": "2", "version": "0"},
+        {"ids": "J1", "count": "1", "version": "x"},
         {"ids": "", "count": "0"},
         {"ids": "J1 x", "count": "2"},
         {"ids": " ".join(f"J{n}" for n in range(1, MOST_REDRIVEN + 2)), "count": str(MOST_REDRIVEN + 1)},

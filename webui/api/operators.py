@@ -33,6 +33,7 @@ def redrive(call: Call) -> Response:
         payload=fields["payload"],
         deadline_millis=fields["deadline"],
         unchanged=fields["unchanged"],
+        expected_redrive_generation=fields["expectedRedriveGeneration"],
     )
     return json_response(RedriveAnswer(record))
 

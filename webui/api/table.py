@@ -260,6 +260,11 @@ ROUTES = (
             Field("payload", Document(), "a corrected payload"),
             Field("deadline", Instant(), "a new deadline; one that has passed must be replaced"),
             Field("unchanged", Flag(), "although it failed for good and nothing is corrected", default=False),
+            Field(
+                "expectedRedriveGeneration",
+                Integer(low=0),
+                "the job's `redriveGeneration` when you read it; 409 if it has another one now",
+            ),
         ),
         problems=_REFUSALS | {404, 409, 413, 422},
     ),

@@ -5,20 +5,19 @@ such a notice too. A `StoreError` is re-raised first, because it's an outage and
 turns it into a 503.
 """
 
-import re
 from typing import Any
 
 from flask import render_template, request, url_for
 from werkzeug.wrappers import Response
 
-from jobqueue import JobQueueError, StoreError, Submission
+from jobqueue import JobQueueError, Redrive, StoreError, Submission
 from webui.api.calls import service
 from webui.live.access import live, operator
-from webui.live.forms import error_sentence, filters_of, millis_field, number_field
-from webui.live.job_details import SHOWN_PAYLOAD
+from webui.live.forms import error_sentence, filters_of, millis_field, number_field, versions_field
+from webui.live.instants import utc
+from webui.live.job_details import SHOWN_PAYLOAD, digest_of, with_plain_line_breaks
+from webui.live.labels import truncate
 from webui.live.navigation import job_or_404, page_url, redirect_with_notice
-
-_LINE_BREAK = re.compile(r"\r\n?")
 
 
 @live.post("/jobs")
@@ -60,6 +59,8 @@ def cancel(job_id: str) -> Response:
     """Cancel a pending job, and redirect to a page that shows the result."""
     job = job_or_404(job_id)
     url = _return_url(default=url_for("live.job", job_id=job.id))
+    if missed := _redrives_since(job.id, _form_version()):
+        return redirect_with_notice(url, f"{job.id} wasn't cancelled. {_describe(missed)}", is_refusal=True)
     try:
         service().queue.cancel(job.id)
     except StoreError:
@@ -83,6 +84,7 @@ def redrive(job_id: str) -> Response:
     job = job_or_404(job_id)
     form = request.form
     url = url_for("live.job", job_id=job.id)
+    version = _form_version()
     try:
         deadline_in = millis_field("deadline")
         service().queue.redrive(
@@ -92,21 +94,65 @@ def redrive(job_id: str) -> Response:
             payload=_corrected_payload(form.get("payload", ""), service().queue.payload(job.id)),
             deadline_millis=None if deadline_in is None else service().queue.stats().at + deadline_in,
             unchanged=form.get("unchanged") == "yes",
+            expected_redrive_generation=version,
         )
     except StoreError:
         raise
     except (JobQueueError, TypeError, ValueError) as refusal:
-        # The form is shown again with what was typed, unless that is too long to keep in memory.
-        fields = {name: form.get(name, "") for name in ("note", "deadline", "payload", "unchanged")}
-        typed = {name: text for name, text in fields.items() if len(text) <= SHOWN_PAYLOAD}
-        return redirect_with_notice(url, error_sentence(refusal), is_refusal=True, typed=typed)
+        typed = _typed_fields()
+        text = error_sentence(refusal)
+        if missed := _redrives_since(job.id, version):
+            text = f"Your redrive wasn't made. {_describe(missed)} What you typed is still in the form."
+            version = missed[-1].redrive_generation
+        if version is not None:  # the refilled form is only as new as this notice, whenever it's loaded
+            typed["version"] = str(version)
+        return redirect_with_notice(url, text, is_refusal=True, typed=typed)
     return redirect_with_notice(url, f"{job.id} is redriven, with a new set of attempts.")
+
+
+def _form_version() -> int | None:
+    """Return the job's `redrive_generation` when the form was made; None if the form doesn't say."""
+    return next(iter(versions_field()), None)
+
+
+def _redrives_since(job_id: str, version: int | None) -> list[Redrive]:
+    """Return the redrives that a form of this version doesn't know of."""
+    if version is None:
+        return []
+    return [redrive for redrive in service().queue.redrives(job_id) if redrive.redrive_generation > version]
+
+
+def _describe(missed: list[Redrive]) -> str:
+    """Say what has happened to a job since its form was made."""
+    last = missed[-1]
+    job = job_or_404(last.job_id)
+    times = "" if len(missed) == 1 else f" {len(missed)} times, last"
+    who = f"by {last.actor or 'somebody'} at {utc(last.at)}"
+    why = truncate(last.note or "no reason given", 200).removesuffix(".")
+    sentences = [f"Since you opened the page, {job.id} was redriven{times} {who}: {why}."]
+    if any(redrive.has_new_payload for redrive in missed):
+        sentences.append("Its payload was replaced.")
+    if job.deadline is not None:
+        sentences.append(f"Its deadline is {utc(job.deadline)}.")
+    sentences.append(f"It is {job.status} now.")
+    if job.last_error is not None:
+        sentences.append(f"Its last error: {truncate(job.last_error, 200).removesuffix('.')}.")
+    return " ".join(sentences)
+
+
+def _typed_fields() -> dict[str, str]:
+    """Return what was typed into the redrive form, apart from texts that are too long to keep in memory."""
+    fields = {name: request.form.get(name, "") for name in ("note", "deadline", "payload", "unchanged")}
+    # An unedited payload must not be filled in again: the job can have a corrected one by now.
+    if digest_of(fields["payload"]) == request.form.get("digest"):
+        del fields["payload"]
+    return {name: text for name, text in fields.items() if len(text) <= SHOWN_PAYLOAD}
 
 
 def _corrected_payload(typed: str, old: str) -> str | None:
     """Return the payload typed for a redrive; None if it is empty, or the old one apart from line endings."""
-    new = _LINE_BREAK.sub("\n", typed)
-    is_unchanged = new == _LINE_BREAK.sub("\n", old)
+    new = with_plain_line_breaks(typed)
+    is_unchanged = new == with_plain_line_breaks(old)
     return None if is_unchanged or not new else new
 
 

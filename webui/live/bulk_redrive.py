@@ -1,7 +1,8 @@
 """Redrives many dead letters from the live pages, in two requests.
 
 `confirm` turns the operator's choice into a list of ids, and shows what would happen. Its page posts exactly
-those ids to `redrive_many`, so a job that has died in between isn't redriven unseen.
+those ids to `redrive_many`, so a job that has died in between isn't redriven unseen. It posts their
+versions too, so neither is a job that somebody has redriven in between, and that has died again.
 """
 
 import re
@@ -17,7 +18,7 @@ from jobqueue.ids import ID_PATTERN, job_number
 from webui.api.calls import service
 from webui.api.table import LARGEST_PAGE, MOST_REDRIVEN
 from webui.live.access import live, operator
-from webui.live.forms import error_sentence, filters_of, millis_field
+from webui.live.forms import error_sentence, filters_of, millis_field, versions_field
 from webui.live.navigation import page_url, redirect_with_notice
 
 _ID = re.compile(ID_PATTERN)
@@ -31,6 +32,7 @@ class _Message(NamedTuple):
 _SKIP_MESSAGES = {
     "unknown": _Message("is no longer kept.", "are no longer kept."),
     "wrong_state": _Message("is no longer dead.", "are no longer dead."),
+    "changed": _Message("was redriven meanwhile, and died again.", "were redriven meanwhile, and died again."),
     "deadline": _Message(
         "has passed its deadline. Redrive it from its own page, with a new deadline.",
         "have passed their deadlines. Redrive each from its own page, with a new deadline.",
@@ -53,9 +55,11 @@ def confirm() -> str:
         ids = _checked_ids(request.form.get("group", "").split() or request.form.getlist("ids"))
         rows = service().queue.redrivable(ids)
         is_all = True
+    jobs = service().queue._views([row.job_id for row in rows if row.reason is None])  # noqa: SLF001
     return render_template(
         "live/confirm.html",
-        ids=[row.job_id for row in rows if row.reason is None],
+        ids=[job.id for job in jobs],
+        versions=[job.redrive_generation for job in jobs],
         total=len(rows),
         skipped=_count_skipped(row.reason for row in rows),
         filters=filters,
@@ -68,7 +72,8 @@ def confirm() -> str:
 def redrive_many() -> Response:
     """Redrive exactly the dead letters that were confirmed."""
     ids = _checked_ids(request.form.get("ids", "").split())
-    if not ids or str(len(ids)) != request.form.get("count"):
+    versions = versions_field()
+    if not ids or str(len(ids)) != request.form.get("count") or len(versions) not in {0, len(ids)}:
         abort(400, "This is not what was confirmed, so nothing was done. Go back and choose again.")
     url = page_url("live.dead", **_filters())
     try:
@@ -77,6 +82,7 @@ def redrive_many() -> Response:
             actor=operator().name,
             note=request.form.get("note", "").strip(),
             spread_millis=millis_field("spread") or 0,
+            expected_redrive_generations=dict(zip(ids, versions, strict=False)),
         )
     except StoreError:  # an outage, not a refusal: `access.py` turns it into a 503
         raise

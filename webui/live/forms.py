@@ -54,6 +54,14 @@ def number_field(field: str, default: int) -> int:
     return int(typed)
 
 
+def versions_field() -> list[int]:
+    """Read the hidden field with the `redrive_generation` that each of the form's jobs had; it can be empty."""
+    versions = request.form.get("version", "").split()
+    if not all(re.fullmatch(r"[0-9]{1,15}", version) for version in versions):
+        abort(400, "The form's version isn't a number, so nothing was done. Load the page again.")
+    return [int(version) for version in versions]
+
+
 def millis_field(field: str) -> int | None:
     """Read a form field that holds seconds, and return it in milliseconds; None if it is empty."""
     typed = request.form.get(field, "").strip()

@@ -24,6 +24,7 @@ class JobRow:
         at: the time that the note is about.
         error: the beginning of its last error; "" if it has none.
         has_succeeded: if so, the page shows the error as a thing of the past.
+        version: its `redrive_generation`, which a form sends back.
     """
 
     id: str
@@ -39,6 +40,7 @@ class JobRow:
     has_succeeded: bool
     can_cancel: bool
     can_redrive: bool
+    version: int
 
 
 class _Note(NamedTuple):
@@ -72,6 +74,7 @@ def job_row(job: JobView, now: int) -> JobRow:
         has_succeeded=job.status is JobStatus.SUCCEEDED,
         can_cancel=job.status is JobStatus.PENDING,
         can_redrive=job.status is JobStatus.DEAD,
+        version=job.redrive_generation,
     )
 
 

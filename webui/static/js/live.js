@@ -203,6 +203,8 @@
     hasJustTicked = event.target.type === "checkbox";
     catchUp();
   });
+  // A refresh would remove the redrive form, with what is typed in it, once a colleague has redriven the job.
+  addEventListener("input", (event) => event.target.closest("#draft")?.setAttribute("hx-morph-skip", ""));
   addEventListener("focusin", catchUp);
   addEventListener("click", checkClick);
   addEventListener("click", (event) => {

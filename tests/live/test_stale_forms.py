@@ -1,0 +1,81 @@
+"""A form on a page that was open while somebody else changed the job."""
+
+import re
+
+import pytest
+
+from tests.webui.pages import fields, is_refusal, notice_of, spaced, words
+
+
+def correct(live, payload="to=right", *, dies=True):
+    """Redrive J1 as a colleague."""
+    live.store.redrive("J1", actor="bo", note="corrected", payload=payload)
+    if dies:
+        live.store.fail("J1", live.store.poll("w", 1000).token, "line busy")
+
+
+def form_of(html):
+    """Return what a browser sends if nothing is edited."""
+    payload = re.search(r"<textarea[^>]*>\n(.*?)</textarea>", html, re.DOTALL)[1]
+    return fields(html) | {"payload": payload.replace("\n", "\r\n"), "note": "once more"}
+
+
+@pytest.mark.parametrize("deadline", ["", "soon"])
+def test_an_unedited_payload_is_never_put_back(each_live, deadline):
+    """Not by pressing the button again either, even if the first press had another fault too."""
+    live = each_live
+    live.dead(1, payload="to=\nwrong")
+    form = form_of(live.page("/jobs/J1"))
+    correct(live)
+
+    html = live.act("/jobs/J1/redrive", **form, deadline=deadline)
+    assert notice_of(html) == (
+        "Your redrive wasn't made. Since you opened the page, J1 was redriven by bo at 2021-08-01 13:20:19Z: "
+        "corrected. Its payload was replaced. It is DEAD now. Its last error: line busy. "
+        "What you typed is still in the form."
+    )
+    assert 'value="once more"' in html
+    assert not is_refusal(live.act("/jobs/J1/redrive", **form_of(html)))
+    assert live.store.payload("J1") == "to=right"
+
+
+@pytest.mark.parametrize("dies", [True, False])
+def test_an_edited_payload_is_kept_beside_the_stored_one(live, dies):
+    live.dead(1, payload="to=wrong")
+    form = form_of(live.page("/jobs/J1")) | {"payload": "to=mine"}
+    correct(live, dies=dies)
+    html = live.act("/jobs/J1/redrive", **form)
+    assert form_of(html)["payload"] == "to=mine"
+    assert "would replace this stored payload: to=right" in spaced(html)
+    assert live.store.payload("J1") == "to=right"
+
+
+def test_a_refilled_form_is_no_newer_than_its_notice(live):
+    live.dead(1, payload="to=wrong")
+    form = form_of(live.page("/jobs/J1")) | {"payload": "to=mine", "deadline": "soon"}
+    url = live.client.post("/live/jobs/J1/redrive", data=form).headers["Location"]
+    correct(live)
+    correct(live, payload=None)
+    html = live.act("/jobs/J1/redrive", **form_of(live.client.get(url).text))
+    assert "was redriven 2 times, last by bo" in notice_of(html)
+    assert live.store.payload("J1") == "to=right"
+
+
+@pytest.mark.parametrize("path", ["/jobs", "/jobs/J1"])
+def test_a_stale_cancel_leaves_a_corrected_job_alone(live, path):
+    live.store.submit("mail")
+    form = fields(live.page(path))
+    live.store.fail("J1", live.store.poll("w", 1000).token)
+    correct(live, dies=False)
+    assert "J1 wasn't cancelled. Since you opened" in notice_of(live.act("/jobs/J1/cancel", **form))
+    assert notice_of(live.act("/jobs/J1/cancel", **fields(live.page(path)))) == "J1 is cancelled."
+
+
+def test_a_stale_confirmation_skips_a_job_that_died_again(each_live):
+    live = each_live
+    live.dead(2)
+    form = fields(live.client.post("/live/dead/confirm", data={"which": "all"}).text)
+    correct(live)
+    html = live.act("/dead/redrive", **form, note="x")
+    assert "1 of 2 dead letters redriven. Skipped: 1 was redriven meanwhile" in words(html)
+    assert [job.id for job in live.store.dead_letters()] == ["J1"]
