@@ -14,10 +14,11 @@ from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 import click
 
 from jobqueue import JobQueue
+from jobqueue.stores.database import CREATED
 from webui.app import create_app
 from webui.cli.terminal import say_to_stderr
 from webui.live.gunicorn_worker import fit_to_gunicorn
-from webui.live.opening import Rules, open_shared
+from webui.live.opening import Rules, creation_notes, open_shared
 from webui.live.own_queue import load_queue, queue_flag, rules_in_force
 from webui.live.rule_flags import rule_flags
 from webui.live.service import Service
@@ -37,10 +38,13 @@ def from_environment() -> WSGIApplication:
             "JOBKIT_TOKEN_FILE isn't set; set it to a file with the lines that `jobkit token` prints"
         )
     access = read_tokens(Path(os.environ["JOBKIT_TOKEN_FILE"]))
+    earlier_stores = len(CREATED)
     try:
         queue = _open_queue.main([], standalone_mode=False)
     except click.ClickException as error:
         raise ValueError(f"in the environment: {error.format_message()}") from None
+    for line in creation_notes(earlier_stores):
+        say_to_stderr(line)
 
     service = Service(queue, access)
     config = {"PREFIX": os.environ.get("JOBKIT_PREFIX", ""), "ALLOWED_HOSTS": None}  # None allows any host name

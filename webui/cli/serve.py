@@ -18,6 +18,7 @@ from click.core import ParameterSource
 from exercises.grader.judging.answers import FOLDER, around_answers, workplace
 from jobqueue import JobQueueError
 from jobqueue.installation import install_command, is_for_powershell, jobkit
+from jobqueue.stores.database import CREATED
 from webui import browser
 from webui.app import create_app
 from webui.auth import Role
@@ -26,7 +27,7 @@ from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks, write_own_queue_notebook
 from webui.jupyter.lab import JupyterFailedError, Links, is_installed, jupyter
 from webui.jupyter.proxy import LESSONS_VARIABLE, is_in_a_notebook
-from webui.live.opening import Rules, own_token_file
+from webui.live.opening import Rules, creation_notes, own_token_file
 from webui.live.own_queue import load_queue, queue_flag, rules_in_force
 from webui.live.rule_flags import rule_flags
 from webui.live.service import Service, serving_queue
@@ -182,6 +183,7 @@ def board(
             say(f"The board:    {url}")
             until_stopped()
         return
+    earlier_stores = len(CREATED)
     own_queue = None
     if queue_name is not None:
         own_queue = load_queue(queue_name, is_shared=False)
@@ -195,6 +197,9 @@ def board(
             say(f"The board:    {url}")
             say(f"Live queue:   {url}live/")
             say(f"HTTP API:     {url}api/v1/")
+            say(f"Store:        {service.store}")
+            for line in creation_notes(earlier_stores):
+                say(f"The board {line}")
             if token_file is None:
                 _show_tokens(tokens)
             until_stopped()

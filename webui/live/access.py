@@ -84,8 +84,8 @@ def _uses_tls() -> bool:
 
 
 @live.context_processor
-def _sign_out_button() -> dict[str, bool]:
-    return {"can_sign_out": service().access.is_configured}
+def _layout() -> dict[str, object]:
+    return {"can_sign_out": service().access.is_configured, "store": service().store}
 
 
 @live.post("/sign-out")

@@ -17,6 +17,7 @@ from jobqueue.wording import masked
 from jobqueue.worker.handler_calls import traceback_of
 from webui.cli.terminal import say_lines
 from webui.handlers.importing import HandlersError, explaining_clashes, import_own
+from webui.live.opening import store_of
 
 _NAME = re.compile(r"(?P<module>\w[\w.-]*?)(\.py)?:(?P<attribute>\w+)(\(\))?")
 _STORE = re.compile(r"://|@|^(sqlite|memory):|\.(db|sqlite3?)$")
@@ -170,9 +171,8 @@ def _refusal(message: str) -> click.UsageError:
 
 def rules_in_force(name: str, queue: JobQueue) -> list[str]:
     """Return lines that say where a queue's jobs are, and which options it has."""
-    store = masked(queue._database.name) if hasattr(queue, "_database") else "memory"
     defaults = JobQueue()._options.as_keywords()
-    lines = [f"rules of {name}, in {store}:"]
+    lines = [f"rules of {name}, in {store_of(queue)}:"]
     for option, value in queue._options.as_keywords().items():
         if option in {"policy", "scheduler"} or value != defaults[option]:
             lines.append(f"- {option}: {_describe(value)}")

@@ -20,7 +20,7 @@ from jobqueue.ids import job_number
 from webui.auth import Access, Grant, Role
 from webui.live.health import Health
 from webui.live.notices import Notices
-from webui.live.opening import DEFAULT_RULES, Rules, open_shared, own_token_file
+from webui.live.opening import DEFAULT_RULES, Rules, open_shared, own_token_file, store_of
 from webui.live.served_queue import ServedQueue
 from webui.live.sightings import Sightings
 from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots, SubmitSlots
@@ -64,6 +64,7 @@ class Service:
         tick_millis: int = TICK_MILLIS,
     ) -> None:
         self.queue = queue
+        self.store = store_of(queue)
         self.access = access
         self.wall = SystemClock() if wall is None else wall
         monotonic = MonotonicClock() if monotonic is None else monotonic

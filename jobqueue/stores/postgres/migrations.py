@@ -38,8 +38,8 @@ MIGRATIONS: dict[int, Migration] = {
 }
 
 
-def open_schema(database: Database, schema: str, quoted: str) -> None:
-    """Create the tables, or migrate those of an older version, in one transaction.
+def open_schema(database: Database, schema: str, quoted: str) -> bool:
+    """Create the tables, or migrate those of an older version, in one transaction. Return whether they're new.
 
     Args:
         database: the connection.
@@ -54,7 +54,7 @@ def open_schema(database: Database, schema: str, quoted: str) -> None:
         # Usually there's nothing to do. Then it takes no lock, so a client that freezes here holds up nobody.
         if is_newest(version_of(database, schema)) and not is_behind(database):
             database.commit()
-            return
+            return False
         database.rollback()  # a commit can bring the upkeep with it, whose tables may not exist yet
         database.begin()
         database.lock("schema")
@@ -63,13 +63,15 @@ def open_schema(database: Database, schema: str, quoted: str) -> None:
             "SELECT 1 FROM pg_namespace WHERE nspname = CAST(:name AS name)", {"name": schema}
         ):
             database.write(f"CREATE SCHEMA {quoted}", {})
-        migrate(database, f"schema {schema}", version_of(database, schema), partial(_set_version, database))
+        version = version_of(database, schema)
+        migrate(database, f"schema {schema}", version, partial(_set_version, database))
         catch_up(database)
         database.commit()
     except BaseException:
         database.rollback()
         database.close()
         raise
+    return version == 0
 
 
 def _check_encoding(database: Database) -> None:

@@ -1,0 +1,122 @@
+"""The commands and the live pages say which store they use, and when they've created it."""
+
+import sys
+from contextlib import nullcontext
+from pathlib import Path
+from uuid import uuid4
+
+import pytest
+from click.testing import CliRunner
+
+from jobqueue import open_queue
+from jobqueue.stores.database import CREATED
+from jobqueue.stores.urls import database_at
+from tests.systems import need_library
+from webui.app import create_app
+from webui.auth import Role
+from webui.cli import main
+from webui.live.access import COOKIE
+from webui.live.opening import store_of, without_secrets
+from webui.live.service import Service
+from webui.token_files import read_tokens, token_table
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    """Return a function that runs a command in an empty folder, and stops it as soon as it has started."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("webui.cli.worker._work", lambda *_: 0)
+    monkeypatch.setattr("webui.cli.worker.call_on_stop_signals", lambda _: None)
+    monkeypatch.setattr("webui.cli.serve.serving_board", lambda *_, **__: nullcontext("http://board/"))
+    monkeypatch.setattr("webui.cli.serve.wait_for_stop", lambda: None)
+    for module in ("webui.cli.serve", "webui.live.service"):
+        monkeypatch.setattr(f"{module}.own_token_file", lambda: tmp_path / "tokens.toml")
+    return lambda line: CliRunner().invoke(main, line.split(), catch_exceptions=False).output
+
+
+@pytest.mark.parametrize("command", ["worker", "board"])
+def test_a_command_names_the_file_and_says_only_once_that_it_is_new(run, tmp_path, command):
+    path = tmp_path.resolve() / "job.db"
+    assert f"created a new, empty queue in {path}\n" in run(f"{command} --db sqlite:///job.db")
+    again = run(f"{command} --db sqlite:///job.db")
+    assert str(path) in again
+    assert "created a new" not in again
+
+
+def test_a_worker_reports_a_file_that_its_handlers_module_has_created(run, tmp_path, monkeypatch):
+    source = "import jobqueue\njobqueue.open_queue('sqlite:///jobs.db').close()\nhandlers = {'fax': print}"
+    (tmp_path / "opening_tasks.py").write_text(source)
+    monkeypatch.syspath_prepend(tmp_path)
+    output = run("worker --handlers opening_tasks --db sqlite:///jobs.db")
+    del sys.modules["opening_tasks"]
+    assert f"created a new, empty queue in {tmp_path.resolve() / 'jobs.db'}" in output
+
+
+def test_status_names_a_missing_file_by_its_full_path(run, tmp_path):
+    assert f"{tmp_path.resolve() / 'job.db'}: there is no such file" in run("status --db sqlite:///job.db")
+
+
+def test_a_store_counts_as_created_only_at_its_first_opening(sqlite):
+    earlier = len(CREATED)
+    queues = [sqlite.open(), sqlite.open()]
+    assert CREATED[earlier:] == [store_of(queues[0])]
+
+
+@pytest.mark.slow
+def test_a_schema_counts_as_created_only_at_its_first_opening(postgres):
+    psycopg = need_library("psycopg")
+    earlier = len(CREATED)
+    schema = f"new_{uuid4().hex}"
+    for _ in range(2):
+        open_queue(postgres.url, schema=schema).close()
+    with psycopg.connect(postgres.url) as connection:
+        connection.execute(f"DROP SCHEMA {schema} CASCADE")
+    assert CREATED[earlier:] == [f"{without_secrets(postgres.url)} (schema {schema})"]
+
+
+@pytest.mark.parametrize(
+    ("url", "ending"),
+    [
+        ("postgresql://ada:hunter@db:5433/shop", "postgresql://db:5433/shop (schema jobkit)"),
+        ("postgresql://db/shop?password=hunter&sslpassword=hunter", "postgresql://db/shop (schema jobkit)"),
+        ("postgresql://ada:hun/ter@db/shop", "postgresql://... (schema jobkit)"),
+        ("postgresql://host=db password=hunter", "postgresql://... (schema jobkit)"),
+        ("sqlite:///jobs.db?password=hunter", "jobs.db?password=***"),
+        ("sqlite:///host=db password=hunter", "host=db password=***"),
+        ("sqlite:///postgresql://ada:/hun ter@db", "ada:***@db"),
+        ("sqlite:///C:\\Users\\ada@corp\\jobs.db", "C:\\Users\\ada@corp\\jobs.db"),
+    ],
+)
+def test_an_address_has_no_password(url, ending):
+    if url.startswith("postgres"):
+        need_library("psycopg")
+    address = database_at(url, {}).address
+    assert address.endswith(ending)
+    assert "hun" not in address.removeprefix(str(Path.cwd()))
+
+
+@pytest.mark.parametrize(
+    ("path", "warnings"),
+    [
+        ("jobs.db?timeout=5", 1),
+        ("jobs.db?password=hunter", 1),
+        ("jobs.db", 0),
+        ("\\\\?\\C:\\jobs.db", 0),
+        ("//?/C:/jobs.db", 0),
+    ],
+)
+def test_options_in_a_files_name_get_a_warning(caplog, path, warnings):
+    database_at(f"sqlite:///{path}", {})
+    assert caplog.text.count("part of the file's name") == warnings
+    assert "hunter" not in caplog.text
+
+
+@pytest.mark.parametrize(("tenants", "is_shown"), [(None, True), (frozenset({"acme"}), False)])
+def test_only_an_operator_of_all_tenants_sees_the_store(place, tmp_path, tenants, is_shown):
+    token = "t" * 40
+    (tmp_path / "tokens.toml").write_text(token_table("ops", Role.OPERATOR, tenants, token))
+    queue = place.open()
+    client = create_app(service=Service(queue, read_tokens(tmp_path / "tokens.toml"))).test_client()
+    client.set_cookie(COOKIE, token)
+    for page in ("/live/", "/live/jobs", "/live/dead"):
+        assert (store_of(queue) in client.get(page, follow_redirects=True).text) is is_shown
