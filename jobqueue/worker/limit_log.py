@@ -9,7 +9,7 @@ from jobqueue.worker import leasing
 _logger = logging.getLogger("jobqueue.worker")
 
 QUIET_MILLIS = 60_000
-"""The shortest time between two logged falls of one type's limit. Under an overload, it falls all the time."""
+"""For this long after a logged fall, only a deeper one is logged. Under an overload, it falls all the time."""
 
 
 class LimitLog:
@@ -20,6 +20,7 @@ class LimitLog:
         self._types = types
         self._time = time
         self._logged: dict[str, int] = {}  # by type, the limit in its latest line
+        self._fell_to: dict[str, int] = {}  # by type, the limit in its latest line about a fall
         self._quiet_until: dict[str, int] = {}
         self._lock = threading.Lock()  # handler threads poll too
 
@@ -35,8 +36,10 @@ class LimitLog:
     def _log_change(self, type_: str, limit: int, ceiling: int) -> None:
         now = self._time.now()
         logged = self._logged.get(type_, ceiling)
-        if limit < logged and now >= self._quiet_until.get(type_, now):
+        is_deeper = limit < self._fell_to.get(type_, ceiling)
+        if is_deeper or (limit < logged and now >= self._quiet_until[type_]):
             self._logged[type_] = limit
+            self._fell_to[type_] = limit
             self._quiet_until[type_] = now + QUIET_MILLIS
             _logger.warning(
                 "failures have lowered the dispatch limit of type %s to %d of %d", type_, limit, ceiling

@@ -58,8 +58,12 @@ def test_a_limit_that_oscillates_gets_two_lines_a_minute(work, clock):
         clock.advance(QUIET_MILLIS)
 
 
-def test_a_further_fall_is_logged_after_a_minute_and_not_repeated(work, clock):
-    assert work("xx") == [FALLEN.format("mail", 2)]
+def test_a_deeper_fall_is_logged_immediately(work):
+    assert work("xxxx") == [FALLEN.format("mail", 2), FALLEN.format("mail", 1)]
+
+
+def test_a_fall_that_is_no_deeper_is_logged_after_a_minute_and_not_repeated(work, clock):
+    assert work("xx......xx") == [FALLEN.format("mail", 2), FALLEN.format("mail", 1), RECOVERED]
     clock.advance(QUIET_MILLIS - 1)
     assert work("") == []
     clock.advance(1)
