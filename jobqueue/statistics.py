@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from jobqueue.display.tables import ShownAsTable
 from jobqueue.events import EventKind
-from jobqueue.model import BANDS, DEAD, PENDING, RUNNING, Job, JobStatus, band_of
+from jobqueue.model import BANDS, DEAD, PENDING, RUNNING, Job, JobStatus, band_of, longest_running
 from jobqueue.scheduling.interface import Schedule
 
 
@@ -36,6 +36,8 @@ class Stats(ShownAsTable):
         promised_share: each band's part of the slots; empty where the scheduler promises none.
         actual_share: each band's part of the deliveries.
         redrives: how many times a dead letter was redriven.
+        longest_running_id: the RUNNING job whose attempt began first; None if no job is running.
+        longest_running_millis: for how long that attempt has been running; 0 if no job is running.
     """
 
     at: int
@@ -56,6 +58,8 @@ class Stats(ShownAsTable):
     promised_share: Mapping[str, float]
     actual_share: Mapping[str, float]
     redrives: int = 0
+    longest_running_id: str | None = None
+    longest_running_millis: int = 0
 
 
 def stats_of(jobs: Iterable[Job], counts: Mapping[str, int], schedule: Schedule, now: int) -> Stats:
@@ -68,6 +72,7 @@ def stats_of(jobs: Iterable[Job], counts: Mapping[str, int], schedule: Schedule,
     dead_ages = sorted((now - (job.failed_at or 0) for job in all_jobs if job.status is DEAD), reverse=True)
     by_status: dict[str, int] = {str(status): 0 for status in JobStatus}
     by_status.update(Counter(str(job.status) for job in all_jobs))
+    longest = longest_running(live)
     return Stats(
         at=now,
         by_status=by_status,
@@ -87,6 +92,8 @@ def stats_of(jobs: Iterable[Job], counts: Mapping[str, int], schedule: Schedule,
         promised_share=dict(schedule.promised_share()),
         actual_share=schedule.actual_share(),
         redrives=counts.get(EventKind.REDRIVEN, 0),
+        longest_running_id=None if longest is None else longest.id,
+        longest_running_millis=0 if longest is None else max(0, now - (longest.started_at or 0)),
     )
 
 

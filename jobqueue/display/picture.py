@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from jobqueue.display.cards import facts_of, state_of
 from jobqueue.display.markup import escaped, excerpt, panel, tag
 from jobqueue.display.snapshot import Snapshot
-from jobqueue.display.times import instant
+from jobqueue.display.times import duration, instant
 from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Job, JobStatus
 from jobqueue.scheduling.schedule import Scheduler
 from jobqueue.scheduling.strict import StrictPriority
@@ -32,6 +32,9 @@ def as_text(name: str, snapshot: Snapshot) -> str:
             lines.append(f"  {job.id} {excerpt(job.type, 40)} ({facts_of(job, snapshot)}): {words}")
         if rest := _rest(status, snapshot):
             lines.append(f"  {rest}")
+        if status is RUNNING and (longest := snapshot.longest_running):
+            running_for = duration(max(0, snapshot.now - (longest.started_at or 0)))
+            lines.append(f"  longest running: {longest.id} {excerpt(longest.type, 40)}, for {running_for}")
     return "\n".join(lines)
 
 

@@ -23,6 +23,7 @@ class Snapshot:
         columns: the jobs to show, from `columns_of`.
         paused: which of their types are paused.
         max_attempts_of: returns how many attempts a job can have; None if the store doesn't say.
+        longest_running: of the jobs with a valid lease, the one whose attempt began first. Only for a database.
     """
 
     now: int
@@ -31,6 +32,7 @@ class Snapshot:
     columns: Mapping[JobStatus, list[Job]]
     paused: Collection[str]
     max_attempts_of: Callable[[Job], int | None]
+    longest_running: Job | None = None
 
 
 def time_to_show(time: TimeSource, last_call: int) -> int:

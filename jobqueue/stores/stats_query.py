@@ -8,6 +8,7 @@ which `label` tells apart. An unused column is empty:
     LIVE                                        how many in all
     another state                               how many jobs are in it
     ready since     a tenant            yes     when its oldest ready job became ready; NULL if none is
+    running since   a job's id                  when the longest running attempt began
     died at                                     when a dead letter died; one row for each
     attempts        an outcome                  a part of the attempts that ended so
     redrives                                    how many there were
@@ -40,6 +41,10 @@ STATS = f"""
           AND {SIGN} = CASE place.band WHEN 'H' THEN 1 WHEN 'N' THEN 0 ELSE -1 END
         ORDER BY {SINCE} LIMIT 1)
     FROM (SELECT DISTINCT tenant, band FROM counts WHERE status = 'LIVE' AND tenant <> '') AS place
+    UNION ALL
+    SELECT 'running since', 'J' || number, '', '', started_at FROM (
+        SELECT number, started_at FROM jobs WHERE status = 'RUNNING'
+        ORDER BY started_at, number LIMIT 1) AS longest
     UNION ALL SELECT 'died at', '', '', '', failed_at FROM jobs WHERE status = 'DEAD'
     UNION ALL
     SELECT 'attempts', outcome, '', '', count(*) FROM past_attempts GROUP BY outcome
@@ -84,6 +89,7 @@ def stats_from(
     attempts["succeeded"] += total(SUCCEEDED)  # each SUCCEEDED job has exactly one successful attempt
     started = attempts.total() + running
     succeeded = attempts["succeeded"]
+    longest = next(iter(figures["running since"]), None)
 
     return Stats(
         at=now,
@@ -104,6 +110,8 @@ def stats_from(
         promised_share=dict(schedule.promised_share()),
         actual_share=schedule.actual_share(),
         redrives=total("redrives"),
+        longest_running_id=None if longest is None else longest.name,
+        longest_running_millis=0 if longest is None else max(0, now - longest.value),
     )
 
 

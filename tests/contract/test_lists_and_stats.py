@@ -296,3 +296,20 @@ def test_stats_are_consistent_while_other_threads_work(make_queue, clock) -> Non
     for stats in snapshots:
         assert stats.attempts_started - stats.attempts_succeeded == stats.running == stats.by_status["RUNNING"]
         assert stats.by_status["SUCCEEDED"] == stats.attempts_succeeded
+
+
+def test_the_running_time_counts_from_the_attempts_start_through_renewals(one_try: JobQueue, clock) -> None:
+    assert (one_try.stats().longest_running_id, one_try.stats().longest_running_millis) == (None, 0)
+    one_try.submit("mail")
+    one_try.submit("mail", priority=1)
+    clock.advance_to(100)
+    hung = polled(one_try, lease_millis=1000)
+    clock.advance_to(900)
+    polled(one_try, lease_millis=1000)
+    one_try.renew("J2", hung.token, 5000)
+    clock.advance_to(1500)
+    assert (one_try.stats().longest_running_id, one_try.stats().longest_running_millis) == ("J2", 1400)
+    assert [view.started_at for view in one_try.list_jobs()] == [100, 900]
+
+    one_try.complete("J2", hung.token)
+    assert (one_try.stats().longest_running_id, one_try.view("J2").started_at) == ("J1", None)

@@ -290,3 +290,11 @@ def test_a_store_that_does_not_answer_is_a_friendly_503(live, monkeypatch: pytes
         assert "the disk is full" in words(live.page(path, 503))
     for path in ("/jobs", "/types/pause?type=mail", "/jobs/J1/cancel"):
         assert live.client.post(f"/live{path}", data={"type": "mail"}).status_code == 503
+
+
+def test_the_longest_running_time_is_a_metric(api: Api, clock: ManualClock) -> None:
+    assert scraped(api)["running_age_seconds",] == 0
+    api.store.submit("mail")
+    api.store.poll("w", 600_000)
+    clock.advance(480_000)
+    assert scraped(api)["running_age_seconds",] == 480

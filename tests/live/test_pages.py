@@ -14,6 +14,7 @@ from tests.webui.pages import Parsed, spaced, words
 from webui.live.instants import iso, span, utc
 from webui.live.job_details import ATTEMPTS_ON_PAGE, attempts_page
 from webui.live.labels import format_count
+from webui.live.snapshots import MOST_RUNNING
 
 PATHS = ["/", "/jobs", "/jobs?status=DEAD", "/dead", "/jobs/J1", "/submit"]
 
@@ -43,7 +44,7 @@ def test_the_overview_says_how_it_stands(live) -> None:
     live.clock.advance(3000)
     text = spaced(live.page())
     assert "0 scheduled 1 ready 1 running 2 done 0 dead" in text
-    assert re.search(rf"Workers 1 working worker one working {job_id} mail attempt 1", text)
+    assert re.search(rf"Workers 1 working Longest .* worker one working {job_id} mail attempt 1", text)
     assert "45 s of lease left" in text
     assert "H high 1 - 50%" in text
     assert "bo 1 open, oldest ready 3.0 s" in text
@@ -324,3 +325,19 @@ def test_a_jobs_page_shows_its_traceback_as_text(live) -> None:
     job_id = live.store.submit("mail")
     live.store.fail(job_id, live.store.poll("w", 1000).token, "KeyError", traceback="line 2, in <module>")
     assert "Traceback of the last reported failure line 2, in <module>" in spaced(live.page(f"/jobs/{job_id}"))
+
+
+def test_a_hung_job_is_found_behind_many_newer_ones(each_live) -> None:
+    """More are running than a snapshot or a page of the list has."""
+    live = each_live
+    live.store.submit_many(["mail"] * (MOST_RUNNING + 1))
+    hung = live.store.poll("anna", 500_000)
+    live.clock.advance(480_000)
+    live.store.renew("J1", hung.token, 30_000)
+    live.store.poll_many("anna", 30_000, 4)
+    assert "J1 mail attempt 1, running for 8 min, 30 s of lease left" in spaced(live.page())
+    assert "held by anna, running for 8 min, 30 s of lease left" in spaced(live.page("/jobs?status=RUNNING"))
+
+    live.store.poll_many("bo", 30_000, MOST_RUNNING)
+    for path in ("/", "/jobs?status=RUNNING"):
+        assert "Longest running in the queue: J1, for 8 min" in words(live.page(path))

@@ -107,7 +107,7 @@ def test_a_worker_between_jobs_is_idle_and_keeps_its_place(store: JobQueue, cloc
     store.poll("bo", 60_000)
     live.page()
     store.complete("J1", lease.token)
-    assert re.search("1 working, 1 idle anna idle Last job .* bo working", spaced(live.page()))
+    assert re.search("1 working, 1 idle Longest .* anna idle Last job .* bo working", spaced(live.page()))
     watch.at = 30_000
     assert "anna no job Last job 30 s ago." in spaced(live.page())
     store.submit("mail")

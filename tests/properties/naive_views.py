@@ -98,6 +98,7 @@ class NaiveViews:
             "next_run_at": job.run_at,
             "generation": len(job.history),
             "worker_id": job.history[-1]["worker_id"] if job.status == "RUNNING" else None,
+            "started_at": job.history[-1]["started_at"] if job.status == "RUNNING" else None,
             "redrive_generation": job.redrive_count,
             "hold": "budget" if is_held else None,
         }
@@ -131,6 +132,7 @@ class NaiveViews:
         labels = {job.number: self.rules.band(job.priority, 0, 0) for job in self.jobs}
         started, succeeded = self.counts["started"], self.counts["succeeded"]
         cycle, shares = self.rules.cycle, self.turns.shares
+        running_for = {job.id: now - job.history[-1]["started_at"] for job in live if job.status == "RUNNING"}
         return {
             "at": now,
             "by_status": {status: sum(job.status == status for job in self.jobs) for status in STATUSES},
@@ -150,6 +152,8 @@ class NaiveViews:
             "promised_share": {band: cycle.count(band) / len(cycle) for band in BANDS} if cycle else {},
             "actual_share": {band: share / started for band, share in shares.items()} if started else {},
             "redrives": self.counts["redriven"],
+            "longest_running_id": max(running_for, key=running_for.get, default=None),
+            "longest_running_millis": max(running_for.values(), default=0),
         }
 
 

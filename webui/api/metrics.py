@@ -52,7 +52,9 @@ def _gauges_with_labels(stats: Stats) -> Iterator[Metric]:
 def _single_gauges(stats: Stats, paused_types: int) -> Iterator[Metric]:
     amplification = stats.attempt_amplification or 0
     dead_age = max(stats.dead_ages_millis, default=0) / 1000
+    running_age = stats.longest_running_millis / 1000
     yield _gauge("running", "Live leases", stats.running)
+    yield _gauge("running_age_seconds", "Age of the longest running attempt", running_age)
     yield _gauge("paused_types", "Types that are paused", paused_types)
     yield _gauge("attempts_per_success", "Attempts started for each job that succeeded", amplification)
     yield _gauge("dead_letter_age_seconds", "Age of the oldest dead letter", dead_age)

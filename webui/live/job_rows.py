@@ -78,11 +78,17 @@ def job_row(job: JobView, now: int) -> JobRow:
     )
 
 
+def running_note(job: JobView, now: int) -> str:
+    """Say for how long a job has been running, and what is left of its lease, which a hung job renews too."""
+    running_for = max(0, now - (job.started_at or 0))
+    return f"running for {span(running_for)}, {span((job.lease_until or now) - now)} of lease left"
+
+
 def _note(job: JobView, now: int) -> _Note:
     """Describe a job's state. Each status has its time set; the `or` is only for the type checker."""
     if job.status is JobStatus.RUNNING:
         until = job.lease_until or now
-        return _Note(f"held by {job.worker_id}, {span(until - now)} of lease left", until)
+        return _Note(f"held by {job.worker_id}, {running_note(job, now)}", until)
     if job.status is JobStatus.DEAD:
         died = job.failed_at or 0
         return _Note(f"{cause_of_death(job)}, {span(now - died)} ago", died)

@@ -59,6 +59,13 @@ class TypeRow(NamedTuple):
     is_paused: bool
 
 
+class LongestRunning(NamedTuple):
+    """The job whose attempt began first, and for how long it has been running."""
+
+    job_id: str
+    running_for: str
+
+
 @dataclass(frozen=True, slots=True)
 class Overview:
     """All the data that the overview page shows."""
@@ -73,6 +80,7 @@ class Overview:
     holds: tuple[str, ...]  # why no ready job is next
     workers: list[WorkerCard]
     worker_states: str  # such as "2 working, 1 idle"
+    longest: LongestRunning | None
     trend: Trend | None
     lines: tuple[Line, ...]  # the latest events, newest first
     bands: list[BandRow]
@@ -103,6 +111,7 @@ def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
         holds=snapshot.holds,
         workers=workers,
         worker_states=count_states(workers),
+        longest=longest_running_of(stats),
         trend=trend_of(snapshot.samples, stats.at),
         lines=snapshot.lines[:SHOWN_LINES],
         bands=[_band(stats, band, shares.by_band.get(band)) for band in BANDS],
@@ -114,6 +123,13 @@ def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
         more_tenants=len(tenants[MOST_ROWS:]),
         totals=_totals(stats),
     )
+
+
+def longest_running_of(stats: Stats) -> LongestRunning | None:
+    """Return the longest running job of the whole queue; a card or a page of the list may not have it."""
+    if stats.longest_running_id is None:
+        return None
+    return LongestRunning(stats.longest_running_id, span(stats.longest_running_millis))
 
 
 def _tiles(snapshot: Snapshot) -> list[Tile]:

@@ -16,7 +16,7 @@ from webui.live.job_path import life_of, with_dates
 from webui.live.job_rows import dead_groups, job_row
 from webui.live.labels import STATUS_LABELS, format_count, truncate
 from webui.live.navigation import current_notice, job_or_404, page_url
-from webui.live.overview import overview_of
+from webui.live.overview import longest_running_of, overview_of
 from webui.live.snapshots import Snapshot
 
 ON_PAGE = 50
@@ -65,6 +65,7 @@ def _list_page(template: str, endpoint: str, filters: dict[str, str], *, only_de
         template,
         rows=[job_row(view, now) for view in page.jobs],
         groups=dead_groups(page.jobs, now) if only_dead else [],
+        longest=longest_running_of(snapshot.stats) if filters.get("status") == "RUNNING" else None,
         filters=filters,
         statuses=STATUS_LABELS,
         counts={str(status): format_count(snapshot.stats.by_status.get(status, 0)) for status in JobStatus},

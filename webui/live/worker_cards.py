@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from webui.live.instants import span
+from webui.live.job_rows import running_note
 from webui.live.sightings import Seen
 from webui.live.snapshots import Snapshot
 from webui.live.untaken import UNTAKEN_MILLIS
@@ -35,7 +36,7 @@ class WorkerState(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class LeaseBar:
-    """One lease of a worker. `note` says how much of it is left."""
+    """One lease of a worker. `note` says for how long its job has been running, and how much is left."""
 
     job_id: str
     type: str
@@ -77,7 +78,8 @@ def worker_cards(snapshot: Snapshot, seen: Mapping[str, Seen]) -> list[WorkerCar
 
 def _leases_by_worker(snapshot: Snapshot) -> dict[str, list[LeaseBar]]:
     leases: dict[str, list[LeaseBar]] = {}
-    for job in snapshot.running:
+    # The longest running first, because a card shows only a few.
+    for job in sorted(snapshot.running, key=lambda job: job.started_at or 0):
         left = (job.lease_until or 0) - snapshot.stats.at
         bar = LeaseBar(
             job_id=job.id,
@@ -85,7 +87,7 @@ def _leases_by_worker(snapshot: Snapshot) -> dict[str, list[LeaseBar]]:
             attempt=job.attempts,
             left_millis=max(0, left),
             length_millis=snapshot.lease_lengths[job.id],
-            note=f"{span(left)} of lease left",
+            note=running_note(job, snapshot.stats.at),
         )
         leases.setdefault(job.worker_id or "", []).append(bar)
     return leases
