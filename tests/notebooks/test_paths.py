@@ -75,7 +75,7 @@ def header(idea, minutes, optional):
     links = "; ".join(f"[{IDEAS[need].title}]({IDEAS[need].lesson}.ipynb)" for need in idea.needs)
     after = f" Builds on: {links}." if idea.needs else ""
     more = f" The optional tasks take {optional} more." if optional else ""
-    part = f'<span class="jupyter">This is lesson {idea.number}, in “{part_of(idea)}”.</span>'
+    part = f'<span class="jupyter">This is lesson {idea.number}. Section: “{part_of(idea)}”.</span>'
     return f"*{minutes} minutes.{more}{after} {part}*"
 
 

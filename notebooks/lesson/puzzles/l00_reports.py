@@ -81,7 +81,9 @@ def _wrong_deliveries(queue: JobQueue, reports: list[str], visitor: str) -> list
         )
     if others := [name for name in reports if name != visitor]:
         if others[0]:
-            faults.append(f"A report was made for {others[0]!r}, but this visitor's name is {visitor!r}.")
+            faults.append(
+                f"The worker made a report for {others[0]!r}, but this visitor's name is {visitor!r}."
+            )
         else:
             faults.append(
                 f"Your job has no payload, so the worker can't tell that the report is for {visitor}."
