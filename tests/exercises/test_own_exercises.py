@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 import zipfile
+from codecs import BOM_UTF8
 from dataclasses import replace
 from pathlib import Path
 
@@ -15,9 +16,12 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import BadExerciseError, find, load
 from exercises.grader.judging.check import check
+from exercises.grader.progress.outlook import after_pass
+from exercises.grader.progress.progress_file import Progress
 from exercises.harness.driver import AnswerClass, Driver, Method
 from exercises.harness.scripts import FLOAT, steps_of, take
 from tests.exercises.classes import RIGHT, WRONG, downloaded, jobkit, table_in
+from webui.app import create_app
 
 OWN = """
 class RateLimit:
@@ -274,3 +278,77 @@ def test_a_dict_in_a_script_is_a_dict_as_argument_and_as_result(wanted, passes):
 def test_braces_stay_text_where_the_starter_says_str_or_they_are_no_dict():
     (step,) = steps_of("send {} {name} {1}", {("send", 0)})
     assert step.args == ("{}", "{name}", "{1}")
+
+
+@pytest.fixture
+def settings(own, tmp_path, monkeypatch):
+    """Return the exercise.toml of a copy of the teacher's exercise, which commands and pages find."""
+    folder = shutil.copytree(own, tmp_path / "changed")
+    monkeypatch.setenv("JOBKIT_EXERCISES", str(folder))
+    monkeypatch.chdir(tmp_path)
+    return folder / "ex51_rate_limit/exercise.toml"
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "new", "said"),
+    [
+        ("exercise.toml", '"\n', "\n", "exercise.toml: TOMLDecodeError: .*line 1"),
+        ("exercise.toml", "title =", "titel =", "exercise.toml: 'title' is missing"),
+        ("exercise.toml", "promise =", "promis =", "a check in exercise.toml: 'promise' is missing"),
+        ("exercise.toml", "points = 4", 'points = "4"', "exercise.toml: task 1 promises '4' points"),
+        ("mutants.toml", "killed_by =", "killedby =", "mutants.toml: .*killed_?by"),
+        ("mutants.toml", 'killed_by = "', 'killed_by = "x', "mutants.toml: "),
+        ("checks.py", "CHECKS =", "CHECKS = 1 / 0,", "checks.py.*ZeroDivisionError"),
+    ],
+)
+def test_a_typo_is_named_with_its_file(settings, name, old, new, said):
+    file = settings.with_name(name)
+    file.write_text(file.read_text(encoding="utf-8").replace(old, new, 1), encoding="utf-8")
+    with pytest.raises(BadExerciseError, match=said):
+        load(settings.parent)
+
+
+def test_the_other_exercises_work_until_a_typo_is_repaired(settings, tmp_path):
+    original = settings.read_bytes()
+    settings.write_text("title = oops")
+    client = create_app({"WORK_FOLDER": str(tmp_path)}).test_client()
+    for text in (client.get("/course").text, client.get("/exercises").text, jobkit("list").output):
+        assert "ex51_rate_limit: exercise.toml: TOMLDecodeError" in text
+        assert "ex03" in text
+    assert jobkit("progress").exit_code == 0
+
+    settings.write_bytes(BOM_UTF8 + original)
+    text = client.get("/exercises").text
+    assert ("ex51" in text, "exercise.toml" in text) == (True, False)
+
+
+def test_an_exercise_that_does_not_load_is_not_offered_after_a_pass(settings, tmp_path, monkeypatch):
+    monkeypatch.setattr(Progress, "has_passed", lambda _self, name: not name.startswith("ex51"))
+    monkeypatch.setattr(Progress, "has_built", lambda *_: False)
+    progress = Progress.read(tmp_path)
+    assert after_pass(progress, find("ex03")).exercise == "ex51_rate_limit"
+    settings.write_text("title = oops")
+    assert after_pass(progress, find("ex03")).exercise == ""
+
+
+def test_a_page_names_two_exercises_with_one_number(settings, tmp_path):
+    shutil.copytree(settings.parent, settings.parent.with_name("ex51_copy"))
+    assert (
+        "have the same number" in create_app({"WORK_FOLDER": str(tmp_path)}).test_client().get("/course").text
+    )
+
+
+@pytest.mark.parametrize(
+    ("words", "exit_code"),
+    [
+        ("grade class.zip --dry-run", 2),
+        ("grade class.zip --dry-run --only ex01 --only ex51", 2),
+        ("grade class.zip --dry-run --only ex01", 0),
+        ("site out", 1),
+    ],
+)
+def test_a_command_stops_if_it_would_leave_out_a_broken_exercise(settings, tmp_path, words, exit_code):
+    settings.write_text("title = oops")
+    downloaded(tmp_path, {"ada/ex01.py": RIGHT, "bo/ex01.py": WRONG})
+    said = jobkit(*words.split())
+    assert (said.exit_code, "ex51_rate_limit: exercise.toml" in said.output) == (exit_code, True)

@@ -25,7 +25,7 @@ from exercises.grader.classroom.grading.class_run import Run
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.owners.learners import SortedDownload, in_order
 from exercises.grader.classroom.rosters.matching import Matches
-from exercises.grader.judging.catalogue import Exercise, catalogue, find
+from exercises.grader.judging.catalogue import Exercise, find, folders, load_working
 from exercises.grader.judging.runner import LARGEST_SEED
 from exercises.grader.process.interpreter import usable_processors
 from jobqueue.wording import plural
@@ -125,7 +125,7 @@ def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
 
     It reads the downloads of Canvas, Moodle, Blackboard, Brightspace and Gradescope, and one file, folder or
     zip file for each learner. In the results, class.html shows common mistakes, how many pass each check, and
-    who is stuck, late, missing or alike.
+    who lacks points, and who is late, missing or alike.
 
     The exit code is 0 if the points can be taken as they are, and 1 if something needs your decision.
     """
@@ -146,7 +146,15 @@ def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
 
 def _exercises(options: GradeOptions) -> dict[str, Exercise]:
     """Return all exercises by id. With --tasks, the assigned one has only those tasks."""
-    exercises = {exercise.id: exercise for exercise in catalogue()}
+    working, problems = load_working(folders())
+    if problems and not options.only:  # answers to that exercise wouldn't be recognised
+        raise ExerciseError(f"{problems[0]} Repair that, or name the exercises to grade with --only.")
+    for name in options.only:
+        find(name)  # it raises for an exercise that doesn't load
+    for problem in problems:
+        warn(problem)
+
+    exercises = {exercise.id: exercise for exercise in working}
     if options.tasks:
         assigned = {find(name).id for name in options.only}
         if len(assigned) != 1:

@@ -20,7 +20,7 @@ from exercises.course import (
 )
 from exercises.grader.checking import is_rehearsed
 from exercises.grader.judging.answers import workplace
-from exercises.grader.judging.catalogue import load
+from exercises.grader.judging.catalogue import load_working
 from exercises.grader.lines import Line
 from exercises.grader.progress import portable
 from exercises.grader.progress.built import built_in_words
@@ -74,7 +74,11 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
         portable.export(saved, target)
         say(f"Written: {target}")
 
-    groups = {heading: list(map(load, folders)) for heading, folders in exercise_groups().items()}
+    groups = {}
+    for heading, folders in exercise_groups().items():
+        groups[heading], problems = load_working(folders)
+        for problem in problems:
+            warn(problem)
     # The exercises that the learner is doing right now against the clock, with --no-hints.
     rehearsed = [exercise.id for exercise in chain(*groups.values()) if is_rehearsed(saved, exercise)]
     show(progress_table(groups, saved, rehearsed))

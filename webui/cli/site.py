@@ -66,6 +66,7 @@ def site(out: Path, base_url: str, source_url: str, *, lite: bool, publish_check
     options = Site(base_url and f"{base_url}/", source_url, has_lite=lite, publishes_checks=publish_checks)
     stop_politely()  # so that `kill` too removes the unfinished files
     try:
+        exercises = catalogue()  # it raises if one doesn't load; the pages would leave that one out
         pages = build(out, options, say)
     except (SiteError, ExerciseError) as error:
         raise click.ClickException(str(error)) from error
@@ -73,7 +74,7 @@ def site(out: Path, base_url: str, source_url: str, *, lite: bool, publish_check
         raise click.ClickException(f"The site can't be written to {out}: {error}") from error
     serve = f"{program('python', out)} -m http.server -b 127.0.0.1"
     say(f"Wrote {pages} pages to {out}. To look at them, run this there: {serve}")
-    if lite and not publish_checks and any(exercise.is_own for exercise in catalogue()):
+    if lite and not publish_checks and any(exercise.is_own for exercise in exercises):
         say("Your own exercises' checks stay private. To run them in the browser, add --publish-checks.")
     if not can_draw():
         say(f"The pages have no preview pictures, because Pillow is missing: {install_command('demo')}")

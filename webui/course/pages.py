@@ -24,6 +24,8 @@ from exercises.course import (
     part_of,
 )
 from exercises.course.pace import path_duration
+from exercises.grader import BadExerciseError
+from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.progress.built import built_by
 from exercises.grader.progress.outlook import exercise_groups, outlook, titled
 from exercises.grader.progress.progress_file import Progress
@@ -47,9 +49,11 @@ from webui.course.map import (
     parts,
     step_address,
     step_item,
+    teachers_exercises,
     where_to_build,
 )
 from webui.course.questions import Question, find_question, missed_questions
+from webui.failures import problem
 from webui.reading.prose import prose
 
 course = Blueprint("course", __name__)
@@ -66,6 +70,18 @@ course.add_app_template_global(learner.lesson_address)
 course.add_app_template_global(learner.other_lesson_address)
 course.add_app_template_global(learner.prefers_notebooks)
 course.add_app_template_global(learner.can_open_notebooks)
+
+
+@course.app_errorhandler(BadExerciseError)
+def _show_bad_exercise(error: BadExerciseError) -> Response:
+    return problem(500, "An exercise can't be loaded", str(error))
+
+
+@course.app_template_global()
+def exercise_problems() -> list[str]:
+    """Return a sentence about each of a teacher's exercises that doesn't load."""
+    _working, problems = teachers_exercises()
+    return problems
 
 
 @course.app_template_global()
@@ -170,8 +186,10 @@ def all_exercises() -> str:
     """List all exercises, the learner's own queue first. Each has what you build, and the lesson before it."""
     progress = learner.progress()
     groups: dict[str, list[Entry]] = {}
+    working = {exercise.folder: exercise for exercise in exercises().values()}
     for heading, folders in exercise_groups().items():
-        groups[heading] = [_entry(folder.name.partition("_")[0], progress) for folder in folders]
+        if entries := [_entry(working[folder], progress) for folder in folders if folder in working]:
+            groups[heading] = entries
 
     items = [entry.item for entry in chain(*groups.values())]
     begun = [item for item in items if item.state == BEGUN]
@@ -187,9 +205,8 @@ def all_exercises() -> str:
     )
 
 
-def _entry(name: str, progress: Progress) -> Entry:
-    exercise = exercises()[name]
-    idea = None if exercise.is_own else idea_of(name)
+def _entry(exercise: Exercise, progress: Progress) -> Entry:
+    idea = None if exercise.is_own else idea_of(exercise.short)
     after = f" It follows the lesson “{idea.title}”." if idea else ""
     return Entry(exercise_item(exercise, progress), exercise.summary + after)
 

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from exercises.course import PATHS, PAY_ONCE, QUEUE_IDS, WHOLE_COURSE, task_words
 from exercises.grader.judging.answers import PROJECT
-from exercises.grader.judging.catalogue import Exercise, load
+from exercises.grader.judging.catalogue import Exercise, load_working
 from exercises.grader.progress.outlook import exercise_groups, steps_of
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.installation import jobkit
@@ -58,7 +58,8 @@ def has_solved_worker(project: Path) -> bool:
 
 def _begun_exercises(progress: Progress) -> Iterator[Exercise]:
     for folders in exercise_groups().values():
-        yield from (load(folder) for folder in folders if folder.name in progress.exercises)
+        working, _problems = load_working(folder for folder in folders if folder.name in progress.exercises)
+        yield from working
 
 
 def _title_of_passed_work(exercise: Exercise, progress: Progress) -> str:
