@@ -373,3 +373,18 @@ def test_the_class_page_points_out_a_mark_that_is_mostly_skipped_checks(skipped,
     grade = replace(GOOD, checks=(*CHECKS[:2], replace(CHECKS[3], points=skipped)), possible=7 + skipped)
     text = class_page(Course((Record("ada", (grade,)),), 4711, {}))
     assert (f"{skipped} points are in skipped checks" in text) is is_pointed_out
+
+
+@pytest.mark.parametrize(
+    ("label", "roster_name", "shown"),
+    [
+        ("u101", "Ada <Quill>", "Ada &lt;Quill&gt; (u101)"),
+        ("Ada Quill", "Quill, Ada", "Ada Quill"),
+        ("ada", "", "ada"),
+    ],
+)
+def test_the_pages_show_the_rosters_name(label, roster_name, shown):
+    record = Record(label, (GOOD,), roster_name=roster_name)
+    assert f"<h1>{shown}</h1>" in page(record)
+    assert f"<td>{shown}</td>" in class_page(Course((record,)))
+    assert record.as_json() == Record(label, (GOOD,)).as_json()

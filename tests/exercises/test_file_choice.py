@@ -552,3 +552,29 @@ def test_a_right_script_can_have_an_exported_cell_in_it():
     source = f"{RIGHT}\nget_ipython().run_cell_magic('exercise', 'ex01', '')\n"
     mark = grade(EX01, PurePosixPath("ex01.py"), source.encode(), seed=0)
     assert (mark.passed, mark.flag) == (True, "")
+
+
+@pytest.mark.parametrize("layout", PLACES)
+@pytest.mark.parametrize("name", ["ex18", "queue", "ex18.v2", "ex18.pyw", "ex18.final"])
+def test_a_later_file_without_py_needs_a_look_if_it_earns_more(tmp_path, layout, name):
+    files = in_order(layout, {"ex18.py": EARLY, name: PART_ONE})
+    [flag, *others], _ = compared(tmp_path, files, {EARLY: 1, PART_ONE: 18})
+    assert all(other.endswith("but its name doesn't end in .py.") for other in others)
+    assert "ex18.py (1 of 18 points) is graded" in flag
+    assert f"{name} (18 of 18 points) isn't" in flag
+
+
+@pytest.mark.parametrize(
+    "other",
+    [{"ex18": EARLY}, {"ex18": STARTER}, {"README": "Hello"}, {"ex18.pdf": PART_ONE}, {"data": "x" * 300_000}],
+    ids=["earns less", "starter", "no code", "another kind", "too large"],
+)
+def test_other_files_without_py_need_no_look(tmp_path, other):
+    answer = f"{EARLY}\nLIMIT = 1\n"
+    files = in_order("Canvas", {"ex18.py": answer, **other})
+    assert compared(tmp_path, files, {answer: 5, EARLY: 1, PART_ONE: 18})[0] == []
+
+
+def test_work_without_py_in_a_flat_folder_is_never_dropped_silently(tmp_path):
+    found = sorted_out(tmp_path, {"ada_ex18.py": EARLY, "bo_ex18.py": EARLY, "mine": PART_ONE}, only=[EX18.id])
+    assert found.doubts == ["Nobody's file: mine: its name doesn't end in .py."]

@@ -153,7 +153,7 @@ def test_each_week_gets_its_own_marks_and_its_own_folder():
     first, second = Path("class.zip-grades-ex18-task-1"), Path("class.zip-grades-ex18-tasks-2-3")
     assert [row["Queue (77)"] for row in table_in(first / "gradebook.csv")[1:]] == ["10", "10", ""]
     assert [row["Queue (77)"] for row in table_in(second / "gradebook.csv")[1:]] == ["10", "0.56", ""]
-    assert "Stuck" not in (first / "class.html").read_text(encoding="utf-8")
+    assert "Below full marks" not in (first / "class.html").read_text(encoding="utf-8")
 
     headings = ["learner", "points", "possible", EX18.id, "task 2", "task 3"]
     assert [[row[heading] for heading in headings] for row in table_in(second / "grades.csv")] == [
@@ -167,9 +167,9 @@ def test_each_week_gets_its_own_marks_and_its_own_folder():
     assert "jobkit grade FOLDER --only ex18 --tasks 2,3 --seed" in html
     assert grid_in(html) == [
         ["Learner", "Task 2 of 5", "Task 3 of 13", "Total of 18"],
-        ["marshben", "1", "0", "1"],
+        ["Marsh, Ben (marshben)", "1", "0", "1"],
         ["Novak, Cleo no answer", "", ""],
-        ["quillada", "5", "13", "18"],
+        ["Quill, Ada (quillada)", "5", "13", "18"],
     ]
 
 
@@ -291,3 +291,18 @@ def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
     assert grid_in(html)[1:] == [["&lt;b&gt;ada needs a look", "", ""], ["bo needs a look", "5", "4?", "9"]]
     assert re.findall(r'<td class="(full|partial|zero)"', html) == ["full", "partial"]
     assert "Points by task" not in class_page(Course(records[:1]))
+
+
+@pytest.mark.slow
+def test_the_summary_names_mostly_skipped_work_and_what_was_not_compared(tmp_path):
+    slip = after_task(1) + "\nJobQueue.view = lambda self, job_id: None\n"
+    download = downloaded(tmp_path, {"quillada_101_9001_ex18.py": slip})
+    roster = tmp_path / "roster.csv"
+    roster.write_text("Name,ID\nAda Quill,101\n")
+    out = tmp_path / "out"
+    said = jobkit("grade", download, "--only", "ex18", "--tasks", "1-3", "--roster", roster, "--out", out)
+
+    assert said.exit_code == 0
+    assert "Mostly skipped: quillada, ex18: " in said.output
+    assert "Not compared for similarity: ex18: 1 of 1 answer" in said.output
+    assert "be parsed:</strong> Ada Quill (quillada)" in (out / "class.html").read_text(encoding="utf-8")

@@ -151,15 +151,23 @@ def summary(run: Run) -> Iterator[Line]:
     records = run.records
     width = max((len(record.label) for record in records), default=0)
     notes = []
+    skipped = []
     flags = []
     for record in records:
         late = f"  late: {', '.join(record.late)}" if record.late else ""
         yield Line(f"{record.label:<{width}}  {_points(record)}{late}")
         notes += [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note]
+        skipped += [
+            f"{record.label}, {grade.short}: {grade.mostly_skipped}"
+            for grade in record.grades
+            if grade.mostly_skipped
+        ]
         flags += [f"{record.label}: {flag}" for flag in record.all_flags]
 
     yield from listed("Note", notes, "quiet")
     yield from listed("Similar", list(_similar_groups(run)), "plain")
+    yield from _not_compared(run)
+    yield from listed("Mostly skipped", skipped, "plain", whole=True)  # grades.csv doesn't say so
     yield from listed("No grade", [f"{grade.file}: {grade.problem}" for _, grade in run.ungraded])
     yield from listed("Undecided", [f"{grade.file}: {grade.undecided}" for grade in run.undecided])
     yield from listed("Needs a look", run.found.doubts, whole=True)  # grades.csv has no row for these
@@ -192,6 +200,15 @@ def _similar_groups(run: Run) -> Iterator[str]:
                 names += f" and {len(group.learners) - MOST_SHOWN} more"
             kit = f", like {KIT}" if group.has_the_kits else ""
             yield f"{short_name(exercise_id)}: {names}{kit}"
+
+
+def _not_compared(run: Run) -> Iterator[Line]:
+    """Say for each exercise how many answers the search for similar ones has left out."""
+    for exercise_id, labels in run.not_compared.items():
+        if labels:
+            count = f"{len(labels)} of {plural(run.found.counts[exercise_id], 'answer')}"
+            why = "too short, or can't be parsed"
+            yield Line(f"Not compared for similarity: {short_name(exercise_id)}: {count} ({why})", "quiet")
 
 
 def gradebook(filled: Filled, path: Path, learner_count: int) -> Iterator[Line]:

@@ -11,6 +11,7 @@ Paths get forward slashes and composed accents (NFC), whichever system packed th
 import io
 import lzma
 import os
+import re
 import zipfile
 import zlib
 from dataclasses import dataclass, field, replace
@@ -34,6 +35,8 @@ DEEPEST_ZIP = 3  # the teacher's, around the course system's, around a learner's
 LARGEST_NOTEBOOK_BYTES = 10_000_000  # with pictures in it
 LARGEST_ZIP_BYTES = 200_000_000
 GRADESCOPE_METADATA = "submission_metadata.yml"
+# An ending that names another kind of file, such as .pdf or .mp4. A file without one can be a misnamed answer.
+OTHER_KIND = re.compile(r"(?i)\.(?!py|txt$)[a-z]{2,4}\d?$")
 
 DAMAGED = (zipfile.BadZipFile, zlib.error, lzma.LZMAError, RuntimeError, OSError, EOFError, ValueError)
 
@@ -102,7 +105,7 @@ def size_limit(name: str) -> int:
         return LARGEST_NOTEBOOK_BYTES
     if name.lower().endswith(".zip") or name == GRADESCOPE_METADATA:
         return LARGEST_ZIP_BYTES
-    return LARGEST_ANSWER_BYTES if name.lower().endswith((".py", ".txt")) else 0
+    return 0 if OTHER_KIND.search(name) else LARGEST_ANSWER_BYTES
 
 
 def _should_read(path: PurePosixPath, size: int) -> bool:
@@ -225,8 +228,7 @@ class _Reader:
         """List a file that isn't read: as refused if it could hold an answer, or else without content."""
         limit = size_limit(path.name)
         name = path.name.lower()
-        is_plain_text = name.endswith(".txt") and not name.endswith((".py.txt", ".ipynb.txt"))
-        if limit and not is_plain_text:
+        if is_notebook(name) or name.endswith((".py", ".py.txt", ".zip")) or path.name == GRADESCOPE_METADATA:
             self.listing.refused[path] = (
                 f"it has {_size_text(size)}, and the limit for such a file is {_size_text(limit)}"
             )

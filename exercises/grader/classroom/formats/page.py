@@ -22,19 +22,17 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from exercises.grader.classroom.downloads.file_names import short_name
-from exercises.grader.classroom.grading.record import UNDECIDED, CheckMark, Course, Grade, Record
+from exercises.grader.classroom.grading.record import BROKEN, UNDECIDED, CheckMark, Course, Grade, Record
 from exercises.grader.judging.records import Verdict
 
 if TYPE_CHECKING:
     from jinja2 import Environment
 
-BROKEN = {Verdict.FAIL, Verdict.STOPPED}
-
 
 class Link(NamedTuple):
-    """A learner's label, and the file of their page; "" if they have none."""
+    """A learner's name, and the file of their page; "" if they have none."""
 
-    label: str
+    name: str
     page: str
 
 
@@ -73,14 +71,15 @@ class ExerciseSection:
     heading: str
     answer_count: int
     passed_count: int
-    missing: list[str]  # the labels of the learners who didn't hand it in
+    missing: list[str]  # the names of the learners who didn't hand it in
     tasks: dict[int, int]  # the possible points of each, by its number
     grid: list[GridRow]
     mistakes: list[Row]  # the mistake's title, how many made it, and who
     mostly_skipped: list[Row]  # the learner, their points, and how many were never judged
-    stuck: list[Row]  # the learner, their points, and where they are stuck
+    not_passed: list[Row]  # the learner, their points, and the first thing that's missing
     checks: list[Row]  # the check's promise, how many pass it, and its task
     similar: list[Row]  # the learners, and what their answers resemble
+    not_compared: list[str]  # the names of the learners whose answers weren't compared
 
 
 def page(record: Record) -> str:
@@ -106,7 +105,7 @@ def class_page(course: Course) -> str:
         course=course,
         assigned_options=assigned_options,
         absent=_without_work(record for record in course.records if not record.grades),
-        late=[f"{record.label}: {', '.join(record.late)}" for record in course.records if record.late],
+        late=[f"{record.full_name}: {', '.join(record.late)}" for record in course.records if record.late],
         to_decide=list(_rows_to_decide(course)),
         exercises=[_section(course, by_exercise[exercise_id]) for exercise_id in sorted(by_exercise)],
     )
@@ -138,6 +137,7 @@ def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
     any_grade = answers[0].grade
     labels = {answer.record.label for answer in answers}
     tasks = _points_by_task(next((grade.checks for _, grade in answers if not grade.problem), ()))
+    not_compared = set(course.not_compared.get(any_grade.exercise, ()))
     return ExerciseSection(
         id=any_grade.exercise,
         heading=f"{any_grade.short} {any_grade.title}",
@@ -148,15 +148,16 @@ def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
         grid=[_grid_row(course, record, any_grade.exercise, tasks) for record in course.records],
         mistakes=list(_mistake_rows(course, answers)),
         mostly_skipped=list(_skipped_rows(course, answers)),
-        stuck=list(_stuck_rows(course, answers)),
+        not_passed=list(_not_passed_rows(course, answers)),
         checks=list(_check_rows(answers)),
         similar=list(_similarity_rows(course, any_grade.exercise)),
+        not_compared=[record.full_name for record, _ in answers if record.label in not_compared],
     )
 
 
 def _without_work(records: Iterable[Record]) -> list[str]:
-    """Return the labels of these learners, except those whose work may be in a file that needs a look."""
-    return [record.label for record in records if not (record.not_graded and record.flags)]
+    """Return the names of these learners, except those whose work may be in a file that needs a look."""
+    return [record.full_name for record in records if not (record.not_graded and record.flags)]
 
 
 def _points_by_task(checks: Iterable[CheckMark]) -> dict[int, int]:
@@ -199,20 +200,18 @@ def _mistake_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
 def _skipped_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
     """Yield a table row for each answer with a failure, and more than half of all points in skipped checks."""
     for record, grade in answers:
-        skipped = sum(check.points for check in grade.checks if check.verdict == Verdict.SKIPPED)
-        if 2 * skipped > grade.possible and any(check.verdict in BROKEN for check in grade.checks):
-            why = f"{skipped} points are in skipped checks. One slip can cause that, so read the answer."
-            yield _links(course, [record]), f"{grade.points} of {grade.possible}", why
+        if grade.mostly_skipped:
+            yield _links(course, [record]), f"{grade.points} of {grade.possible}", grade.mostly_skipped
 
 
-def _stuck_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
+def _not_passed_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
     """Yield a table row for each learner who hasn't passed, with their points and first failing check."""
     for record, grade in answers:
         if not grade.passed:
-            yield _links(course, [record]), f"{grade.points} of {grade.possible}", _where_stuck(grade)
+            yield _links(course, [record]), f"{grade.points} of {grade.possible}", _first_gap(grade)
 
 
-def _where_stuck(grade: Grade) -> str:
+def _first_gap(grade: Grade) -> str:
     if grade.problem:
         return f"Not graded: {grade.problem}"
     broken = next((check for check in grade.checks if check.verdict in BROKEN), None)
@@ -237,8 +236,9 @@ def _check_rows(answers: list[HandedIn]) -> Iterator[Row]:
 
 def _similarity_rows(course: Course, exercise_id: str) -> Iterator[Row]:
     """Yield a table row for each group of similar answers."""
+    names = {record.label: record.full_name for record in course.records}
     for group in course.groups.get(exercise_id, ()):
-        links = [Link(label, course.pages.get(label, "")) for label in group.learners]
+        links = [Link(names.get(label, label), course.pages.get(label, "")) for label in group.learners]
         yield links, "the kit's solution" if group.has_the_kits else "each other"
 
 
@@ -254,4 +254,4 @@ def _rows_to_decide(course: Course) -> Iterator[Row]:
 
 
 def _links(course: Course, records: Iterable[Record]) -> list[Link]:
-    return [Link(record.label, course.pages.get(record.label, "")) for record in records]
+    return [Link(record.full_name, course.pages.get(record.label, "")) for record in records]

@@ -34,6 +34,7 @@ class Run:
         grades: The grade of each submission that is finished, and of the alternatives to it.
         similar: Whose work an answer resembles, by learner and exercise.
         groups: The groups of similar answers, by exercise.
+        not_compared: The learners whose answers the search for similar ones has left out, by exercise.
         stopped: Whether Ctrl-C ended the run.
     """
 
@@ -53,6 +54,7 @@ class Run:
         self.grades: dict[Submission, Grade] = {}
         self.similar: dict[str, dict[str, str]] = {}
         self.groups: dict[str, list[Group]] = {}
+        self.not_compared: dict[str, list[str]] = {}
         self.stopped = False
 
         self._by_learner: dict[str, list[Submission]] = {
@@ -90,6 +92,7 @@ class Run:
             maximum=self.maximum,
             groups=self.groups,
             tasks=self.tasks,
+            not_compared=self.not_compared,
         )
         self.results.write_class(course)
 
@@ -149,6 +152,7 @@ class Run:
 
         similarities = similar(exercise, answers)
         self.groups[exercise.id] = similarities.groups
+        self.not_compared[exercise.id] = similarities.not_compared
         for label, whose in similarities.whose.items():
             self.similar.setdefault(label, {})[exercise.id] = whose
 
@@ -185,6 +189,7 @@ class Run:
             assigned=sum(self.exercises[name].points for name in self.found.assigned),
             missing=tuple(sorted(set(self.found.assigned) - handed_in)),
             unique_name=label if label != learner.name else "",
+            roster_name=learner.roster_name,
         )
 
     def _flags(self, label: str) -> list[str]:

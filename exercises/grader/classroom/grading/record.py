@@ -4,6 +4,7 @@ A `Record` is saved as JSON, and `Record.read` has to open what any release save
 `CheckMark` keep their names, and a new one needs a default.
 """
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Self
@@ -14,6 +15,7 @@ from exercises.grader.judging.records import Verdict
 
 VERSION = 1  # of the JSON format
 UNDECIDED = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}
+BROKEN = {Verdict.FAIL, Verdict.STOPPED}
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +85,14 @@ class Grade:
         names = ", ".join(check.name for check in open_checks)
         return f"{points} of {self.possible} points undecided ({names}): {open_checks[0].finding[0]}"
 
+    @property
+    def mostly_skipped(self) -> str:
+        """Advice for the teacher if a check fails, and over half of all points are skipped; else empty."""
+        skipped = sum(check.points for check in self.checks if check.verdict == Verdict.SKIPPED)
+        if 2 * skipped > self.possible and any(check.verdict in BROKEN for check in self.checks):
+            return f"{skipped} points are in skipped checks. One slip can cause that, so read the answer."
+        return ""
+
     @classmethod
     def read(cls, saved: dict[str, Any]) -> Self:
         """Build a grade from its JSON form."""
@@ -105,11 +115,20 @@ class Record:
     assigned: int = 0  # the points of all exercises that were assigned
     missing: tuple[str, ...] = ()  # the ids of those that this learner didn't hand in
     unique_name: str = ""  # only where two learners share a name
+    roster_name: str = field(default="", compare=False)  # only for the pages, so it isn't saved
 
     @property
     def label(self) -> str:
         """The learner's name, with their id if another learner has the same name."""
         return self.unique_name or self.learner
+
+    @property
+    def full_name(self) -> str:
+        """The name on the pages. If the roster's is another than the label, it's both: "Ada Quill (u101)"."""
+        words = set(re.findall(r"\w+", self.roster_name))
+        if words <= set(re.findall(r"\w+", self.label)):
+            return self.label
+        return f"{self.roster_name} ({self.label})"
 
     @property
     def all_flags(self) -> list[str]:
@@ -196,6 +215,7 @@ class Course:
     maximum: float | None = None  # what full marks are scaled to
     groups: Mapping[str, Sequence[Group]] = field(default_factory=dict)  # of similar answers, by exercise
     tasks: tuple[int, ...] = ()  # the numbers from --tasks
+    not_compared: Mapping[str, Sequence[str]] = field(default_factory=dict)  # learners' labels, by exercise
 
 
 def scaled(points: int, possible: int, maximum: float) -> str:

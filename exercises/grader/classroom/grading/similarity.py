@@ -53,10 +53,12 @@ class Similarities:
     Args:
         whose: For each learner with a similar answer, whose work it resembles, in words.
         groups: The same learners, in groups.
+        not_compared: The learners whose answers are too short to be compared, or can't be parsed.
     """
 
     whose: dict[str, str]
     groups: list[Group]
+    not_compared: list[str]
 
 
 def similar(exercise: Exercise, answers: Iterable[Answer]) -> Similarities:
@@ -69,14 +71,19 @@ def similar(exercise: Exercise, answers: Iterable[Answer]) -> Similarities:
     least_weight = max(SMALLEST_SHARE * min(map(weight_of, solutions)), FEWEST_TOKENS)
 
     answers_by_bag: dict[Bag, list[Answer]] = {}
+    not_compared: list[str] = []
     for answer in answers:
         bag = bag_of(answer.source, starter | statements_in(answer.grown_from))
         if weight_of(bag) >= least_weight and not is_only_a_copy(exercise, answer.source):
             answers_by_bag.setdefault(bag, []).append(answer)
+        else:
+            not_compared += answer.learners
 
     similar_to = similar_bags({*answers_by_bag, *solutions})
     return Similarities(
-        _describe_matches(answers_by_bag, similar_to, solutions), _groups(answers_by_bag, similar_to, solutions)
+        _describe_matches(answers_by_bag, similar_to, solutions),
+        _groups(answers_by_bag, similar_to, solutions),
+        not_compared,
     )
 
 

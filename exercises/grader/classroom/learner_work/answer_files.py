@@ -163,7 +163,7 @@ class Recogniser:
                 return Finding(why_not=why_not, is_generated=True, holds_work_on=holds_work_on)
 
         exercise_ids = self._match_by_content(path, source, without={sequel.id for sequel in not_begun})
-        if exercise_ids:
+        if exercise_ids and (is_notebook(path.name) or path.name.lower().endswith((".py", ".txt"))):
             return self._as_answer(exercise_ids, path, content, source)
         return self._classify_by_name(path, content, source)
 
@@ -270,9 +270,12 @@ class Recogniser:
         return kept
 
     def _classify_by_name(self, path: PurePosixPath, content: bytes, source: str) -> Finding:
-        """Classify a file that defines nothing that an exercise asks for."""
+        """Classify a file that defines nothing that an exercise asks for, or isn't named as Python."""
         if not is_notebook(path.name) and not PYTHON.search(path.name):
-            return Finding(why_not="no Python file and no notebook")
+            matches = {*self._match_by_class(source), *self._match_by_content(path, source, without=())}
+            with_work = self._with_work(sorted(matches), path, content)
+            why_not = "its name doesn't end in .py" if with_work else "no Python file and no notebook"
+            return Finding(why_not=why_not, holds_work_on=with_work)
 
         file_name = self.names.file(path.name)
         ids_in_path = self.named(path)

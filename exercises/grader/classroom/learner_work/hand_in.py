@@ -102,9 +102,8 @@ class HandIn:
                     continue
                 if all(self._is_later(upload, answer.upload) for answer in self.candidates[exercise_id]):
                     short = short_name(exercise_id)
-                    flags.append(
-                        f"{upload.path} looks like a later version of {short}, but is no answer to it."
-                    )
+                    why = finding.why_not if finding.holds_work_on and finding.why_not else "is no answer to it"
+                    flags.append(f"{upload.path} looks like a later version of {short}, but {why}.")
         return flags
 
     def _is_later(self, upload: Upload, other: Upload) -> bool:

@@ -67,6 +67,7 @@ class Learner:
         flags: What the teacher has to decide. The gradebook gets no points until then.
         team: The name of the team that handed in their work; empty if they did.
         is_missing: Whether only the roster knows this learner.
+        roster_name: Their name on the roster; empty if they aren't matched with one.
     """
 
     name: str
@@ -78,6 +79,7 @@ class Learner:
     flags: list[str] = field(default_factory=list)
     is_missing: bool = False
     team: str = ""
+    roster_name: str = ""
 
 
 @dataclass(slots=True)

@@ -208,7 +208,7 @@ def _add_stray(found: SortedDownload, path: PurePosixPath, finding: Finding) -> 
     why = finding.why_not or "its name doesn't say whose it is"
     found.strays[path] = why
 
-    is_code = PYTHON.search(path.name) or is_notebook(path.name)
+    is_code = PYTHON.search(path.name) or is_notebook(path.name) or finding.holds_work_on
     is_somebodys_code = is_code and not finding.is_generated
     if finding.exercises or finding.could_be_work or is_somebodys_code:
         found.doubts.append(f"Nobody's file: {path}: {why}.")

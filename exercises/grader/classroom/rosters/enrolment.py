@@ -56,7 +56,7 @@ def flag_unmatched(download: SortedDownload, roster: Roster, matches: Matches, *
 
 
 def enrol(download: SortedDownload, matches: Matches) -> None:
-    """Copy ids and lateness from the roster to the learners, and add the people who handed in nothing."""
+    """Copy names, ids and lateness from the roster to the learners, and add those who handed in nothing."""
     handed_in: dict[str, list[str]] = {}
     for submission in download.submissions:
         handed_in.setdefault(submission.learner, []).append(short_name(submission.exercise))
@@ -64,6 +64,7 @@ def enrol(download: SortedDownload, matches: Matches) -> None:
     for label, entry in matches.entries.items():
         learner = download.learners[label]
         learner.id = learner.id or entry.id
+        learner.roster_name = entry.name if entry.has_name else ""
         if entry.is_late and not learner.late:
             learner.late = handed_in.get(label, [])  # the roster doesn't say which exercise, so all are late
     for entry in matches.missing:
