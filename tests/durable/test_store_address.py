@@ -120,3 +120,15 @@ def test_only_an_operator_of_all_tenants_sees_the_store(place, tmp_path, tenants
     client.set_cookie(COOKIE, token)
     for page in ("/live/", "/live/jobs", "/live/dead"):
         assert (store_of(queue) in client.get(page, follow_redirects=True).text) is is_shown
+
+
+@pytest.mark.parametrize(("tenants", "is_shown"), [(None, True), (frozenset({"acme"}), False)])
+def test_an_outage_names_the_store_only_to_a_token_for_all_tenants(sqlite, tmp_path, tenants, is_shown):
+    token = "t" * 40
+    (tmp_path / "tokens.toml").write_text(token_table("ops", Role.OPERATOR, tenants, token))
+    queue = sqlite.open()
+    client = create_app(service=Service(queue, read_tokens(tmp_path / "tokens.toml"))).test_client()
+    queue.close()
+    Path(store_of(queue)).unlink()
+    response = client.get("/api/v1/jobs", headers={"Authorization": f"Bearer {token}"})
+    assert (response.status_code, store_of(queue) in response.json["detail"]) == (503, is_shown)

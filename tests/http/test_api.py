@@ -175,7 +175,9 @@ def test_a_store_that_fails_is_a_503_and_a_fault_is_no_page(
     answer = api.post("/jobs", "producer:default", {"type": "mail"})
     expected = (503, "1") if isinstance(error, StoreError) else (429, "3")
     assert (answer.status_code, answer.headers["Retry-After"]) == expected
-    assert str(error) in answer.json["detail"]
+    # This token is a tenant's, and a store's own words can name its file or host.
+    words = "the store does not answer" if isinstance(error, StoreError) else str(error)
+    assert words in answer.json["detail"]
 
 
 # -- working ---------------------------------------------------------------------------------------------
