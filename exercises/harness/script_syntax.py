@@ -92,7 +92,7 @@ def type_hints_in(starter: Path) -> TypeHints:
     """Return the type hints of all methods in a starter."""
     found: set[tuple[str, int | str]] = set()
     with suppress(OSError, SyntaxError):  # `jobkit verify` says what is wrong with the starter
-        for node in ast.walk(ast.parse(starter.read_text(encoding="utf-8"))):
+        for node in ast.walk(ast.parse(starter.read_text(encoding="utf-8-sig"))):
             if isinstance(node, ast.FunctionDef):
                 found.update(_type_hints_of(node))
     return found

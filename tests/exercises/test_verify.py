@@ -16,6 +16,7 @@ from exercises.grader.verify.verdicts_file import as_text
 from exercises.grader.verify.verify import PARTS, QUICK_PARTS, verify
 from tests.exercises.graded_answers import EXERCISE, need_server_for
 from webui.cli import main
+from webui.jupyter.exercise_notebooks import exercise_notebook
 
 pytestmark = pytest.mark.slow
 
@@ -131,13 +132,15 @@ def test_a_reworded_report_fails_in_the_kits_exercises(copy, monkeypatch):
     assert "but got" in problem
 
 
-def test_a_teachers_toml_files_can_have_a_byte_order_mark(tmp_path):
+def test_a_teachers_files_can_have_a_byte_order_mark(tmp_path):
     CliRunner().invoke(main, ["new-exercise", "mine", "--exercises", str(tmp_path)])
-    for name in "exercise.toml", "mutants.toml", "verdicts.toml":
+    notebook = exercise_notebook(tmp_path / "ex51_mine")
+    for name in "exercise.toml", "mutants.toml", "verdicts.toml", "task.md", "starter.py":
         path = tmp_path / "ex51_mine" / name
         path.write_text(path.read_text(encoding="utf-8"), encoding="utf-8-sig", newline="\r\n")
     result = CliRunner().invoke(main, ["verify", "--exercises", str(tmp_path)])
     assert result.exit_code == 0, result.output
+    assert exercise_notebook(tmp_path / "ex51_mine") == notebook
 
 
 @pytest.mark.usefixtures("two_will_do")

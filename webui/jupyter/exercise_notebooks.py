@@ -143,8 +143,8 @@ def exercise_notebook(
     A browser's has no board, but it can be in a site that has the page "Build your own queue".
     A hub's can lack a board too, but it `has_threads`.
     """
-    task = (folder / "task.md").read_text(encoding="utf-8").rstrip()
-    starter = (folder / "starter.py").read_text(encoding="utf-8").rstrip()
+    task = (folder / "task.md").read_text(encoding="utf-8-sig").rstrip()
+    starter = (folder / "starter.py").read_text(encoding="utf-8-sig").rstrip()
     short = folder.name.partition("_")[0]
     example = EXAMPLES.get(short, "")
     example_name = "the worked example"

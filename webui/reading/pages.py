@@ -130,7 +130,7 @@ def exercise(name: str) -> str:
     path = _task_files().get(name)
     if path is None:
         abort(404, "There is no such exercise.")
-    title, task = split_title(path.read_text(encoding="utf-8"))
+    title, task = split_title(path.read_text(encoding="utf-8-sig"))
     html = prose(with_programs(task), resolve_link, has_anchors=True)
     try:
         shown = load(path.parent)

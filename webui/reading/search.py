@@ -56,7 +56,7 @@ def _manual_passages(entry: Entry, markdown: str) -> Iterator[Passage]:
 
 def _exercise_passages(folder: Path) -> Iterator[Passage]:
     short_name, _, _ = folder.name.partition("_")  # such as "ex03"
-    title, task = split_title((folder / "task.md").read_text(encoding="utf-8"))
+    title, task = split_title((folder / "task.md").read_text(encoding="utf-8-sig"))
     for section in sections(task):
         href = url_for("texts.exercise", name=short_name, _anchor=section.anchor or None)
         yield Passage(page=f"Exercise {title}", heading=section.heading, text=section.text, href=href)
