@@ -36,7 +36,9 @@ from jobqueue.redrive import (
     record_of,
 )
 from jobqueue.store import (
+    READING,
     Access,
+    Death,
 )
 from jobqueue.submission import check_deadline
 
@@ -95,6 +97,7 @@ class DeadLetterCalls(CoreQueue):
         actor: str,
         note: str,
         spread_millis: int = 0,
+        first_run_at_millis: int | None = None,
         expected_redrive_generations: Mapping[str, int] | None = None,
     ) -> list[RedriveRow]:
         """Redrive the given jobs, each once, in submission order; one row for each id has the outcome.
@@ -104,6 +107,8 @@ class DeadLetterCalls(CoreQueue):
             actor: who redrives them.
             note: the reason, for the audit.
             spread_millis: how much later each starts than the one before, to spread the load.
+            first_run_at_millis: when the first job starts; now, if that's later. To keep the spacing across
+                several calls, pass the previous call's last `run_at` plus `spread_millis`.
             expected_redrive_generations: by id, a job's `redrive_generation` when you read it. A dead letter
                 that has another one now is skipped as `changed`.
         """
@@ -111,9 +116,16 @@ class DeadLetterCalls(CoreQueue):
         actor = check_name("actor", actor)
         note = check_text("note", note)
         spread_millis = check_integer("spread_millis", spread_millis, low=0)
+        if first_run_at_millis is not None:
+            first_run_at_millis = check_integer("first_run_at_millis", first_run_at_millis)
         expected = check_versions(expected_redrive_generations)
         redrive = partial(
-            self._redrive_several, actor=actor, note=note, spread_millis=spread_millis, expected=expected
+            self._redrive_several,
+            actor=actor,
+            note=note,
+            spread_millis=spread_millis,
+            not_before=first_run_at_millis,
+            expected=expected,
         )
         # Jobs that others have locked come in a second transaction, so that the free ones needn't wait.
         rows, locked_ids = redrive(asked, skips_locked=True)
@@ -147,6 +159,18 @@ class DeadLetterCalls(CoreQueue):
             self._read_clock_and_expire()
             return self._store.redrives(self._find(job_id))
 
+    def _deaths(self, numbers: list[int], text: str | None) -> list[Death]:
+        """Return how the jobs with these numbers died, if they have `list_jobs`'s `q`; for the live pages."""
+        with self._delivery, self._queue_lock, self._transaction(READING):
+            self._read_clock_and_expire()
+            return self._store.deaths(numbers, text)
+
+    def _last_redriven_starts(self) -> list[int]:
+        """Return the last two starts of the redriven jobs that still wait, latest first; for the live pages."""
+        with self._delivery, self._queue_lock, self._transaction(READING):
+            self._read_clock_and_expire()
+            return self._store.last_redriven_starts(self._now)
+
     def _redrive_several(
         self,
         ids: Iterable[str],
@@ -154,6 +178,7 @@ class DeadLetterCalls(CoreQueue):
         actor: str,
         note: str,
         spread_millis: int,
+        not_before: int | None,
         expected: Mapping[str, int],
         skips_locked: bool,
         done: Sequence[Redrive] = (),
@@ -184,7 +209,7 @@ class DeadLetterCalls(CoreQueue):
                 first_run_at = max(now, min(done[-1].run_at + spread_millis, LARGEST_INTEGER))
             else:
                 batch = store.last_batch + 1 if jobs else None
-                first_run_at = now
+                first_run_at = now if not_before is None else max(now, not_before)
 
             rows = []
             for step in planned(free_ids, jobs, first_run_at, spread_millis, expected):

@@ -107,6 +107,12 @@ class OperatorCalls(CoreQueue):
             self._read_clock_and_expire()
             return list(map(view_of, self._store.find(ids)))
 
+    def _versions(self, search: Search) -> list[tuple[int, int]]:
+        """Return the number and `redrive_generation` of each matching job, newest first, for the live pages."""
+        with self._delivery, self._queue_lock, self._transaction(LISTING):
+            self._read_clock_and_expire()
+            return self._store.versions(search)
+
     def stats(self) -> Stats:
         """Return statistics, all from the same instant. In memory it looks at every job."""
         with self._delivery, self._queue_lock, self._transaction(COUNTING):

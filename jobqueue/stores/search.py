@@ -58,6 +58,19 @@ def search_query(dialect: Dialect, values: Mapping[str, str]) -> str:
     return f"SELECT * FROM ({looked_at}) AS looked_at WHERE {has_text} ORDER BY number DESC LIMIT :most"
 
 
+def deaths_query(values: Mapping[str, str]) -> str:
+    """Return the query for the `Death` of each job in `:numbers` that has the text from `search_values`."""
+    conditions = ["status = 'DEAD'"]
+    if "number" in values:
+        conditions.append("number = :number")
+    if "text" in values:
+        conditions.append(_HAS_TEXT)
+    # IS TRUE: else a planner can walk along all dead letters, in place of the listed ones.
+    return f"""
+        SELECT number, type, dead_reason, coalesce(substr(last_error, 1, {SEARCHED_ERROR}), '') FROM jobs
+        WHERE {{is_listed}} AND ({" AND ".join(conditions)}) IS TRUE"""
+
+
 def _walk(dialect: Dialect, filters: Mapping[str, str]) -> str:
     """Return the query for the newest jobs numbered below `:before` whose columns match `filters`.
 

@@ -477,3 +477,13 @@ def test_a_typed_correction_outlasts_a_colleagues_redrive(page, live):
     expect(page.get_by_role("heading", level=1)).to_contain_text("cancelled")
     expect(page.get_by_label("Payload (correct it")).to_have_value("mine")
     assert live.store.payload("J1") == "right"
+
+
+@pytest.mark.weekly
+def test_a_bulk_action_right_after_typing_uses_the_typed_filter(page, live):
+    live.dead(3, tenant="bo")
+    page.goto(f"{live.url}/dead")
+    page.route(re.compile(r"/live/dead\?"), lambda _: None)  # the list never catches up
+    page.get_by_label("Tenant", exact=True).fill("bo")
+    page.get_by_role("button", name="Redrive all matching").click()
+    expect(page.locator("#selection")).to_have_text("Filter: tenant bo; 3 match.")

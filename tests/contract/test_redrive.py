@@ -355,3 +355,11 @@ def test_an_expected_version_must_be_a_count(one_try: JobQueue, version, error) 
         one_try.redrive_many(["J1"], **AUDIT, expected_redrive_generations={"J1": version})
     with pytest.raises(TypeError, match="expected a dict"):
         one_try.redrive_many(["J1"], **AUDIT, expected_redrive_generations=[version])
+
+
+def test_a_bulk_redrive_starts_at_the_given_instant_but_not_in_the_past(one_try: JobQueue, clock) -> None:
+    make_dead_letters(one_try, 4)
+    clock.advance_to(1000)
+    answer = one_try.redrive_many(["J1", "J2"], **AUDIT, spread_millis=10, first_run_at_millis=999)
+    answer += one_try.redrive_many(["J3", "J4"], **AUDIT, spread_millis=10, first_run_at_millis=1020)
+    assert [row.redrive.run_at for row in answer] == [1000, 1010, 1020, 1030]

@@ -394,3 +394,12 @@ def test_a_redrive_of_another_version_is_refused(api: Api) -> None:
         operator.redrive("J1", note="x", payload="wrong", expected_redrive_generation=1)
     operator.redrive("J1", note="x", unchanged=True, expected_redrive_generation=0)
     assert api.store.payload("J1") == "right"
+
+
+def test_a_bulk_redrive_can_follow_an_earlier_one(clock: ManualClock) -> None:
+    store = JobQueue(clock, RetryPolicy(1, 0, 0))
+    for _ in range(2):
+        store.fail(store.submit("mail"), store.poll("w", 1000).token)
+    operator = Api(store, clock).client_of("operator")
+    rows = operator.redrive_many(["J1", "J2"], note="x", spread_millis=500, first_run_at_millis=9000)
+    assert [row.redrive.run_at for row in rows] == [9000, 9500]

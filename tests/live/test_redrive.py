@@ -132,18 +132,19 @@ def test_what_was_not_confirmed_is_not_done(live, form) -> None:
 
 
 def test_dead_letters_are_grouped_by_error(live) -> None:
-    """A group that can be redriven comes first, and its button confirms exactly its jobs."""
+    """The largest group comes first, but only one that can be redriven has a button."""
     for _ in range(3):
         live.store.fail(live.store.submit("mail"), live.store.poll("w", 1000).token, "bad", permanent=True)
     live.dead(2)
     page = live.page("/dead")
     assert re.findall(r"(\d) . (out of attempts|permanent failure)", page) == [
-        ("2", "out of attempts"),
         ("3", "permanent failure"),
+        ("2", "out of attempts"),
     ]
-    assert re.findall(r'name="group"\s+value="([^"]*)"', page) == ["J5 J4"]
-    confirmation = live.client.post("/live/dead/confirm", data={"group": "J5 J4", "ids": "J1"})
-    assert 'name="ids" value="J4 J5"' in confirmation.text
+    (key,) = re.findall(r'name="whole"\s+value="([^"]*)"', page)
+    for button in ({"whole": key}, {"group": "J5 J4"}):
+        confirmation = live.client.post("/live/dead/confirm", data=button | {"ids": "J1"})
+        assert 'name="ids" value="J4 J5"' in confirmation.text
 
 
 def test_the_filled_in_payload_is_no_correction(live) -> None:

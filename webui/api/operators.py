@@ -20,7 +20,7 @@ from webui.api.records import Figures, HealthAnswer, JobPage, PausedTypes, Redri
 def list_dead(call: Call) -> Response:
     """Show one page of dead letters."""
     page = call.service.page(call.grant, status="DEAD", **call.fields)  # the fields are named like its filters
-    return json_response(JobPage(page.jobs, next=page.cursor))
+    return json_response(JobPage(page.jobs, next=page.cursor, unsearched=page.unsearched))
 
 
 def redrive(call: Call) -> Response:
@@ -43,7 +43,11 @@ def redrive_many(call: Call) -> Response:
     ids = list(dict.fromkeys(call.fields["ids"]))
     covered = ids if call.grant.tenants is None else [job_id for job_id in ids if _is_covered(call, job_id)]
     rows = call.queue.redrive_many(
-        covered, actor=call.grant.name, note=call.fields["note"], spread_millis=call.fields["spreadMillis"]
+        covered,
+        actor=call.grant.name,
+        note=call.fields["note"],
+        spread_millis=call.fields["spreadMillis"],
+        first_run_at_millis=call.fields["firstRunAt"],
     )
     hidden = set(ids) - set(covered)
     rows += [RedriveRow(job_id, "skipped", "unknown") for job_id in ids if job_id in hidden]

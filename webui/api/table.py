@@ -88,7 +88,7 @@ _FILTERS = (
         "q",
         Text(LONGEST_SEARCH),
         "text in id, type, tenant, request key or the last error's beginning; the newest 10,000 jobs that fit "
-        "otherwise are searched",
+        "otherwise are searched; for the rest, pass the response's `unsearched` as `after`",
     ),
     Field("after", JobId(), "the `next` of the page before"),
     Field("limit", Integer(1, LARGEST_PAGE), "jobs on a page", default=50),
@@ -280,6 +280,7 @@ ROUTES = (
             Field("ids", Several(JobId(), MOST_REDRIVEN), "which", required=True),
             _NOTE,
             Field("spreadMillis", Integer(low=0), "how much later each starts than the last", default=0),
+            Field("firstRunAt", Instant(), "when the first starts, to follow an earlier request's jobs"),
         ),
         problems=_REFUSALS | {413, 422},
     ),

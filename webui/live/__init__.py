@@ -12,6 +12,7 @@ Watching it
     snapshots.py     one set of queries for all viewers
     recent.py        what has happened between snapshots; feed.py words it
     sightings.py     when each worker was last seen; untaken.py finds job types without a worker
+    dead_letters.py  all dead letters, in groups; causes.py decides which errors belong together
 Routes, which routes.py collects
     access.py        who can open them
     pages.py         those that show; stream.py refreshes them

@@ -13,7 +13,7 @@ from werkzeug.wrappers import Response
 from jobqueue import JobQueueError, Redrive, StoreError, Submission
 from webui.api.calls import service
 from webui.live.access import live, operator
-from webui.live.forms import error_sentence, filters_of, millis_field, number_field, versions_field
+from webui.live.forms import error_sentence, filters_of, millis_field, number_field, place_of, versions_field
 from webui.live.instants import utc
 from webui.live.job_details import SHOWN_PAYLOAD, digest_of, with_plain_line_breaks
 from webui.live.labels import truncate
@@ -74,7 +74,7 @@ def _return_url(default: str) -> str:
     """Return the URL of the job list that the form was sent from, with its filters, or else `default`."""
     place = request.values.get("back", "")
     if place == "jobs":
-        return page_url("live.jobs", **filters_of(request.values))
+        return page_url("live.jobs", **filters_of(request.values), **place_of(request.values))
     return url_for("live.dead") if place == "dead" else default
 
 

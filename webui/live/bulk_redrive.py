@@ -14,11 +14,13 @@ from flask import abort, render_template, request
 from werkzeug.wrappers import Response
 
 from jobqueue import JobQueueError, Redrivable, StoreError
-from jobqueue.ids import ID_PATTERN, job_number
+from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.ids import ID_PATTERN, id_of, job_number
 from webui.api.calls import service
 from webui.api.table import LARGEST_PAGE, MOST_REDRIVEN
 from webui.live.access import live, operator
-from webui.live.forms import error_sentence, filters_of, millis_field, versions_field
+from webui.live.forms import dead_filters_of, error_sentence, millis_field, place_of, versions_field
+from webui.live.job_rows import cause_row
 from webui.live.navigation import page_url, redirect_with_notice
 
 _ID = re.compile(ID_PATTERN)
@@ -37,6 +39,10 @@ _SKIP_MESSAGES = {
         "has passed its deadline. Redrive it from its own page, with a new deadline.",
         "have passed their deadlines. Redrive each from its own page, with a new deadline.",
     ),
+    "late": _Message(
+        "couldn't start before its deadline. Redrive it from its own page, with a new deadline.",
+        "couldn't start before their deadlines. Redrive each from its own page, with a new deadline.",
+    ),
     "permanent": _Message(
         "failed permanently. Redrive it from its own page: correct its payload, or keep it unchanged.",
         "failed permanently. Redrive each from its own page: correct its payload, or keep it unchanged.",
@@ -48,13 +54,21 @@ _SKIP_MESSAGES = {
 @live.post("/dead/confirm")
 def confirm() -> str:
     """Show which dead letters can be redriven, how many, and why the others can't; nothing has changed yet."""
-    filters = _filters()
-    if request.form.get("which") == "all":
-        rows, is_all = _matching(filters)
-    else:  # the jobs of one group's button, or else the ticked ones
+    # The filters come in the URL, not in hidden fields: a browser would change the line breaks in a name.
+    listed = dead_filters_of(request.values)
+    cause = request.form.get("whole")  # from a group's button
+    filters = listed | {"cause": cause} if cause else listed
+    group = None
+    if cause or request.form.get("which") == "all":
+        group = service().dead_letters.matching(filters).of(filters.get("cause"))
+        rows, is_all = _matching(group.numbers)
+    else:
         ids = _checked_ids(request.form.get("group", "").split() or request.form.getlist("ids"))
         rows = service().queue.redrivable(ids)
         is_all = True
+
+    starts = service().queue._last_redriven_starts()  # noqa: SLF001 - it isn't public
+    gap_millis = starts[0] - starts[-1] if starts else 0
     jobs = service().queue._views([row.job_id for row in rows if row.reason is None])  # noqa: SLF001
     return render_template(
         "live/confirm.html",
@@ -63,6 +77,11 @@ def confirm() -> str:
         total=len(rows),
         skipped=_count_skipped(row.reason for row in rows),
         filters=filters,
+        matching=None if group is None else len(group.numbers),
+        cause=None if group is None else cause_row(group),
+        back=listed | place_of(request.values),
+        last_start=starts[0] if starts else None,
+        spread=f"{gap_millis / 1000:.3f}".rstrip("0").rstrip("."),
         is_all=is_all,  # False if the limit has left some out
         most=MOST_REDRIVEN,
     )
@@ -75,13 +94,15 @@ def redrive_many() -> Response:
     versions = versions_field()
     if not ids or str(len(ids)) != request.form.get("count") or len(versions) not in {0, len(ids)}:
         abort(400, "This is not what was confirmed, so nothing was done. Go back and choose again.")
-    url = page_url("live.dead", **_filters())
+    url = page_url("live.dead", **dead_filters_of(request.values), **place_of(request.values))
     try:
+        spread_millis = millis_field("spread") or 0
         rows = service().queue.redrive_many(
             ids,
             actor=operator().name,
             note=request.form.get("note", "").strip(),
-            spread_millis=millis_field("spread") or 0,
+            spread_millis=spread_millis,
+            first_run_at_millis=_first_start(spread_millis),
             expected_redrive_generations=dict(zip(ids, versions, strict=False)),
         )
     except StoreError:  # an outage, not a refusal: `access.py` turns it into a 503
@@ -89,7 +110,8 @@ def redrive_many() -> Response:
     except (JobQueueError, TypeError, ValueError) as refusal:
         return redirect_with_notice(url, error_sentence(refusal), is_refusal=True)
 
-    skipped = _count_skipped(row.reason for row in rows if row.outcome != "done")
+    # A deadline that hadn't passed at the confirmation can still lie before the job's start.
+    skipped = _count_skipped("late" if row.reason == "deadline" else row.reason for row in rows)
     done = len(rows) - sum(skipped.values())
     details = "".join(f" Skipped: {count} {why}" for why, count in skipped.items())
     return redirect_with_notice(
@@ -97,23 +119,23 @@ def redrive_many() -> Response:
     )
 
 
-def _filters() -> dict[str, str]:
-    """Return the filters of the dead letters' page, on which the status is implied."""
-    # They come in the URL, not in hidden fields: a browser would change the line breaks in a name.
-    filters = filters_of(request.values)
-    filters.pop("status", None)
-    return filters
+def _first_start(spread_millis: int) -> int | None:
+    """Return when a round begins: after the earlier rounds, whose rates would otherwise add up. None is now."""
+    if not spread_millis or request.form.get("now") == "yes":
+        return None
+    starts = service().queue._last_redriven_starts()  # noqa: SLF001
+    return min(starts[0] + spread_millis, LARGEST_INTEGER) if starts else None
 
 
-def _matching(filters: dict[str, str]) -> tuple[list[Redrivable], bool]:
-    """Return the newest matching dead letters, oldest first, and whether that is all of them.
+def _matching(numbers: list[int]) -> tuple[list[Redrivable], bool]:
+    """Return the newest of these dead letters, oldest first, and whether that is all of them.
 
     Only those that can be redriven count towards `MOST_REDRIVEN`. The others stay dead, so they would hide the
     older ones each time.
     """
     rows: list[Redrivable] = []
     room = MOST_REDRIVEN
-    for row in _newest_first(filters):
+    for row in _newest_first(numbers):
         if row.reason is None:
             if room == 0:
                 return rows[::-1], False
@@ -122,14 +144,10 @@ def _matching(filters: dict[str, str]) -> tuple[list[Redrivable], bool]:
     return rows[::-1], True
 
 
-def _newest_first(filters: dict[str, str]) -> Iterator[Redrivable]:
-    cursor: str | None = None
-    while True:
-        jobs, cursor = service().page(operator(), **filters, status="DEAD", after=cursor, limit=LARGEST_PAGE)
-        rows = service().queue.redrivable([job.id for job in jobs])
+def _newest_first(numbers: list[int]) -> Iterator[Redrivable]:
+    for end in range(len(numbers), 0, -LARGEST_PAGE):
+        rows = service().queue.redrivable(map(id_of, numbers[max(0, end - LARGEST_PAGE) : end]))
         yield from sorted(rows, key=lambda row: job_number(row.job_id), reverse=True)
-        if cursor is None:
-            return
 
 
 def _checked_ids(given: list[str]) -> list[str]:

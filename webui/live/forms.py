@@ -7,6 +7,7 @@ from flask import abort, request
 
 from jobqueue import JobStatus
 from jobqueue.arguments import check_text
+from jobqueue.ids import number_of
 from webui.api.problems import NAMES
 from webui.live.job_path import with_dates
 
@@ -42,6 +43,23 @@ def filters_of(given: Mapping[str, str]) -> dict[str, str]:
     if "q" in filters:
         filters["q"] = filters["q"].strip()
     return filters
+
+
+def dead_filters_of(given: Mapping[str, str]) -> dict[str, str]:
+    """Return the filters of the dead letters' page, which implies the status, and can name a `cause`."""
+    filters = filters_of(given)
+    filters.pop("status", None)
+    if cause := given.get("cause"):
+        filters["cause"] = cause[:_LONGEST_FILTER]
+    return filters
+
+
+def place_of(given: Mapping[str, str]) -> dict[str, str]:
+    """Return which page of a list a URL query names: it begins `after` a job, and can `skip` some causes."""
+    place = {name: given[name] for name in ("after", "skip") if given.get(name)}
+    if number_of(place.get("after", "J1")) is None or not re.fullmatch(r"[0-9]{1,9}", place.get("skip", "0")):
+        abort(400, "There is no such page of jobs.")
+    return place
 
 
 def number_field(field: str, default: int) -> int:

@@ -3,15 +3,27 @@
 Times are milliseconds since 1970.
 """
 
-from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from jobqueue import JobStatus, JobView
+from webui.live.dead_letters import Group
 from webui.live.instants import span
-from webui.live.labels import SCHEDULED_CLASS, STATUS_CLASSES, STATUS_LABELS, cause_of_death, truncate
+from webui.live.labels import (
+    DEAD_REASONS,
+    SCHEDULED_CLASS,
+    STATUS_CLASSES,
+    STATUS_LABELS,
+    cause_of_death,
+    truncate,
+)
 
 LONGEST_ERROR = 160
+_NAMED_TYPES = 3
+_OBSTACLES = {
+    "deadline": "Open a job to give it a new deadline.",
+    "permanent": "The same payload would fail again. Open a job to correct it.",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,30 +115,29 @@ def _note(job: JobView, now: int) -> _Note:
 
 
 @dataclass(frozen=True, slots=True)
-class DeadGroup:
-    """Dead letters with one cause and error. `obstacle` says what rules out a bulk redrive, if anything."""
+class CauseRow:
+    """A group of dead letters. `obstacle` says what rules out a bulk redrive, if anything."""
 
-    cause: str
-    error: str
+    key: str
+    count: int
+    reason: str
+    pattern: str
+    types: str
     obstacle: str
-    rows: list[JobRow]
 
 
-def dead_groups(dead: Iterable[JobView], now: int) -> list[DeadGroup]:
-    """Group dead letters. Groups that can be redriven in bulk come first, and larger ones before smaller."""
-    groups: dict[tuple[str, str, str], DeadGroup] = {}
-    for job in dead:
-        row = job_row(job, now)
-        cause = cause_of_death(job)
-        obstacle = _obstacle(job, now)
-        group = groups.setdefault((cause, row.error, obstacle), DeadGroup(cause, row.error, obstacle, rows=[]))
-        group.rows.append(row)
-    return sorted(groups.values(), key=lambda group: (bool(group.obstacle), -len(group.rows), group.error))
-
-
-def _obstacle(job: JobView, now: int) -> str:
-    if job.deadline is not None and job.deadline <= now:
-        return "Open a job to give it a new deadline."
-    if job.dead_reason == "permanent":
-        return "The same payload would fail again. Open a job to correct it."
-    return ""
+def cause_row(group: Group) -> CauseRow | None:
+    """Return a group's row; None unless it's the group of one cause."""
+    if group.cause is None:
+        return None
+    types = [f"{name} ({count:,})" for name, count in group.types.most_common(_NAMED_TYPES)]
+    if len(group.types) > _NAMED_TYPES:
+        types.append(f"and {len(group.types) - _NAMED_TYPES:,} more")
+    return CauseRow(
+        key=group.cause.key,
+        count=len(group.numbers),
+        reason=DEAD_REASONS[group.cause.reason],
+        pattern=group.cause.pattern,
+        types=", ".join(types),
+        obstacle=_OBSTACLES.get(group.cause.reason, ""),
+    )

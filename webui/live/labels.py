@@ -24,7 +24,7 @@ STATUS_CLASSES = {
 """The CSS class that colours each job status. A pending job that isn't due yet gets `SCHEDULED_CLASS`."""
 SCHEDULED_CLASS = "wait"
 
-_CAUSES = {
+DEAD_REASONS = {
     "permanent": "permanent failure",
     "attempts_exhausted": "out of attempts",
     "deadline": "missed deadline",
@@ -33,7 +33,7 @@ _CAUSES = {
 
 def cause_of_death(job: JobView) -> str:
     """Return why a job became a dead letter, such as "out of attempts"; "" for any other job."""
-    return _CAUSES.get(job.dead_reason or "", "")
+    return DEAD_REASONS.get(job.dead_reason or "", "")
 
 
 def format_count(number: int) -> str:

@@ -3,24 +3,26 @@
 Each page gets its own address as `here`, which it loads again when `stream.py` reports a change.
 """
 
-from flask import Response, abort, render_template, request, url_for
+from functools import partial
+from itertools import islice
+
+from flask import Response, render_template, request, url_for
 
 from jobqueue import JobStatus, JobView
-from jobqueue.ids import number_of
+from jobqueue.ids import id_of, number_of
 from webui.api.calls import service
-from webui.api.table import MOST_REDRIVEN
 from webui.live.access import live, operator
-from webui.live.forms import filters_of
+from webui.live.forms import dead_filters_of, filters_of, place_of
 from webui.live.job_details import attempts_page, facts_of, payload_of
 from webui.live.job_path import life_of, with_dates
-from webui.live.job_rows import dead_groups, job_row
+from webui.live.job_rows import cause_row, job_row
 from webui.live.labels import STATUS_LABELS, format_count, truncate
 from webui.live.navigation import current_notice, job_or_404, page_url
 from webui.live.overview import longest_running_of, overview_of
 from webui.live.snapshots import Snapshot
 
 ON_PAGE = 50
-_LONGEST_CURSOR = 20  # characters
+CAUSES_ON_PAGE = 10
 _LONGEST_PAGE_NUMBER = 9  # digits
 
 
@@ -39,40 +41,64 @@ def overview() -> str:
 
 @live.get("/jobs")
 def jobs() -> str:
-    """Show one page of jobs."""
-    return _list_page("live/jobs.html", "live.jobs", filters_of(request.args))
+    """Show one page of the jobs that match the filters, which the page's links keep."""
+    filters = filters_of(request.args)
+    after = place_of(request.args).get("after")
+    page = service().page(operator(), **filters, after=after, limit=ON_PAGE)
+
+    snapshot = service().snapshots.current()
+    now = _now(snapshot)
+    link = partial(page_url, "live.jobs", **filters)
+    return render_template(
+        "live/jobs.html",
+        rows=[job_row(view, now) for view in page.jobs],
+        longest=longest_running_of(snapshot.stats) if filters.get("status") == "RUNNING" else None,
+        filters=filters,
+        after=after,
+        statuses=STATUS_LABELS,
+        counts={str(status): format_count(snapshot.stats.by_status.get(status, 0)) for status in JobStatus},
+        here=link(after=after),
+        older=link(after=page.cursor) if page.cursor else None,
+        newest=link() if after else None,
+        unsearched=page.unsearched,
+        notice=current_notice(),
+    )
 
 
 @live.get("/dead")
 def dead() -> str:
-    """Show one page of dead letters."""
-    filters = filters_of(request.args)
-    filters.pop("status", None)
-    return _list_page("live/dead.html", "live.dead", filters, only_dead=True)
-
-
-def _list_page(template: str, endpoint: str, filters: dict[str, str], *, only_dead: bool = False) -> str:
-    """Render one page of the jobs that match `filters`, which the page's links keep."""
-    after = request.args.get("after", "")[:_LONGEST_CURSOR]  # the id of the previous page's last job
-    if after and number_of(after) is None:
-        abort(400, "There is no such page of jobs.")
-    query = filters | {"status": "DEAD"} if only_dead else filters
-    page = service().page(operator(), **query, after=after or None, limit=ON_PAGE)
-
+    """Show the causes of all matching dead letters, largest first, and one page of those dead letters."""
+    filters = dead_filters_of(request.args)
+    place = place_of(request.args)
     snapshot = service().snapshots.current()
+    matches = service().dead_letters.matching(filters, snapshot.stats)
+    chosen = matches.of(filters.get("cause"))
+
+    groups = [chosen] if "cause" in filters else matches.by_cause.values()
+    # Redrives can have emptied the page that the URL names; then the last one is shown.
+    skip = min(int(place.get("skip", 0)), max(0, len(groups) - 1) // CAUSES_ON_PAGE * CAUSES_ON_PAGE)
+    causes = list(filter(None, map(cause_row, islice(groups, skip, skip + CAUSES_ON_PAGE))))
+
+    numbers = chosen.below(number_of(place.get("after", "")), ON_PAGE)
+    views = service().queue._views(map(id_of, numbers))  # noqa: SLF001 - it isn't public
+    has_older = numbers and numbers[0] != chosen.numbers[0]
     now = _now(snapshot)
+    link = partial(page_url, "live.dead", **filters, **place)
     return render_template(
-        template,
-        rows=[job_row(view, now) for view in page.jobs],
-        groups=dead_groups(page.jobs, now) if only_dead else [],
-        longest=longest_running_of(snapshot.stats) if filters.get("status") == "RUNNING" else None,
+        "live/dead.html",
+        total=snapshot.stats.by_status.get(JobStatus.DEAD, 0),
+        matching=len(chosen.numbers),
+        causes=causes,
+        cause_count=len(groups),
+        skip=skip,
+        larger=link(skip=str(max(0, skip - CAUSES_ON_PAGE))) if skip else None,
+        smaller=link(skip=str(skip + CAUSES_ON_PAGE)) if skip + CAUSES_ON_PAGE < len(groups) else None,
+        rows=[job_row(view, now) for view in reversed(views) if view.status is JobStatus.DEAD],
         filters=filters,
-        statuses=STATUS_LABELS,
-        counts={str(status): format_count(snapshot.stats.by_status.get(status, 0)) for status in JobStatus},
-        here=page_url(endpoint, **filters, after=after),
-        older=page_url(endpoint, **filters, after=page.cursor) if page.cursor else None,
-        newest=page_url(endpoint, **filters) if after else None,
-        most=MOST_REDRIVEN,
+        list_page=place,
+        here=link(),
+        older=link(after=id_of(numbers[0])) if has_older else None,
+        newest=link(after=None) if "after" in place else None,
         notice=current_notice(),
     )
 

@@ -5,19 +5,23 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from heapq import merge
 from pathlib import Path
 from typing import NamedTuple
 
 from jobqueue import (
     JobQueue,
+    JobStatus,
     JobView,
     MonotonicClock,
     SystemClock,
     TimeSource,
+    store,
 )
-from jobqueue.ids import job_number
+from jobqueue.ids import id_of, job_number, number_of
 from webui.auth import Access, Grant, Role
+from webui.live.dead_letters import DeadLetters
 from webui.live.health import Health
 from webui.live.notices import Notices
 from webui.live.opening import DEFAULT_RULES, Rules, open_shared, own_token_file, store_of
@@ -33,10 +37,15 @@ ENOUGH_CHARACTERS = 1024 * 1024
 
 
 class Page(NamedTuple):
-    """Some jobs, newest first. `cursor` is the `after` of the next page; None if this is the last."""
+    """Some jobs, newest first.
+
+    `cursor` is the `after` of the next page; None if this is the last. If a text search has ended before the
+    next page or the oldest job, `unsearched` is the `after` that searches the rest.
+    """
 
     jobs: list[JobView]
     cursor: str | None
+    unsearched: str | None = None
 
 
 class Service:
@@ -77,6 +86,7 @@ class Service:
         self.submits = SubmitSlots()
         self.waiting_claims = WaitingClaims(queue)
         self.notices = Notices()
+        self.dead_letters = DeadLetters(queue)
 
     def page(
         self,
@@ -91,13 +101,28 @@ class Service:
     ) -> Page:
         """Return up to `limit` jobs that the grant covers. The filters are those of the queue's `list_jobs`."""
         # One more than asked for tells whether there is a next page.
+        tenants = _tenants_to_query(grant, tenant)
         lists = [
             self.queue.list_jobs(status=status, type=type, tenant=name, q=q, after=after, limit=limit + 1)
-            for name in _tenants_to_query(grant, tenant)
+            for name in tenants
         ]
         jobs = list(merge(*lists, key=lambda job: -job_number(job.id)))  # each list is newest first already
         shown = _as_many_as_fit(jobs[:limit])
-        return Page(shown, cursor=shown[-1].id if len(jobs) > len(shown) else None)
+        cursor = shown[-1].id if len(jobs) > len(shown) else None
+        if not q or number_of(q) is not None:  # a whole id is found however old it is
+            return Page(shown, cursor)
+
+        state = None if status is None else JobStatus(status)
+        before = None if after is None else job_number(after)
+        ends = (self._end_of_search(store.Search(state, type, name, before=before)) for name in tenants)
+        end = max(ends, default=0)
+        is_partial = end > (0 if cursor is None else job_number(cursor))
+        return Page(shown, cursor, unsearched=id_of(end) if is_partial else None)
+
+    def _end_of_search(self, search: store.Search) -> int:
+        """Return the number of the oldest job that a text search reads; 0 if it leaves none out."""
+        rows = self.queue._versions(replace(search, limit=store.SEARCHED_JOBS + 1))  # noqa: SLF001
+        return rows[-2][0] if len(rows) > store.SEARCHED_JOBS else 0
 
 
 def _tenants_to_query(grant: Grant, wanted: str | None) -> Sequence[str | None]:

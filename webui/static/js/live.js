@@ -20,6 +20,7 @@
     failed = null, // in an outage: the element whose request got no answer
     isBehind = false, // an update was dropped, to keep the page still
     hasJustTicked = false, // the pointer has hit its checkbox, and hasn't moved since
+    hasTypedFilter = false, // until then the URL is more exact: a field drops the line breaks in a name
     isTouch = false;
   htmx.config.defaultTimeout = PATIENCE;
 
@@ -95,6 +96,18 @@
   function checkClick(event) {
     const question = event.target.closest?.("[data-question]")?.dataset.question;
     if (question && (event.detail > 1 || (isTouch && !confirm(question)))) event.preventDefault();
+  }
+
+  // The list follows the filter only after a delay, so its form can still have the filter from before the typing.
+  function useTypedFilter(event) {
+    if (event.target.id !== "bulk" || !hasTypedFilter) return;
+    const action = new URL(event.target.action);
+    for (const [name, value] of new FormData(document.getElementById("filter"))) {
+      if ((action.searchParams.get(name) ?? "") === value) continue;
+      action.searchParams.set(name, value);
+      for (const place of ["after", "skip"]) action.searchParams.delete(place);
+    }
+    event.target.action = action;
   }
 
   function tick() {
@@ -205,6 +218,10 @@
   });
   // A refresh would remove the redrive form, with what is typed in it, once a colleague has redriven the job.
   addEventListener("input", (event) => event.target.closest("#draft")?.setAttribute("hx-morph-skip", ""));
+  document.getElementById("filter")?.addEventListener("input", () => {
+    hasTypedFilter = true;
+  });
+  addEventListener("submit", useTypedFilter);
   addEventListener("focusin", catchUp);
   addEventListener("click", checkClick);
   addEventListener("click", (event) => {
