@@ -17,7 +17,8 @@ from jobqueue.queue import JobQueue
 MOST_ENTRIES = 4
 """How many of a cell's entries are kept. That many fit beside the cells on a laptop."""
 
-WorkerStatus = Literal["working", "idle", "failed", "refused", "empty_poll", "frozen", "zombie", "crashed"]
+NoteKind = Literal["empty_poll", "frozen", "hung", "crashed"]
+WorkerStatus = NoteKind | Literal["working", "idle", "failed", "refused", "zombie"]
 
 _STATUS_AFTER: dict[EventKind, WorkerStatus] = {
     EventKind.LEASED: "working",
@@ -33,7 +34,7 @@ _NOT_LISTED = {EventKind.RETRY_SCHEDULED, EventKind.DROPPED}
 class Note(NamedTuple):
     """Something that happened to a worker, and that has no event."""
 
-    kind: Literal["empty_poll", "frozen", "crashed"]
+    kind: NoteKind
     worker_id: str
     at: int
 
@@ -101,7 +102,7 @@ class Journal:
         self._unsubscribe()
         vars(self.queue).pop("poll", None)
 
-    def note(self, kind: Literal["empty_poll", "frozen", "crashed"], worker_id: str) -> None:
+    def note(self, kind: NoteKind, worker_id: str) -> None:
         """Record what has just happened to a worker. That is its status until it calls the queue again."""
         self._workers[worker_id] = kind
         if kind == "crashed":
@@ -128,9 +129,12 @@ class Journal:
         if name := event.worker_id:
             if event.kind is EventKind.LEASED:
                 self._holders[event.detail["token"]] = name
-            if event.kind in _STATUS_AFTER:
+            status = self._workers.get(name)
+            if event.kind is EventKind.RENEWED and status == "hung":
+                pass  # heartbeats come from a separate thread
+            elif event.kind in _STATUS_AFTER:
                 self._workers[name] = _STATUS_AFTER[event.kind]
-            elif event.kind is EventKind.LEASE_EXPIRED and self._workers.get(name) == "frozen":
+            elif event.kind is EventKind.LEASE_EXPIRED and status in {"frozen", "hung"}:
                 self._workers[name] = "zombie"
         self._add(event, noticed_at)
 

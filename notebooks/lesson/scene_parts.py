@@ -32,6 +32,7 @@ WORKER_STATES = {
     "reports": WorkerStyle("working", "reports", "asks"),
     "failed": WorkerStyle("failed", "reports a failure", "asks"),
     "frozen": WorkerStyle("frozen", "is frozen", "hangs"),
+    "hung": WorkerStyle("frozen", "hangs", "holds"),
     "crashed": WorkerStyle("crashed", "crashed", "hangs"),
     "zombie": WorkerStyle("zombie", "is a zombie", "snapped"),
 }

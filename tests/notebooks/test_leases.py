@@ -32,7 +32,7 @@ def test_a_worker_survives_a_lost_heartbeat_if_it_renews_before_half_of_the_leas
 
 def test_a_hung_handler_loses_its_job(renewing) -> None:
     """B gets the job at its first poll after max_run_millis and a backoff."""
-    assert printed(renewing, "longest") == ["When B gets the backup: at 32000 ms"]
+    assert printed(renewing, "longest") == ["B gets the backup at 32000 ms"]
 
 
 def test_the_questions_at_the_end_are_answered_by_a_queue() -> None:

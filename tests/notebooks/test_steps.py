@@ -178,9 +178,9 @@ def test_an_added_cell_is_never_replayed(learner, added, drops_changes):
     learner.open(ZOMBIES).walk(1, 2)
     state = learner.state()
     learner.run(added)
-    assert ("changes that you made outside the steps" in learner.run(2)) is drops_changes
+    assert ("isn't replayed" in learner.run(2)) is drops_changes
     assert learner.state() == state
-    assert "outside the steps" not in learner.run(2)
+    assert "isn't replayed" not in learner.run(2)
 
 
 def test_the_next_step_continues_with_an_added_cells_changes_but_not_with_its_queue(learner):
@@ -361,6 +361,21 @@ def test_a_step_without_an_event_gets_no_old_caption(learner):
     assert "A is frozen" in learner.sees()
 
 
+def test_a_hung_worker_stays_hung_while_it_renews(learner):
+    assert "A hangs" in learner.open(HEARTBEATS).walk(1, 6)[-1]
+    assert "A hangs" in learner.sees()
+    learner.run("queue.complete(hung.job_id, hung.token)")
+    assert "A is idle" in learner.sees()
+
+
+@pytest.mark.parametrize(("name", "number", "compares"), [(ZOMBIES, 5, True), (HEARTBEATS, 7, False)])
+def test_a_rejection_shows_the_holders_token_only_if_that_was_the_reason(learner, name, number, compares):
+    learner.open(name).walk(1, number)
+    assert "A is rejected" in learner.sees()
+    assert "B is working" in learner.sees()
+    assert ("J1:2 ≠ J1:1" in learner.sees()) is compares
+
+
 def test_a_renewal_fills_the_leases_bar(learner):
     learner.open(HEARTBEATS).walk(1, 2)
     assert 'stroke-dasharray="600 1000"' in learner.html()
@@ -394,7 +409,7 @@ def test_the_board_gets_buttons_with_workers_and_loses_them_in_a_replay(learner)
     assert learner.sees(part="caption") == "Simulated workers poll your queue. Press +1 s or Play."
     assert "A is working" in learner.sees("step")
 
-    assert "outside the steps" in learner.run(10)
+    assert "isn't replayed" in learner.run(10)
     assert "Play" not in learner.sees()
 
 
