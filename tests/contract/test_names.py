@@ -14,7 +14,7 @@ FIELDS = {
     "Lease": "job_id token type payload attempt lease_until generation worker_id tenant checkpoint",
     "JobView": "id type priority status attempts next_run_at last_error tenant cost deadline request_key"
     " submitted_at generation worker_id lease_until finished_at failed_at dead_reason redrive_generation"
-    " result hold",
+    " result hold started_at",
     "Attempt": "attempt generation worker_id started_at ended_at outcome error era",
     "Event": "seq at kind job_id worker_id attempt generation detail",
 }
