@@ -6,7 +6,7 @@ The left half comes from the log alone (`job_lanes.py`). The right half has a ro
 names: a worker, or a receiver such as a bank. A learner can edit the cells above, so this module corrects what
 the cell claims about a worker wherever the log contradicts it. `scene_parts.py` draws the rows.
 
-A worker's state is a key of `WORKER_STATES`: idle, polls, working, reports, failed, frozen, hung, crashed or zombie.
+A worker's state is a key of `WORKER_STATES`, such as polls, working, frozen, crashed or zombie.
 A *zombie* still works on a job whose lease has expired. In the `Timeline` that is made from the log, `bars` has
 one `Attempt` for each hand-out.
 """
