@@ -28,6 +28,8 @@ class WorkerStyle(NamedTuple):
 WORKER_STATES = {
     "idle": WorkerStyle("idle", "is idle", ""),
     "polls": WorkerStyle("idle", "polls", "asks"),
+    "empty_poll": WorkerStyle("idle", "got no job from its last poll", ""),
+    "refused": WorkerStyle("refused", "was rejected", ""),
     "working": WorkerStyle("working", "is working", "holds"),
     "reports": WorkerStyle("working", "reports", "asks"),
     "failed": WorkerStyle("failed", "reports a failure", "asks"),

@@ -24,7 +24,7 @@ from lesson.lanes import Lane, draw_lanes
 from lesson.scene_parts import WORKER_STATES, actor_row, halves, icon_html
 from lesson.sources import Source, past_of
 
-_JOBLESS_STATES = {"idle", "polls"}
+_JOBLESS_STATES = {"idle", "polls", "empty_poll"}
 
 
 class Claim(NamedTuple):

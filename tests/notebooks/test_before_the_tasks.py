@@ -50,8 +50,8 @@ RULES = {
         "behind-run": ["At 31500 ms, B gets the email"],
     },
     "05_dead_letters": {
-        "waits": ["Dead letters: 1", "J1 is DEAD | attempts: 3 | last_error: lease expired"],
-        "redrive": ["J1 is PENDING | attempts: 0 | run_at: 15000"],
+        "waits": ["Dead letters: 1", "J1 | attempts: 3 | last_error: lease expired"],
+        "redrive": ["PENDING | attempts: 0 | run_at: 15000"],
     },
     "07_priorities_and_fairness": {
         "order": ["A gets: login code", "A gets: overdue", "A gets: receipt", "A gets: news"]

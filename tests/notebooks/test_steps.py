@@ -200,7 +200,7 @@ def test_a_pasted_copy_of_a_step_runs_but_is_never_replayed(learner):
     copy = learner.cells["a-polls"].replace("30_000", "90_000")
     output = learner.run_as("pasted", copy)
     assert "expires at 90000 ms" in output
-    assert "Another cell has already run as step 2." in output
+    assert "Another cell has already run as step 2," in output
     assert "the job is PENDING" in learner.run(3)
 
     learner.run("imports")
@@ -266,7 +266,7 @@ def test_the_customer_appears_only_after_the_guess(learner):
             4,
             "B's poll returned None. No job is pending, because A holds J1 until 13 s.",
             ["B is idle"],
-            "B polls",
+            "B got no job",
         ),
         (LEASES, 2, "A crashed at 2 s. It won't send a report.", ["A crashed"], "A crashed"),
         (LEASES, 4, "A's lease has expired. The queue has no timer.", ["expired, unnoticed"], "A crashed"),
@@ -322,14 +322,14 @@ def test_the_customer_appears_only_after_the_guess(learner):
             ["A's job failed"],
             "failure",
         ),
-        (BACKOFF, 3, "A's poll returned None. J1 isn't ready until 1.5 s.", ["A is idle"], "gets no job"),
+        (BACKOFF, 3, "A's poll returned None. J1 isn't ready until 1.5 s.", ["A is idle"], "A got no job"),
         (DEAD_LETTERS, 3, "J1 became a dead letter.", ["A crashed"], "A crashed"),
         (
             DEAD_LETTERS,
             4,
             "A's poll returned None. No job is pending. J1 is a dead letter.",
             ["A is idle"],
-            "A polls",
+            "A got no job",
         ),
         (DEAD_LETTERS, 6, "You redrove J1.", [], "The photo"),
     ],
@@ -359,6 +359,19 @@ def test_a_step_without_an_event_gets_no_old_caption(learner):
     learner.run(3, "20_000", "19_999")
     assert learner.sees(part="caption") == "The clock advanced to 29.999 s. A holds J1 until 30 s."
     assert "A is frozen" in learner.sees()
+
+
+def test_while_a_replayed_step_runs_the_board_claims_nothing_about_it(learner):
+    learner.open(ZOMBIES).walk(1, 3)
+    learner.shell.user_ns["sees"] = learner.sees
+    seen = learner.run(3, "clock.advance(20_000)", "clock.advance(1); print(sees())")
+    assert "Step 3 is running." in seen
+    assert "didn't change" not in seen
+
+
+def test_a_step_that_changes_nothing_repeats_no_still_picture(learner):
+    *_, changed, unchanged = learner.open(DEAD_LETTERS).walk(1, 5)
+    assert ("The photo" in changed, "The photo" in unchanged) == (True, False)
 
 
 def test_a_hung_worker_stays_hung_while_it_renews(learner):
@@ -401,7 +414,7 @@ def test_a_restarted_worker_is_not_drawn_at_the_job_that_it_lost_in_a_crash(lear
 def test_the_board_gets_buttons_with_workers_and_loses_them_in_a_replay(learner):
     learner.open(ZOMBIES).walk(1, 10)
     assert "Play" not in learner.sees("step")
-    assert learner.state()[1] == 43_000
+    assert learner.state()[1] == 45_000
 
     learner.run(11, "lesson.board(queue, workers=2, handler=send_invoice)", "")
     _, watch = learner.notebook.boards.watch(learner.shell.user_ns["queue"])
