@@ -207,10 +207,11 @@ def test_a_lessons_board_pins_itself_follows_the_steps_and_gives_way(lab):
     lab.page.set_viewport_size({"width": 800, "height": 650})
     expect(still).to_be_visible()
     expect(lab.page.locator(".jobkit-own iframe:visible")).to_have_count(0)
-    lab.page.set_viewport_size({"width": 1366, "height": 1800})
+    lab.page.set_viewport_size({"width": 1366, "height": 2000})
 
     lab.run(4)  # another queue's board stays in its cell
     lab.inline.get_by_text("This is your queue, live.").wait_for()
+    lab.run(3)
     expect(lab.pinned.get_by_text("A is a zombie")).to_be_visible()
 
     cover = lab.page.locator(".jobkit-pinned .jobkit-cover")

@@ -192,7 +192,6 @@ def test_the_site_keeps_a_visitors_progress_and_continues_from_it(new_context, p
     expect(page.locator("a.item.done")).to_contain_text([first.title])
     expect(page.locator(".continue")).to_contain_text(second.title)
     page.goto(f"{top}/index.html")
-    expect(page.locator("#world [name=returning]")).to_have_count(1)
     page.locator(".primary", has_text="Continue the course").click()
     page.wait_for_url(f"**{lessons[1]}.html")
 

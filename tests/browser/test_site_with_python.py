@@ -65,6 +65,10 @@ def test_a_zombie_pays_twice_and_a_mission_is_won_with_one_start_of_python(visit
     expect(page.locator(".start").first).to_contain_text("1 of 17 won")
     assert loads_of_python() == 1
 
+    page.goto(f"{top}/lessons/01_life_of_a_job.html")
+    page.goto(f"{top}/index.html")
+    expect(page.locator("#world [name=returning]")).to_have_count(1)
+
 
 @pytest.mark.long
 def test_when_the_browser_ends_python_a_click_says_so_and_the_cards_stay(visitor, top):

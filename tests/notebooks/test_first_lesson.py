@@ -62,14 +62,14 @@ def test_the_recording_is_what_a_real_worker_does(learner, rewrite):
 def test_slips_end_well_and_no_worker_outlives_its_kernel(learner):
     handler = CELLS["tasks"]
     said = learner.run(
-        "imports", "folder", handler.replace("(context):", "(context)"), "submit-report", "start-worker"
+        "imports", "folder", handler.replace("(context):", "(context)"), "submit-report", "run-worker"
     )
     assert re.search(r"(?s)The worker didn't start.*tasks\.py.*SyntaxError", said)
-    said = learner.run(handler.replace('"report"', '"reports"'), "start-worker")
+    said = learner.run(handler.replace('"report"', '"reports"'), "run-worker")
     assert "no handler for its type 'report'. Did you mean 'reports'?" in said
     said = learner.run(
         handler.replace("return", "print('adding up the sales'); __import__('os')._exit(3); return"),
-        "start-worker",
+        "run-worker",
     )
     assert re.search(r"(?s)The worker has stopped.*adding up the sales", said)
 
@@ -78,7 +78,7 @@ def test_slips_end_well_and_no_worker_outlives_its_kernel(learner):
         server.settimeout(60)
         connected = f"{handler}\n\nline = __import__('socket').create_connection({server.getsockname()})"
         assert learner.run("folder", connected, "submit-report").startswith("J1 is pending")
-        assert "J1 is done" in learner.run("start-worker", "start-worker")
+        assert "J1 is done" in learner.run("run-worker", "run-worker")
         with server.accept()[0] as first, server.accept()[0] as second:
             assert select.select([first], [], [], 60)[0] == [first]
             assert select.select([second], [], [], 0)[0] == []
@@ -91,7 +91,7 @@ def test_without_a_kernel_the_run_is_recorded_and_says_so_once():
     assert session.failed == {}
     assert "\n".join(map(session.text, CELLS)).count("recorded run") == 1
     assert session.text("submit-report").startswith("J1 is pending (ready). No worker.")
-    assert session.text("start-worker").strip().endswith("Report for Ada")
+    assert session.text("run-worker").strip().endswith("Report for Ada")
 
 
 def test_an_older_copy_in_a_browser_still_replays_its_own_cells():

@@ -28,7 +28,7 @@ def shown_by(learner, source):
 
 def test_lesson_00_names_a_typo_in_the_handlers(learner):
     learner.run("imports", "folder", CELLS["tasks"] + "\nprint(misspelled)", "submit-report")
-    shown = shown_by(learner, "start-worker")
+    shown = shown_by(learner, "run-worker")
     assert "NameError: name 'misspelled' is not defined" in shown
 
 

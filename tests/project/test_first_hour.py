@@ -81,7 +81,7 @@ def lab(tmp_path_factory):
 
 def test_lesson_00_runs_a_real_worker(learner):
     shown = {cell: learner.run(cell) for cell in CELLS}
-    assert "Report for Ada" in shown["start-worker"]
+    assert "Report for Ada" in shown["run-worker"]
     assert "00" in Progress.read(learner.folder).course.finished
 
 
