@@ -165,11 +165,11 @@ class DeadLetterCalls(CoreQueue):
             self._read_clock_and_expire()
             return self._store.deaths(numbers, text)
 
-    def _last_redriven_starts(self) -> list[int]:
-        """Return the last two starts of the redriven jobs that still wait, latest first; for the live pages."""
+    def _last_redriven_starts(self, type_: str) -> list[int]:
+        """Return the last two starts of a type's redriven jobs that wait, latest first; for the live pages."""
         with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()
-            return self._store.last_redriven_starts(self._now)
+            return self._store.last_redriven_starts(type_, self._now)
 
     def _redrive_several(
         self,

@@ -464,6 +464,25 @@ def test_on_a_phone_the_navigation_takes_two_rows(page, live):
 
 
 @pytest.mark.weekly
+def test_a_redrive_form_follows_the_job_until_it_gets_the_focus(page, live):
+    def die_again(payload):
+        live.store.redrive("J1", actor="bo", note="corrected", payload=payload)
+        while (lease := live.store.poll("w", 1000)).job_id != "J1":
+            pass
+        live.store.fail("J1", lease.token, f"{payload} is wrong too", permanent=True)
+        expect(page.locator("main")).to_contain_text(f"{payload} is wrong too")
+
+    page.goto(f"{live.url}/jobs/J1")
+    field = page.get_by_label("Payload (correct it")
+    die_again("second")
+    expect(field).to_have_value("second")
+    field.focus()
+    die_again("third")
+    expect(field).to_have_value("second")
+    expect(page.locator("#redrive [name=version]")).to_have_value("1")
+
+
+@pytest.mark.weekly
 def test_a_typed_correction_outlasts_a_colleagues_redrive(page, live):
     page.goto(f"{live.url}/jobs/J1")
     page.get_by_label("Payload (correct it").fill("mine")

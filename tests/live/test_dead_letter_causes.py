@@ -10,6 +10,7 @@ from tests.live.conftest import BEGIN
 from tests.webui.pages import Parsed, fields, notice_of, spaced, words
 from webui.live import bulk_redrive, dead_letters
 from webui.live.causes import pattern_of
+from webui.live.instants import utc
 from webui.live.pages import CAUSES_ON_PAGE, ON_PAGE
 
 
@@ -46,6 +47,7 @@ def send(live, html, path, **form):
         ("503 for /orders/{}", ["7", "404", "503", "12000"]),
         ("ValueError: unknown order {}", ["7", "404", "ORD404"]),
         ("KeyError: {}", ["7", "404"]),
+        ("KeyError({})", ["7", "404"]),
         ("order {} not found", ["7", "404"]),
         ("no such user: {}", ["7", "404"]),
         ("got {} rows", ["7", "500"]),
@@ -80,6 +82,7 @@ def test_numbers_and_ids_make_no_other_cause(template, values):
         "An error occurred ({}) when calling HeadObject",
         "ResponseError('too many {} error responses')",
         "Http{}: no",
+        "ApiError({})",
     ],
 )
 def test_each_http_status_is_a_cause_of_its_own(template):
@@ -220,6 +223,20 @@ def test_the_next_round_keeps_the_spacing_unless_told_otherwise(each_live, monke
     live.clock.advance(100)
     redrive_a_round(live, **form)
     assert sorted(live.store.view(job_id).next_run_at - BEGIN for job_id in ids) == starts
+
+
+def test_a_round_of_another_type_neither_waits_nor_inherits_the_spacing(each_live):
+    live = each_live
+    die(live, ["down"] * 2, type="webhook")
+    notice = notice_of(redrive_a_round(live, spread="600"))
+    assert notice.endswith(f"The first starts at {utc(BEGIN)}, and the last at {utc(BEGIN + 600_000)}.")
+
+    live.store.pause("webhook")
+    for type_, form, starts in ("mail", {}, [0, 0]), ("photo", {"spread": "1"}, [0, 1000]):
+        ids = die(live, ["down"] * 2, type=type_)
+        redrive_a_round(live, **form)
+        live.store.pause(type_)
+        assert [live.store.view(job_id).next_run_at - BEGIN for job_id in ids] == starts
 
 
 def test_a_job_whose_turn_comes_after_its_deadline_stays_dead(live):

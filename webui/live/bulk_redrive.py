@@ -13,13 +13,14 @@ from typing import NamedTuple
 from flask import abort, render_template, request
 from werkzeug.wrappers import Response
 
-from jobqueue import JobQueueError, Redrivable, StoreError
+from jobqueue import JobQueueError, JobView, Redrivable, StoreError
 from jobqueue.arguments import LARGEST_INTEGER
 from jobqueue.ids import ID_PATTERN, id_of, job_number
 from webui.api.calls import service
 from webui.api.table import LARGEST_PAGE, MOST_REDRIVEN
 from webui.live.access import live, operator
 from webui.live.forms import dead_filters_of, error_sentence, millis_field, place_of, versions_field
+from webui.live.instants import utc
 from webui.live.job_rows import cause_row
 from webui.live.navigation import page_url, redirect_with_notice
 
@@ -67,9 +68,9 @@ def confirm() -> str:
         rows = service().queue.redrivable(ids)
         is_all = True
 
-    starts = service().queue._last_redriven_starts()  # noqa: SLF001 - it isn't public
-    gap_millis = starts[0] - starts[-1] if starts else 0
     jobs = service().queue._views([row.job_id for row in rows if row.reason is None])  # noqa: SLF001
+    starts = _earlier_starts(jobs)
+    gap_millis = starts[0] - starts[-1] if starts else 0
     return render_template(
         "live/confirm.html",
         ids=[job.id for job in jobs],
@@ -97,12 +98,13 @@ def redrive_many() -> Response:
     url = page_url("live.dead", **dead_filters_of(request.values), **place_of(request.values))
     try:
         spread_millis = millis_field("spread") or 0
+        first_start = _first_start(ids, spread_millis)
         rows = service().queue.redrive_many(
             ids,
             actor=operator().name,
             note=request.form.get("note", "").strip(),
             spread_millis=spread_millis,
-            first_run_at_millis=_first_start(spread_millis),
+            first_run_at_millis=first_start,
             expected_redrive_generations=dict(zip(ids, versions, strict=False)),
         )
     except StoreError:  # an outage, not a refusal: `access.py` turns it into a 503
@@ -114,17 +116,31 @@ def redrive_many() -> Response:
     skipped = _count_skipped("late" if row.reason == "deadline" else row.reason for row in rows)
     done = len(rows) - sum(skipped.values())
     details = "".join(f" Skipped: {count} {why}" for why, count in skipped.items())
+    starts = [row.redrive.run_at for row in rows if row.redrive]
+    is_delayed = first_start is not None or len(set(starts)) > 1
+    if starts and spread_millis and is_delayed:
+        details += f" The first starts at {utc(min(starts))}, and the last at {utc(max(starts))}."
     return redirect_with_notice(
         url, f"{done} of {len(rows)} dead letters redriven.{details}", is_refusal=bool(skipped)
     )
 
 
-def _first_start(spread_millis: int) -> int | None:
+def _first_start(ids: list[str], spread_millis: int) -> int | None:
     """Return when a round begins: after the earlier rounds, whose rates would otherwise add up. None is now."""
     if not spread_millis or request.form.get("now") == "yes":
         return None
-    starts = service().queue._last_redriven_starts()  # noqa: SLF001
+    starts = _earlier_starts(service().queue._views(ids))  # noqa: SLF001
     return min(starts[0] + spread_millis, LARGEST_INTEGER) if starts else None
+
+
+def _earlier_starts(jobs: Iterable[JobView]) -> list[int]:
+    """Return the last two starts of an earlier round with one of these jobs' types, latest first.
+
+    A redrive of another type probably calls another service, so it doesn't delay these jobs.
+    """
+    types = {job.type for job in jobs}
+    starts = (service().queue._last_redriven_starts(type_) for type_ in types)  # noqa: SLF001 - it isn't public
+    return max(starts, default=[])
 
 
 def _matching(numbers: list[int]) -> tuple[list[Redrivable], bool]:

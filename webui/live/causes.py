@@ -32,6 +32,7 @@ _FOLLOWS_A_STATUS = re.compile(" (?:Client Error|Server Error|error response)") 
 _CAN_PRECEDE_A_STATUS = re.compile(
     r"""(?:
         ^ | ^(?!KeyError)\S+:[ ] | (?:^|[ ])[(\[] | [-=]>[ ]       # the start, also after a class name
+      | (?:error|exception)(?<!KeyError)\(                         # an exception's repr
       | /\S*:[ ] | \b(?:GET|POST|PUT|PATCH|DELETE)[ ]\S+[ ]        # a URL
       | (?:error|exception|failed|with|got|gave|returned|received|answered|responded|replied|said|upstream)
         (?<!KeyError):?[ ](?:an?[ ])?

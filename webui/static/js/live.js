@@ -217,7 +217,10 @@
     catchUp();
   });
   // A refresh would remove the redrive form, with what is typed in it, once a colleague has redriven the job.
-  addEventListener("input", (event) => event.target.closest("#draft")?.setAttribute("hx-morph-skip", ""));
+  // This begins with the focus, because a refresh could give a focused field's old payload the new version.
+  for (const name of ["focusin", "input"]) {
+    addEventListener(name, (event) => event.target.closest?.("#draft")?.setAttribute("hx-morph-skip", ""));
+  }
   document.getElementById("filter")?.addEventListener("input", () => {
     hasTypedFilter = true;
   });

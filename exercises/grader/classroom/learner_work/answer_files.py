@@ -287,7 +287,7 @@ class Recogniser:
         if is_exported(source):
             return Finding(why_not=EXPORTED, could_be_work=True)
 
-        why_not = "its name says no exercise, and it defines no exercise's class"
+        why_not = "neither its name nor its classes match an available exercise"
         if is_notebook(path.name):
             try:
                 why_not = definition_in_text(cells_in(content), self._class_names) or why_not
