@@ -293,8 +293,8 @@ def settings(own, tmp_path, monkeypatch):
     ("name", "old", "new", "said"),
     [
         ("exercise.toml", '"\n', "\n", "exercise.toml: TOMLDecodeError: .*line 1"),
-        ("exercise.toml", "title =", "titel =", "exercise.toml: 'title' is missing"),
-        ("exercise.toml", "promise =", "promis =", "a check in exercise.toml: 'promise' is missing"),
+        ("exercise.toml", "title =", "tile =", "exercise.toml: 'title' is missing"),
+        ("exercise.toml", "promise =", "prom =", "a check in exercise.toml: 'promise' is missing"),
         ("exercise.toml", "points = 4", 'points = "4"', "exercise.toml: task 1 promises '4' points"),
         ("mutants.toml", "killed_by =", "killedby =", "mutants.toml: .*killed_?by"),
         ("mutants.toml", 'killed_by = "', 'killed_by = "x', "mutants.toml: "),

@@ -412,17 +412,17 @@ def test_a_restarted_worker_is_not_drawn_at_the_job_that_it_lost_in_a_crash(lear
 
 
 def test_the_board_gets_buttons_with_workers_and_loses_them_in_a_replay(learner):
-    learner.open(ZOMBIES).walk(1, 10)
+    learner.open(LEASES).walk(1, 8)  # the last step's rejection is no news for the workers
     assert "Play" not in learner.sees("step")
-    assert learner.state()[1] == 45_000
+    assert learner.state()[1] == 13_500
 
-    learner.run(11, "lesson.board(queue, workers=2, handler=send_invoice)", "")
+    learner.run(9, "lesson.board(queue, workers=2, lease_millis=5000)", "")
     _, watch = learner.notebook.boards.watch(learner.shell.user_ns["queue"])
     watch.staff(2, None, None)
     assert learner.sees(part="caption") == "Simulated workers poll your queue. Press +1 s or Play."
     assert "A is working" in learner.sees("step")
 
-    assert "isn't replayed" in learner.run(10)
+    assert "isn't replayed" in learner.run(8)
     assert "Play" not in learner.sees()
 
 

@@ -155,6 +155,7 @@ def photograph_notebook(page, file):
 def photograph_puzzle(page, file):
     """Run the starter of lesson 03's puzzle, and save its goal, its code and its verdict."""
     with in_jupyter(page, "03_zombies_and_fencing.ipynb"):
+        page.locator(".jobkit-pinned").get_by_role("button", name="Unpin the board").click()
         goal = page.locator(".jp-Cell", has_text="Puzzle: keep the zombie out")
         code = page.locator(".jp-CodeCell", has_text="lesson.puzzle")
         code.locator(".cm-content").click()
