@@ -22,7 +22,7 @@ from jobqueue.stores.database import CREATED
 from webui import browser
 from webui.app import create_app
 from webui.auth import Role
-from webui.cli.terminal import examples, say
+from webui.cli.terminal import examples, say, say_to_stderr
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks, write_own_queue_notebook
 from webui.jupyter.lab import JupyterFailedError, Links, is_installed, jupyter
@@ -197,9 +197,10 @@ def board(
             say(f"The board:    {url}")
             say(f"Live queue:   {url}live/")
             say(f"HTTP API:     {url}api/v1/")
-            say(f"Store:        {service.store}")
+            # Not on standard output, whose lines a program may read by their position.
+            say_to_stderr(f"Store:        {service.store}")
             for line in creation_notes(earlier_stores):
-                say(f"The board {line}")
+                say_to_stderr(f"The board {line}")
             if token_file is None:
                 _show_tokens(tokens)
             until_stopped()

@@ -12,6 +12,7 @@ from time import monotonic
 from jobqueue.errors import NOT_DONE, StoreError
 from jobqueue.stores.wait_limit import shortened_waits
 
+STALLED = f"cannot submit: earlier submits still wait for the store; {NOT_DONE}"
 MOST_STREAMS = 100
 MOST_CLAIMS = 100
 STALL_SECONDS = 5  # as long as the commands wait for a lock, and well within the default lease
@@ -73,7 +74,7 @@ class SubmitSlots:
                 self._is_stalled = False  # nothing has tried the lock lately, so it can be gone
             while self.is_full():
                 if self._is_stalled:
-                    raise StoreError(f"cannot submit: earlier submits still wait for the store; {NOT_DONE}")
+                    raise StoreError(STALLED)
                 if not self._changed.wait(STALL_SECONDS):
                     self._is_stalled = True
                     self._changed.notify_all()
