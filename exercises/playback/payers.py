@@ -2,7 +2,7 @@
 
 A browser has no threads, so `pay` can't wait inside `bank.pay` while other workers go on. Instead, the
 picture's worker runs it in one piece once its `Fate` is known, and says what the bank knew when it began.
-Nothing here pays: `webui/workbench/paying.py` takes the calls to the picture's bank.
+Nothing here pays: `webui/workbench/scenes/paying.py` takes the calls to the picture's bank.
 """
 
 import datetime

@@ -12,7 +12,7 @@ from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.proxy import running_lesson
 from webui.running_boards import with_key
-from webui.workbench.pay_once import STUB
+from webui.workbench.scenes.pay_once import STUB
 
 pytestmark = pytest.mark.slow
 

@@ -16,7 +16,7 @@ from tests.exercises.browser_grading import graded_in_browser
 from tests.exercises.graded_answers import SEED, patient, report_text
 from tests.exercises.grown_queue_stages import LOAD, SAVED, after_task
 from tests.exercises.own_queue_stages import with_a_deque
-from webui.workbench.part_two.herd import Wave
+from webui.workbench.scenes.part_two.herd import Wave
 
 pytestmark = pytest.mark.slow
 

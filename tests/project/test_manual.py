@@ -117,8 +117,8 @@ LIMITS = {
     "forks": "jobqueue.simulation.saved_runs.link:MOST_RECIPES",
     "the code in a simulation's address": "jobqueue.simulation.saved_runs.link:LONGEST_CODE",
     "a simulation's file": "jobqueue.simulation.saved_runs.link:LARGEST_FILE",
-    "tabs that run free play": "webui.workbench.plays:MOST_PLAYS",
-    "presses in one run": "webui.workbench.plays:MOST_PRESSES",
+    "tabs that run free play": "webui.workbench.scenes.plays:MOST_PLAYS",
+    "presses in one run": "webui.workbench.scenes.plays:MOST_PRESSES",
     "an answer's file": "exercises.grader.judging.answers:LARGEST_ANSWER_BYTES",
 }
 FORMATS = {

@@ -10,9 +10,9 @@ from tests.exercises.own_queue_stages import after_task
 from tests.patience import until
 from tests.webui.pages import strictly
 from webui import create_app
-from webui.workbench.pay_once import pay_once
-from webui.workbench.paying import PayingWorld
-from webui.workbench.scenes import PATIENT_POLICY, record_scene
+from webui.workbench.scenes.part_one import PATIENT_POLICY, record_scene
+from webui.workbench.scenes.pay_once import pay_once
+from webui.workbench.scenes.paying import PayingWorld
 
 EXERCISE = find("ex18")
 FILE = Path("answers/ex18_your_own_queue.py")

@@ -13,8 +13,8 @@ from tests.exercises.browser_grading import timer_ticks
 from tests.exercises.own_queue_stages import after_task
 from tests.webui.own_queue_tab import EXERCISE, FILE, HAS_HELD, KEYED, Tab, ending_of, frames_of, with_pay
 from tests.webui.pages import words
-from webui.workbench import plays
-from webui.workbench.plays import MOST_PLAYS, Plays
+from webui.workbench.scenes import plays
+from webui.workbench.scenes.plays import MOST_PLAYS, Plays
 
 ZOMBIE = (1, "freeze A", 9, "wake A", 2)
 RESCUE = ("bank off", 6, "bank on", "redrive", 8)

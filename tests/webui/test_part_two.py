@@ -18,11 +18,11 @@ from exercises.grader.progress.progress_file import Progress, mark
 from tests.cases import weekly
 from tests.webui.exercise_tab import Page, right
 from tests.webui.pages import words
-from webui.workbench.part_two import bad_day
-from webui.workbench.part_two.herd import Wave
-from webui.workbench.part_two.picture import grown_picture_of
-from webui.workbench.part_two.recording import SCENES, record_step
-from webui.workbench.pay_once import STUB, with_own_pay
+from webui.workbench.scenes.part_two import bad_day
+from webui.workbench.scenes.part_two.herd import Wave
+from webui.workbench.scenes.part_two.picture import grown_picture_of
+from webui.workbench.scenes.part_two.recording import SCENES, record_step
+from webui.workbench.scenes.pay_once import STUB, with_own_pay
 
 EXERCISE = find("ex19")
 KEYED_PAY = "\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"

@@ -27,8 +27,8 @@ from tests.webui.pages import words
 from webui import create_app
 from webui.cli import board_link, main
 from webui.workbench.bench import Workbench
-from webui.workbench.pay_once import STUB, line_of_pay
-from webui.workbench.picture import picture_of
+from webui.workbench.scenes.pay_once import STUB, line_of_pay
+from webui.workbench.scenes.picture import picture_of
 
 MARK = "mark = Path(lease.job_id)\n"
 

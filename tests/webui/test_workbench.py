@@ -17,9 +17,9 @@ from tests.webui.own_queue_tab import EXERCISE, FILE, FINISHED, Tab, ending_of
 from tests.webui.pages import words
 from webui import create_app
 from webui.workbench import revisions
-from webui.workbench.picture import picture_of
-from webui.workbench.race import record_race
-from webui.workbench.scenes import SCENES, record
+from webui.workbench.scenes.part_one import SCENES, record
+from webui.workbench.scenes.picture import picture_of
+from webui.workbench.scenes.race import record_race
 from webui.workbench.trials import run_example, run_main
 
 

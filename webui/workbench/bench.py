@@ -11,13 +11,13 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
 from exercises.grader.progress.progress_file import Progress
 from webui.cli.pytest_setup import write_conftest
-from webui.workbench import pay_once
 from webui.workbench.editing import OpenAnswer
 from webui.workbench.guidance import FileState
 from webui.workbench.parts import own_queue, part_of
-from webui.workbench.plays import Plays
 from webui.workbench.revisions import Content, Revision, Starter, in_a_thread
-from webui.workbench.world import Frame
+from webui.workbench.scenes import pay_once
+from webui.workbench.scenes.plays import Plays
+from webui.workbench.scenes.world import Frame
 
 
 class Workbench:

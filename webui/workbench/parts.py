@@ -16,14 +16,14 @@ from exercises.course import (
 )
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
-from webui.workbench import pay_once
 from webui.workbench.given_types import GivenType
-from webui.workbench.part_two.recording import record_step
-from webui.workbench.paying import PayingWorld
-from webui.workbench.race import RaceFrame, record_race
 from webui.workbench.revisions import Revision
-from webui.workbench.scenes import PATIENT_POLICY, SCENES, record, record_scene
-from webui.workbench.world import STARTING_FRAME, Caption, Frame
+from webui.workbench.scenes import pay_once
+from webui.workbench.scenes.part_one import PATIENT_POLICY, SCENES, record, record_scene
+from webui.workbench.scenes.part_two.recording import record_step
+from webui.workbench.scenes.paying import PayingWorld
+from webui.workbench.scenes.race import RaceFrame, record_race
+from webui.workbench.scenes.world import STARTING_FRAME, Caption, Frame
 
 FREE_PLAY = "play"
 

@@ -9,7 +9,7 @@ from exercises.harness.queues.grown_queue import DISK, lacking
 from exercises.playback.remote_queue import RemoteQueue, Reply, has_raised
 from jobqueue import Lease, ManualClock, RetryPolicy, StaleTokenError
 from webui.front.options import NewJob
-from webui.workbench.answer_calls import INTERFACE, AnswerCalls, Call, CallError, field_of
+from webui.workbench.scenes.answer_calls import INTERFACE, AnswerCalls, Call, CallError, field_of
 
 CYCLE = "HHHNNL"
 SETTINGS = {"cycle": CYCLE, "jitter": True, "store": {"handle": "disk"}}  # of the constructor

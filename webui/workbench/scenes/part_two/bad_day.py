@@ -5,13 +5,13 @@ from typing import NamedTuple
 from jobqueue import JobStatus
 from jobqueue.wording import plural
 from webui.front.workers import PAYS_AFTER, TICK
-from webui.workbench.part_two.calls import CYCLE
-from webui.workbench.part_two.herd import run_herd
-from webui.workbench.part_two.scenes import LEASE_IN_A_CUT
-from webui.workbench.part_two.world import GrownWorld, Outcome
-from webui.workbench.paying import AMOUNT
-from webui.workbench.scenes import POLICY
-from webui.workbench.world import Caption
+from webui.workbench.scenes.part_one import POLICY
+from webui.workbench.scenes.part_two.calls import CYCLE
+from webui.workbench.scenes.part_two.herd import run_herd
+from webui.workbench.scenes.part_two.scenes import LEASE_IN_A_CUT
+from webui.workbench.scenes.part_two.world import GrownWorld, Outcome
+from webui.workbench.scenes.paying import AMOUNT
+from webui.workbench.scenes.world import Caption
 
 
 class Trouble(NamedTuple):

@@ -5,11 +5,11 @@ from typing import Any, NamedTuple
 from jobqueue import JobStatus
 from webui.front.picture import Chip
 from webui.front.workers import SHORT_LEASE, TICK, SimulatedWorker
-from webui.workbench.answer_calls import HandOut
-from webui.workbench.part_two.calls import CYCLE
-from webui.workbench.part_two.world import CUT_MILLIS, GrownFrame, Notes, Turn
-from webui.workbench.picture import picture_of
-from webui.workbench.world import WORKERS, Frame
+from webui.workbench.scenes.answer_calls import HandOut
+from webui.workbench.scenes.part_two.calls import CYCLE
+from webui.workbench.scenes.part_two.world import CUT_MILLIS, GrownFrame, Notes, Turn
+from webui.workbench.scenes.picture import picture_of
+from webui.workbench.scenes.world import WORKERS, Frame
 
 IN_LINE = 12
 _MARK_HUES = {"H": "band-h", "N": "band-n", "L": "watched", "Ann": "ann", "Bo": "bo", "Cy": "cy"}

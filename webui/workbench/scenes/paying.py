@@ -12,8 +12,8 @@ from jobqueue import JobStatus, Lease, ManualClock
 from jobqueue.display.markup import excerpt
 from webui.front.bank import Bank, BankDownError, Payment
 from webui.front.workers import FAILS_AFTER, PAYS_AFTER, Worker
-from webui.workbench.answer_calls import AnswerCalls, CallError
-from webui.workbench.world import Caption, World
+from webui.workbench.scenes.answer_calls import AnswerCalls, CallError
+from webui.workbench.scenes.world import Caption, World
 
 AMOUNT = "$40"  # of every invoice
 LONGEST_KEY = 40  # characters, in a caption

@@ -5,10 +5,10 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
 from jobqueue import JobView
-from webui.workbench.free_play import MINUTE
-from webui.workbench.plays import MOST_PRESSES, PlayState
-from webui.workbench.scenes import REPLAY_SPEED
-from webui.workbench.world import STARTING_FRAME, Frame
+from webui.workbench.scenes.free_play import MINUTE
+from webui.workbench.scenes.part_one import REPLAY_SPEED
+from webui.workbench.scenes.plays import MOST_PRESSES, PlayState
+from webui.workbench.scenes.world import STARTING_FRAME, Frame
 
 Form = Mapping[str, str]
 

@@ -10,7 +10,7 @@ from jobqueue import JobQueue, JobStatus, JobView, ManualClock
 from webui.front.bank import Bank
 from webui.front.options import NewJob
 from webui.front.workers import TICK, Worker, WorkerState
-from webui.workbench.answer_calls import AnswerCalls, Call, CallError, HandOut
+from webui.workbench.scenes.answer_calls import AnswerCalls, Call, CallError, HandOut
 
 LEASE_MILLIS = 5000
 WORKERS = "ABC"

@@ -9,11 +9,11 @@ from exercises.grader.judging.answer_session import Answer
 from jobqueue import JobStatus, Lease, ManualClock
 from webui.front.options import NewJob
 from webui.front.workers import FAILS_AFTER, TICK, Cure, Worker
-from webui.workbench.answer_calls import Call, CallError
-from webui.workbench.part_two.calls import CYCLE, GrownCalls
-from webui.workbench.part_two.herd import Herd
-from webui.workbench.paying import AMOUNT, KeyedBank, PayingWorker
-from webui.workbench.world import Frame, World
+from webui.workbench.scenes.answer_calls import Call, CallError
+from webui.workbench.scenes.part_two.calls import CYCLE, GrownCalls
+from webui.workbench.scenes.part_two.herd import Herd
+from webui.workbench.scenes.paying import AMOUNT, KeyedBank, PayingWorker
+from webui.workbench.scenes.world import Frame, World
 
 PRIORITIES = {"H": 5, "N": 0, "L": -1}
 BANK_RECOVERS = 800

@@ -18,8 +18,8 @@ from webui.front.picture import (
     line_places,
 )
 from webui.front.workers import WorkerState
-from webui.workbench.answer_calls import HandOut
-from webui.workbench.world import LEASE_MILLIS, Frame
+from webui.workbench.scenes.answer_calls import HandOut
+from webui.workbench.scenes.world import LEASE_MILLIS, Frame
 
 TOKEN_LENGTH = 5  # characters that fit its tag
 # What the shared templates read for other pages.

@@ -10,11 +10,11 @@ from jobqueue import JobStatus
 from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural
 from webui.front.workers import SHORT_LEASE, TICK, WORK
-from webui.workbench.part_two import herd
-from webui.workbench.part_two.calls import CYCLE
-from webui.workbench.part_two.world import GrownWorld
-from webui.workbench.scenes import POLICY, give_a_a_job, stagger, unfinished
-from webui.workbench.world import Caption
+from webui.workbench.scenes.part_one import POLICY, give_a_a_job, stagger, unfinished
+from webui.workbench.scenes.part_two import herd
+from webui.workbench.scenes.part_two.calls import CYCLE
+from webui.workbench.scenes.part_two.world import GrownWorld
+from webui.workbench.scenes.world import Caption
 
 LEASE_IN_A_CUT = 3000  # long enough for any usual job
 

@@ -9,8 +9,8 @@ from exercises.grader.judging.check_loop import run_checks
 from exercises.grader.judging.records import WITHOUT_END, CheckResult, How, RaceRow, Result, RowKind, Verdict
 from exercises.grader.judging.runner import with_only
 from exercises.grader.process.workspace import host
+from webui.workbench.scenes.world import Caption, Frame
 from webui.workbench.step_table import DAMAGE, FAULT, StepTable, Stretch, Turn, Weight, failing_step
-from webui.workbench.world import Caption, Frame
 
 TWO_POLLS = "one_job_two_workers"  # the check to show once no race is left
 FRAMES_PER_STEP = 3

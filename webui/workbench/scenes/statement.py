@@ -2,9 +2,9 @@
 
 from typing import NamedTuple
 
-from webui.workbench.pay_once import PARTS
-from webui.workbench.paying import Entry, KeyedBank, key_words
-from webui.workbench.playback import Playback
+from webui.workbench.scenes.pay_once import PARTS
+from webui.workbench.scenes.paying import Entry, KeyedBank, key_words
+from webui.workbench.scenes.playback import Playback
 
 MOST_ENTRIES = 14
 _RESULTS = {"again": "paid again", "down": "no response"}

@@ -9,12 +9,12 @@ from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.workspace import host
 from jobqueue import ManualClock, RetryPolicy
-from webui.workbench.part_two import herd, scenes
-from webui.workbench.part_two.bad_day import bad_day
-from webui.workbench.part_two.calls import FEATURES, GrownCalls
-from webui.workbench.part_two.world import GrownWorld
-from webui.workbench.scenes import CANNOT_RUN, POLICY, play, why_it_cannot_run
-from webui.workbench.world import Caption, Frame
+from webui.workbench.scenes.part_one import CANNOT_RUN, POLICY, play, why_it_cannot_run
+from webui.workbench.scenes.part_two import herd, scenes
+from webui.workbench.scenes.part_two.bad_day import bad_day
+from webui.workbench.scenes.part_two.calls import FEATURES, GrownCalls
+from webui.workbench.scenes.part_two.world import GrownWorld
+from webui.workbench.scenes.world import Caption, Frame
 
 
 class Scene(NamedTuple):

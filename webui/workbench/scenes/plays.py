@@ -19,12 +19,12 @@ from exercises.grader.process.workspace import Host, remove_tree
 from exercises.playback.limited_run import LIMITS
 from jobqueue import ManualClock
 from webui.front.workers import TICK
-from webui.workbench.answer_calls import AnswerCalls, CallError
-from webui.workbench.free_play import PRESSES, Minute
-from webui.workbench.paying import PayingWorld
 from webui.workbench.revisions import UNREADABLE_FRAME, Revision
-from webui.workbench.scenes import CANNOT_RUN, POLICY, REPLAY_SPEED, end_with, why_it_cannot_run
-from webui.workbench.world import STARTING_FRAME, Caption, Frame
+from webui.workbench.scenes.answer_calls import AnswerCalls, CallError
+from webui.workbench.scenes.free_play import PRESSES, Minute
+from webui.workbench.scenes.part_one import CANNOT_RUN, POLICY, REPLAY_SPEED, end_with, why_it_cannot_run
+from webui.workbench.scenes.paying import PayingWorld
+from webui.workbench.scenes.world import STARTING_FRAME, Caption, Frame
 
 MOST_PLAYS = 3  # that run at once: each has a process
 MOST_KEPT = 50  # with their presses and their last frames

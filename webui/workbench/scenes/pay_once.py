@@ -10,11 +10,11 @@ from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
 from exercises.playback.payers import Fate
 from jobqueue import JobStatus
 from webui.front.workers import PAYS_AFTER, TICK, WORK
-from webui.workbench.answer_calls import CallError
 from webui.workbench.given_types import GivenType
-from webui.workbench.paying import AMOUNT, PayingWorld, key_words, other_key_words
-from webui.workbench.scenes import NEVER, STUCK_AFTER, give_a_an_invoice, unfinished, wait_for_rival
-from webui.workbench.world import Caption
+from webui.workbench.scenes.answer_calls import CallError
+from webui.workbench.scenes.part_one import NEVER, STUCK_AFTER, give_a_an_invoice, unfinished, wait_for_rival
+from webui.workbench.scenes.paying import AMOUNT, PayingWorld, key_words, other_key_words
+from webui.workbench.scenes.world import Caption
 
 LEASE = GivenType("lease", ["job_id", "token", "type", "payload (the amount)", "attempt", "lease_until"])
 STUB = '''def pay(bank, lease):

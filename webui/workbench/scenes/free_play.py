@@ -11,10 +11,10 @@ from jobqueue.display.markup import excerpt
 from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural
 from webui.front.options import NewJob
-from webui.workbench.answer_calls import HandOut
-from webui.workbench.paying import AMOUNT, PayingWorker, PayingWorld, key_words
-from webui.workbench.scenes import STUCK_AFTER
-from webui.workbench.world import WORKERS, Caption
+from webui.workbench.scenes.answer_calls import HandOut
+from webui.workbench.scenes.part_one import STUCK_AFTER
+from webui.workbench.scenes.paying import AMOUNT, PayingWorker, PayingWorld, key_words
+from webui.workbench.scenes.world import WORKERS, Caption
 
 MINUTE = 60_000
 ARRIVALS = (800, *range(1600, MINUTE - 10_000, 1600))

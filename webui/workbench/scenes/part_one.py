@@ -19,8 +19,8 @@ from jobqueue import JobStatus, ManualClock, RetryPolicy
 from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural
 from webui.front.workers import PAYS_AFTER, TICK, WORK, Worker
-from webui.workbench.answer_calls import AnswerCalls, Call, CallError
-from webui.workbench.world import LEASE_MILLIS, Caption, Frame, World
+from webui.workbench.scenes.answer_calls import AnswerCalls, Call, CallError
+from webui.workbench.scenes.world import LEASE_MILLIS, Caption, Frame, World
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
 PATIENT_POLICY = replace(

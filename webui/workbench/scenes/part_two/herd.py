@@ -6,9 +6,9 @@ from typing import NamedTuple
 from exercises.grader.judging.answer_session import AnswerSession
 from exercises.harness.queues.grown_model import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, windows
 from jobqueue import ManualClock, RetryPolicy
-from webui.workbench.answer_calls import CallError, field_of
-from webui.workbench.part_two.calls import GrownCalls
-from webui.workbench.world import LEASE_MILLIS
+from webui.workbench.scenes.answer_calls import CallError, field_of
+from webui.workbench.scenes.part_two.calls import GrownCalls
+from webui.workbench.scenes.world import LEASE_MILLIS
 
 POLICY = RetryPolicy(max_attempts=20, base_backoff_millis=1000, max_backoff_millis=2000)
 """No permitted wait exceeds the cap after the first failure. From the second on, the backoff is at the cap."""
