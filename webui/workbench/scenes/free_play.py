@@ -14,7 +14,7 @@ from webui.front.options import NewJob
 from webui.workbench.scenes.answer_calls import HandOut
 from webui.workbench.scenes.part_one import STUCK_AFTER
 from webui.workbench.scenes.paying import AMOUNT, PayingWorker, PayingWorld, key_words
-from webui.workbench.scenes.world import WORKERS, Caption
+from webui.workbench.scenes.world import WORKERS, Caption, Ending
 
 MINUTE = 60_000
 ARRIVALS = (800, *range(1600, MINUTE - 10_000, 1600))
@@ -192,12 +192,12 @@ class Minute:
                 yield from self._taken_over(hand_outs[-2], latest.worker_id)
             if job.status is JobStatus.DEAD and self._is_new("dead", latest.token):
                 text = f"Your `poll` had returned the job {plural(len(hand_outs), 'time')}."
-                yield Caption(f"Your `view` said that job {job_id} is DEAD.", text, "dead")
+                yield Caption(f"Your `view` said that job {job_id} is DEAD.", text, Ending.FAILED)
             is_stuck = job.status is JobStatus.RUNNING and now >= latest.lease_until + STUCK_AFTER
             if is_stuck and has_empty_poll and self._is_new("stuck", latest.token):
                 after = seconds(now - latest.lease_until)
                 text = f"The job was still RUNNING {after} after its lease expired, and `poll` returned `None`."
-                yield Caption(f"Job {job_id} got stuck.", text, "dead")
+                yield Caption(f"Job {job_id} got stuck.", text, Ending.FAILED)
 
     def _taken_over(self, earlier: HandOut, rival: str) -> Iterator[Caption]:
         lease = earlier.lease
@@ -217,7 +217,9 @@ class Minute:
             if world.status(job_id) is JobStatus.SUCCEEDED and self._is_new("rescued", job_id):
                 self.goals.add("rescue")
                 yield world.harm(job_id) or Caption(
-                    f"You rescued invoice {job_id}.", "After your redrive, the invoice was paid once.", "ok"
+                    f"You rescued invoice {job_id}.",
+                    "After your redrive, the invoice was paid once.",
+                    Ending.HELD,
                 )
 
         for entry in world.bank.entries:
@@ -239,7 +241,11 @@ class Minute:
                 self._zombies.add(lease.token)
                 refused = f"Your queue rejected {worker.name}'s late report on {lease.job_id}."
                 money = self._money(lease.job_id)
-                yield money._replace(text=f"{money.text} {refused}") if money else Caption(refused, "", "ok")
+                yield (
+                    money._replace(text=f"{money.text} {refused}")
+                    if money
+                    else Caption(refused, "", Ending.HELD)
+                )
         for hand_out in self._believed():
             lease = hand_out.lease
             if self._is_new("late", lease.token):
@@ -247,7 +253,7 @@ class Minute:
                 self._zombies.add(lease.token)
                 ended = f"Worker {lease.worker_id}'s lease on {lease.job_id} had expired"
                 text = f"{ended}, but your `{hand_out.accepted}` raised no error."
-                yield Caption("Your queue didn't reject a zombie.", text, "dead")
+                yield Caption("Your queue didn't reject a zombie.", text, Ending.FAILED)
 
     def _believed(self) -> list[HandOut]:
         """Return the hand-outs whose report the queue has accepted after their lease had ended."""
@@ -268,7 +274,7 @@ class Minute:
             return None
         payer = ignored[-1].lease.worker_id
         text = f"The bank had already seen {key_words(ignored[-1].key)}, so it ignored {payer}'s payment."
-        return Caption(f"Invoice {job_id} was sent again, but paid only once.", text, "ok")
+        return Caption(f"Invoice {job_id} was sent again, but paid only once.", text, Ending.HELD)
 
     def _ending(self) -> Caption:
         """Say what this run has met, and whether the queue and the invoices have come through."""
@@ -303,11 +309,13 @@ class Minute:
 
         met = met.strip()
         if bank.paid_twice or bank.lost or believed:
-            return Caption(f"The minute is over: {tally}", met, "dead")
+            return Caption(f"The minute is over: {tally}", met, Ending.FAILED)
         if statuses or holding or not troubles:
-            return Caption(f"The minute is over: {tally}", met, "run" if statuses or holding else "")
+            return Caption(
+                f"The minute is over: {tally}", met, Ending.UNFINISHED if statuses or holding else Ending.NONE
+            )
         paid = plural(len(bank.payments), "invoice")
-        return Caption(f"Your queue survived {troubles}.", f"The bank paid {paid}: {tally}", "ok")
+        return Caption(f"Your queue survived {troubles}.", f"The bank paid {paid}: {tally}", Ending.HELD)
 
 
 def _listed(parts: list[str]) -> str:

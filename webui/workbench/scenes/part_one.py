@@ -20,7 +20,7 @@ from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural
 from webui.front.workers import PAYS_AFTER, TICK, WORK, Worker
 from webui.workbench.scenes.answer_calls import AnswerCalls, Call, CallError
-from webui.workbench.scenes.world import LEASE_MILLIS, Caption, Frame, World
+from webui.workbench.scenes.world import LEASE_MILLIS, Caption, Ending, Frame, World
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
 PATIENT_POLICY = replace(
@@ -52,9 +52,11 @@ def six_jobs(world: World) -> Caption:
             return Caption(
                 f"No worker has completed job {undone[0]}.",
                 "But your `view` says that the job is SUCCEEDED.",
-                "dead",
+                Ending.FAILED,
             )
-        return Caption("Your queue runs.", "Each of the six jobs went to one worker and succeeded.", "ok")
+        return Caption(
+            "Your queue runs.", "Each of the six jobs went to one worker and succeeded.", Ending.HELD
+        )
     return unfinished(world, next(job for job in jobs if world.status(job) is not JobStatus.SUCCEEDED))
 
 
@@ -71,7 +73,7 @@ def crash(world: World) -> Caption:
     return Caption(
         f"Your queue took job {invoice} back.",
         f"After A's lease expired, your `poll` gave the job to worker {rival.name}.",
-        "ok",
+        Ending.HELD,
     )
 
 
@@ -100,9 +102,9 @@ def zombie(world: World) -> Caption:
     world.run(WORK["invoice"], until=lambda: worker.worked == 0)
     if not worker.refused:
         text = f"Your `complete` accepted worker A's call, although job {invoice} had gone to {rival.name}."
-        return Caption("Your queue didn't reject the zombie.", text, "dead")
+        return Caption("Your queue didn't reject the zombie.", text, Ending.FAILED)
     text = "The invoice was still paid twice, because the bank doesn't check tokens."
-    return Caption("Your queue rejected the zombie.", text, "ok")
+    return Caption("Your queue rejected the zombie.", text, Ending.HELD)
 
 
 def outage(world: World) -> Caption:
@@ -123,10 +125,10 @@ def outage(world: World) -> Caption:
     missed = f"The bank missed {plural(world.bank.missed_calls, 'call')} in {seconds(outage_millis)}."
     if not waits:
         return Caption(
-            f"Your `poll` never returned job {invoice} for a retry.", _view_says(world, invoice), "dead"
+            f"Your `poll` never returned job {invoice} for a retry.", _view_says(world, invoice), Ending.FAILED
         )
     if max(waits) <= TICK:
-        return Caption(f"Each retry came within {seconds(TICK)} of the failure.", missed, "dead")
+        return Caption(f"Each retry came within {seconds(TICK)} of the failure.", missed, Ending.FAILED)
     more = ", ..." if waits[3:] else "."
     headline = f"The retry delays were {', '.join(map(seconds, waits[:3]))}{more}"
     if waits == [1000, 2000, 4000]:
@@ -134,9 +136,13 @@ def outage(world: World) -> Caption:
         world.say("The bank is up again.", missed)
         world.run(WORK["invoice"], until=lambda: world.status(invoice) is JobStatus.SUCCEEDED)
         return Caption(
-            headline, f"Your queue doubled the delay each time. {missed} Then the invoice was paid.", "ok"
+            headline,
+            f"Your queue doubled the delay each time. {missed} Then the invoice was paid.",
+            Ending.HELD,
         )
-    return Caption(headline, "With this retry policy, the delays should be 1.0 s, 2.0 s and 4.0 s.", "dead")
+    return Caption(
+        headline, "With this retry policy, the delays should be 1.0 s, 2.0 s and 4.0 s.", Ending.FAILED
+    )
 
 
 def broken_job(world: World) -> Caption:
@@ -154,12 +160,14 @@ def broken_job(world: World) -> Caption:
 
     world.run(10_000, until=lambda: world.status(photo) is JobStatus.DEAD or attempts() > POLICY.max_attempts)
     if attempts() > POLICY.max_attempts:
-        return Caption(f"Your `poll` returned job {photo} for attempt {attempts()}.", allowed, "dead")
+        return Caption(f"Your `poll` returned job {photo} for attempt {attempts()}.", allowed, Ending.FAILED)
     headline = f"Job {photo} is {world.status(photo)} after {plural(attempts(), 'attempt')}."
     if world.status(photo) is not JobStatus.DEAD or attempts() < POLICY.max_attempts:
-        return Caption(headline, f"{allowed} A job must become DEAD when its last attempt fails.", "dead")
+        return Caption(
+            headline, f"{allowed} A job must become DEAD when its last attempt fails.", Ending.FAILED
+        )
     if photo not in world.queue.dead_letters():
-        return Caption(headline, "But your `dead_letters` doesn't list the job.", "dead")
+        return Caption(headline, "But your `dead_letters` doesn't list the job.", Ending.FAILED)
     world.wait_for(
         "Redrive", headline, "Someone has repaired the photo's file. Redrive the job to run it again."
     )
@@ -169,12 +177,16 @@ def broken_job(world: World) -> Caption:
     world.say(f"Your `retry_dead` accepted job {photo}.")
     if not world.run(1000, until=lambda: attempts() > POLICY.max_attempts):
         return Caption(
-            f"Your `poll` hasn't returned job {photo} since the redrive.", _view_says(world, photo), "dead"
+            f"Your `poll` hasn't returned job {photo} since the redrive.",
+            _view_says(world, photo),
+            Ending.FAILED,
         )
     if not world.run(WORK["photo"], until=lambda: world.status(photo) is JobStatus.SUCCEEDED):
         return unfinished(world, photo)
     return Caption(
-        f"Job {photo} wasn't lost.", "Your queue kept the dead job, which succeeded after the redrive.", "ok"
+        f"Job {photo} wasn't lost.",
+        "Your queue kept the dead job, which succeeded after the redrive.",
+        Ending.HELD,
     )
 
 
@@ -203,9 +215,11 @@ def urgent_job(world: World) -> Caption:
         return unfinished(world, mail)
     waited = f"The urgent job waited {seconds(world.queue.hand_outs_of(mail)[0].at - submitted_at)}."
     if before := order[: order.index(mail)]:
-        return Caption(f"Urgent job {mail} started after {', '.join(before)}.", waited, "dead")
+        return Caption(f"Urgent job {mail} started after {', '.join(before)}.", waited, Ending.FAILED)
     return Caption(
-        f"Urgent job {mail} went first.", f"Your `poll` returned it before the waiting photos. {waited}", "ok"
+        f"Urgent job {mail} went first.",
+        f"Your `poll` returned it before the waiting photos. {waited}",
+        Ending.HELD,
     )
 
 
@@ -234,13 +248,13 @@ def lease_of_zero(world: World) -> Caption:
         return Caption(
             "Your `poll` rejected the lease of 0 ms.",
             "Worker A got a `ValueError`, so only one worker paid the invoice.",
-            "ok",
+            Ending.HELD,
         )
     if not worker.lease:
         return Caption(
             "Your `poll` returned `None`.",
             "Worker A will think that the queue is empty. `poll` must raise an error instead.",
-            "dead",
+            Ending.FAILED,
         )
 
     world.say(f"Your `poll` gave job {invoice} to worker A.", "A's lease has already expired.")
@@ -248,7 +262,7 @@ def lease_of_zero(world: World) -> Caption:
     harm = (
         f"A second worker got {invoice} while A was running it, so it was paid twice." if is_paid_twice else ""
     )
-    return Caption("Your `poll` accepted a lease of 0 ms.", harm, "dead")
+    return Caption("Your `poll` accepted a lease of 0 ms.", harm, Ending.FAILED)
 
 
 SCENES: dict[int, Callable[[World], Caption]] = {
@@ -298,20 +312,22 @@ def why_it_cannot_run(problem: Exception, session: AnswerSession) -> Caption:
     """Return the caption for one of the errors in `CANNOT_RUN`."""
     if isinstance(problem, OutOfTime):
         return Caption(
-            "The simulation took too long.", "Either your methods are slow, or this computer is busy.", "dead"
+            "The simulation took too long.",
+            "Either your methods are slow, or this computer is busy.",
+            Ending.FAILED,
         )
     line = None
     if isinstance(problem, Unloadable):
         line = problem.line
     elif isinstance(problem, Stopped):
         line = session.line_of(problem)
-    return Caption("Your queue can't start.", str(problem), "dead", line)
+    return Caption("Your queue can't start.", str(problem), Ending.FAILED, line)
 
 
 def end_with(error: CallError, world: World) -> None:
     """Make an error the world's caption."""
-    hue = "run" if "NotImplementedError" in error.raised else "dead"
-    world.caption = Caption(error.headline, error.text, hue, error.line)
+    ending = Ending.UNFINISHED if "NotImplementedError" in error.raised else Ending.FAILED
+    world.caption = Caption(error.headline, error.text, ending, error.line)
     # The error came in the middle of a tick, so the views are old. These calls aren't part of the scene.
     calls = list(world.queue.calls)
     with suppress(CallError, *CANNOT_RUN):
@@ -356,14 +372,14 @@ def unfinished(world: World, job_id: str) -> Caption:
     """Return the caption for a job that should have succeeded by now."""
     hand_outs = world.queue.hand_outs_of(job_id)
     if not hand_outs:
-        return Caption(f"Your `poll` never returned job {job_id}.", _view_says(world, job_id), "dead")
+        return Caption(f"Your `poll` never returned job {job_id}.", _view_says(world, job_id), Ending.FAILED)
     if hand_outs[-1].accepted == "complete":
         headline = f"Worker {hand_outs[-1].lease.worker_id} completed job {job_id}, but it isn't SUCCEEDED."
-        return Caption(headline, _view_says(world, job_id), "dead")
+        return Caption(headline, _view_says(world, job_id), Ending.FAILED)
     return Caption(
         f"Job {job_id} didn't finish in time.",
         f"Your `poll` last returned the job at {seconds(hand_outs[-1].at)}.",
-        "dead",
+        Ending.FAILED,
     )
 
 

@@ -14,7 +14,7 @@ from webui.workbench.given_types import GivenType
 from webui.workbench.scenes.answer_calls import CallError
 from webui.workbench.scenes.part_one import NEVER, STUCK_AFTER, give_a_an_invoice, unfinished, wait_for_rival
 from webui.workbench.scenes.paying import AMOUNT, PayingWorld, key_words, other_key_words
-from webui.workbench.scenes.world import Caption
+from webui.workbench.scenes.world import Caption, Ending
 
 LEASE = GivenType("lease", ["job_id", "token", "type", "payload (the amount)", "attempt", "lease_until"])
 STUB = '''def pay(bank, lease):
@@ -187,10 +187,10 @@ def pay_once(world: PayingWorld) -> Caption:
         world.frames.clear()  # nobody should have to press and wait to see a typo
         raise
     if luck:
-        return Caption("Your `pay` handled these four cases, but only by luck.", luck, "dead")
+        return Caption("Your `pay` handled these four cases, but only by luck.", luck, Ending.FAILED)
     world.has_paid_once = True
     ran = f"Four invoices took {len(world.queue.hand_outs)} attempts, but the bank paid each invoice only once."
-    return Caption("0 paid twice, 0 unpaid.", ran, "ok")
+    return Caption("0 paid twice, 0 unpaid.", ran, Ending.HELD)
 
 
 def _end_invoice(world: PayingWorld, invoice: str) -> Caption | None:

@@ -13,7 +13,7 @@ from jobqueue.display.markup import excerpt
 from webui.front.bank import Bank, BankDownError, Payment
 from webui.front.workers import FAILS_AFTER, PAYS_AFTER, Worker
 from webui.workbench.scenes.answer_calls import AnswerCalls, CallError
-from webui.workbench.scenes.world import Caption, World
+from webui.workbench.scenes.world import Caption, Ending, World
 
 AMOUNT = "$40"  # of every invoice
 LONGEST_KEY = 40  # characters, in a caption
@@ -182,9 +182,11 @@ class PayingWorld(World):
         """Say why an invoice is paid twice or lost, if it is."""
         paid = self.bank.entries_of(job_id, "paid", "again")
         if paid[1:]:
-            return Caption(f"Invoice {job_id} was paid twice.", self._why_twice(paid[0], paid[1]), "dead")
+            return Caption(
+                f"Invoice {job_id} was paid twice.", self._why_twice(paid[0], paid[1]), Ending.FAILED
+            )
         if job_id in self.bank.lost:
-            return Caption(f"Invoice {job_id} was never paid.", self._why_lost(job_id), "dead")
+            return Caption(f"Invoice {job_id} was never paid.", self._why_lost(job_id), Ending.FAILED)
         return None
 
     def _why_twice(self, first: Entry, second: Entry) -> str:

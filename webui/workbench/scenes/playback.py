@@ -8,7 +8,7 @@ from jobqueue import JobView
 from webui.workbench.scenes.free_play import MINUTE
 from webui.workbench.scenes.part_one import REPLAY_SPEED
 from webui.workbench.scenes.plays import MOST_PRESSES, PlayState
-from webui.workbench.scenes.world import STARTING_FRAME, Frame
+from webui.workbench.scenes.world import STARTING_FRAME, Ending, Frame
 
 Form = Mapping[str, str]
 
@@ -68,7 +68,7 @@ class Playback:
     @property
     def has_held(self) -> bool:
         """Whether the scene has ended well."""
-        return self.is_over and self.frame.caption.hue == "ok"
+        return self.is_over and self.frame.caption.ending is Ending.HELD
 
     @property
     def has_failed(self) -> bool:

@@ -9,7 +9,7 @@ from exercises.grader.judging.check_loop import run_checks
 from exercises.grader.judging.records import WITHOUT_END, CheckResult, How, RaceRow, Result, RowKind, Verdict
 from exercises.grader.judging.runner import with_only
 from exercises.grader.process.workspace import host
-from webui.workbench.scenes.world import Caption, Frame
+from webui.workbench.scenes.world import Caption, Ending, Frame
 from webui.workbench.step_table import DAMAGE, FAULT, StepTable, Stretch, Turn, Weight, failing_step
 
 TWO_POLLS = "one_job_two_workers"  # the check to show once no race is left
@@ -48,7 +48,7 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
     """Return the frames of the race that the check reports; after a pass, those of two polls that hold."""
     if result.is_unloadable:
         problem = result.checks[0]
-        return [RaceFrame(Caption("Your queue can't start.", problem.reason, "dead", problem.line))]
+        return [RaceFrame(Caption("Your queue can't start.", problem.reason, Ending.FAILED, problem.line))]
     check = passing_race(exercise, answer, TWO_POLLS) if result.passed else result.reported_check
     if check is None or not check.schedule:
         return [RaceFrame(_without_a_race(check))]
@@ -66,22 +66,22 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
         ending = Caption(
             "Only one thread got the job.",
             "The check tried many ways to interleave the threads, and found no race condition.",
-            "ok",
+            Ending.HELD,
         )
     elif check.expected.endswith(How.NO_ERROR):  # the check's promise can still hold
         is_race = switches_in(check) > 0
         ending = Caption(
             "A race condition made your code raise an error." if is_race else "Your code raised an error.",
             check.got,
-            "dead",
+            Ending.FAILED,
             check.line,
         )
     elif headline := race_headline(check):
-        ending = Caption(f"{headline}.", f"Rule: {check.promise}", "dead")
+        ending = Caption(f"{headline}.", f"Rule: {check.promise}", Ending.FAILED)
     elif check.expected:
-        ending = Caption("This run fails a check:", check.promise, "dead")
+        ending = Caption("This run fails a check:", check.promise, Ending.FAILED)
     else:
-        ending = Caption("The check couldn't tell whether this run is correct.", check.reason, "dead")
+        ending = Caption("The check couldn't tell whether this run is correct.", check.reason, Ending.FAILED)
     return [*frames, RaceFrame(ending, rows=rows)]
 
 
@@ -96,7 +96,7 @@ def _without_a_race(check: CheckResult | None) -> Caption:
         return Caption(
             "A call hangs, even with one thread.",
             f"The call hangs in a check from task {check.task}, which is shown below.",
-            "dead",
+            Ending.FAILED,
             check.line,
         )
     if check and check.verdict is Verdict.INCONCLUSIVE:

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from copy import copy, deepcopy
 from dataclasses import dataclass, field, replace
+from enum import Enum, auto
 from typing import NamedTuple, cast
 
 from exercises.grader.judging.records import SourceLine
@@ -16,13 +17,30 @@ LEASE_MILLIS = 5000
 WORKERS = "ABC"
 
 
+class Ending(Enum):
+    """How a scene, or one of its events, has turned out for the learner's queue."""
+
+    NONE = auto()
+    HELD = auto()
+    FAILED = auto()
+    UNFINISHED = auto()  # for example, because a method isn't written yet
+
+
+_HUES = {Ending.NONE: "", Ending.HELD: "ok", Ending.FAILED: "dead", Ending.UNFINISHED: "run"}
+
+
 class Caption(NamedTuple):
-    """The words above the picture. At a scene's end, the hue "ok" means that the queue has held."""
+    """The words above the picture."""
 
     headline: str
     text: str = ""
-    hue: str = ""
+    ending: Ending = Ending.NONE
     line: SourceLine | None = None
+
+    @property
+    def hue(self) -> str:
+        """The CSS class that colors the headline."""
+        return _HUES[self.ending]
 
 
 def _new_bank() -> Bank:

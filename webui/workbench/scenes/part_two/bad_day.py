@@ -11,7 +11,7 @@ from webui.workbench.scenes.part_two.herd import run_herd
 from webui.workbench.scenes.part_two.scenes import LEASE_IN_A_CUT
 from webui.workbench.scenes.part_two.world import GrownWorld, Outcome
 from webui.workbench.scenes.paying import AMOUNT
-from webui.workbench.scenes.world import Caption
+from webui.workbench.scenes.world import Caption, Ending
 
 
 class Trouble(NamedTuple):
@@ -64,15 +64,17 @@ def bad_day(world: GrownWorld) -> Caption:
 
     if harmful := [trouble for trouble in TROUBLES if not outcomes[trouble.title].is_cured]:
         text = f"Your queue still needs these fixes: {', '.join(trouble.cure for trouble in harmful)}."
-        return Caption(f"Your queue didn't handle {len(harmful)} of {len(TROUBLES)} problems.", text, "dead")
+        return Caption(
+            f"Your queue didn't handle {len(harmful)} of {len(TROUBLES)} problems.", text, Ending.FAILED
+        )
     if not outcomes[PAYMENTS].is_cured:
         text = "Your `pay` must send a key that stays the same across retries, but differs between invoices."
         return Caption(
-            f"Your queue worked, but the payments are wrong: {outcomes[PAYMENTS].words}.", text, "dead"
+            f"Your queue worked, but the payments are wrong: {outcomes[PAYMENTS].words}.", text, Ending.FAILED
         )
     done = world.having(JobStatus.SUCCEEDED)
     text = f"{len(done)} of {len(world.views)} jobs are done, and each invoice was paid once."
-    return Caption("Your queue survived the day.", text, "ok")
+    return Caption("Your queue survived the day.", text, Ending.HELD)
 
 
 def _herd(world: GrownWorld) -> Outcome:

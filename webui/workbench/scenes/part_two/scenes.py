@@ -14,7 +14,7 @@ from webui.workbench.scenes.part_one import POLICY, give_a_a_job, stagger, unfin
 from webui.workbench.scenes.part_two import herd
 from webui.workbench.scenes.part_two.calls import CYCLE
 from webui.workbench.scenes.part_two.world import GrownWorld
-from webui.workbench.scenes.world import Caption
+from webui.workbench.scenes.world import Caption, Ending
 
 LEASE_IN_A_CUT = 3000  # long enough for any usual job
 
@@ -30,7 +30,9 @@ def slow_job(world: GrownWorld) -> Caption:
     world.run(10_000, until=world.is_quiet)
     if (times := len(world.queue.hand_outs)) > 1:
         text = "The lease expired while a healthy worker was still running the job."
-        return Caption(f"Job {photo} started {times} times, and is now {world.status(photo)}.", text, "dead")
+        return Caption(
+            f"Job {photo} started {times} times, and is now {world.status(photo)}.", text, Ending.FAILED
+        )
     return _not_all_done(world) or _frozen_worker(world, photo)
 
 
@@ -50,11 +52,11 @@ def _frozen_worker(world: GrownWorld, first_photo: str) -> Caption:
     world.run(last_heartbeat + SHORT_LEASE + POLICY.base_backoff_millis + TICK - world.clock.now())
     if (held := hand_out.lease.lease_until - last_heartbeat) != SHORT_LEASE:
         headline = f"Worker A's lease expires {seconds(held)} after its last heartbeat."
-        return Caption(headline, f"The heartbeat asked for a lease of {seconds(SHORT_LEASE)}.", "dead")
+        return Caption(headline, f"The heartbeat asked for a lease of {seconds(SHORT_LEASE)}.", Ending.FAILED)
     if not world.queue.hand_outs_of(photo)[1:]:
         text = "A's lease has expired, and the retry delay has passed. "
         text += f"Your `view` says that the job is {world.status(photo)}."
-        return Caption(f"Your `poll` never returned job {photo} for a retry.", text, "dead")
+        return Caption(f"Your `poll` never returned job {photo} for a retry.", text, Ending.FAILED)
 
     world.say(f"Another worker has job {photo} now.", "Worker A wakes up and sends a late heartbeat.")
     world.run(800)
@@ -63,7 +65,7 @@ def _frozen_worker(world: GrownWorld, first_photo: str) -> Caption:
     heartbeats = sum(len(attempt.heartbeats) for attempt in world.queue.hand_outs)
     text = f"Your `renew` rejected the late heartbeat. The trade-off: two jobs took {heartbeats} extra calls."
     return _not_all_done(world) or Caption(
-        "Worker A kept its slow job, but lost a job when it froze.", text, "ok"
+        "Worker A kept its slow job, but lost a job when it froze.", text, Ending.HELD
     )
 
 
@@ -94,7 +96,7 @@ def flood(world: GrownWorld) -> Caption:
         return Caption(
             "The low-priority jobs starve.",
             f"An L job was submitted first, but is still waiting after {plural(len(served), 'other job')}.",
-            "dead",
+            Ending.FAILED,
         )
     if problem := _wrong_shares(world):
         return problem
@@ -109,7 +111,7 @@ def flood(world: GrownWorld) -> Caption:
         world.add("mail", band)
     world.run(12_000, until=world.is_quiet)
     price = f"The trade-off: a high-priority email waited up to {seconds(max(map(world.wait_of, urgent)))}."
-    held = Caption("Each band got its share, and no turn was wasted.", price, "ok")
+    held = Caption("Each band got its share, and no turn was wasted.", price, Ending.HELD)
     return _idle_workers(world) or _not_all_done(world) or _wrong_shares(world) or held
 
 
@@ -120,7 +122,7 @@ def _wrong_shares(world: GrownWorld) -> Caption | None:
         served += turn.served
         if turn.is_wrong:
             text = f"Your `poll` returned jobs in the order {served[-len(CYCLE) :]}, but the cycle is {CYCLE}."
-            return Caption(f"Band {turn.served} took band {turn.letter}'s turn.", text, "dead")
+            return Caption(f"Band {turn.served} took band {turn.letter}'s turn.", text, Ending.FAILED)
     return None
 
 
@@ -128,7 +130,7 @@ def _idle_workers(world: GrownWorld) -> Caption | None:
     if not world.notes.idle:
         return None
     text = f"Your `poll` returned `None` {plural(len(world.notes.idle), 'time')}, although a job was ready."
-    return Caption("A worker was idle while jobs were waiting.", text, "dead")
+    return Caption("A worker was idle while jobs were waiting.", text, Ending.FAILED)
 
 
 def album(world: GrownWorld) -> Caption:
@@ -158,7 +160,11 @@ def album(world: GrownWorld) -> Caption:
                 world.watch(world.add("mail", name, tenant=name))
         world.run(TICK)
     price = "The trade-off: Ann still gets more of the workers' time, because photos take longer than emails."
-    return _idle_workers(world) or _unfair_turns(world) or Caption("The three tenants took turns.", price, "ok")
+    return (
+        _idle_workers(world)
+        or _unfair_turns(world)
+        or Caption("The three tenants took turns.", price, Ending.HELD)
+    )
 
 
 def _unfair_turns(world: GrownWorld) -> Caption | None:
@@ -176,7 +182,7 @@ def _unfair_turns(world: GrownWorld) -> Caption | None:
     if times <= 1:
         return None
     text = f"{tenant} had a job ready to run the whole time."
-    return Caption(f"{other} got {times} turns while {tenant} got none.", text, "dead")
+    return Caption(f"{other} got {times} turns while {tenant} got none.", text, Ending.FAILED)
 
 
 def retry_herd(world: GrownWorld) -> Caption:
@@ -195,7 +201,9 @@ def retry_herd(world: GrownWorld) -> Caption:
     fell = f"The bank crashed {plural(len(world.knock_outs), 'time')}"
     if "jitter" not in world.queue.features:
         paid = f"{len(world.bank.payments)} of 3 invoices were paid."
-        return Caption(f"{fell}.", f"Jobs that fail together are all retried at the same time. {paid}", "dead")
+        return Caption(
+            f"{fell}.", f"Jobs that fail together are all retried at the same time. {paid}", Ending.FAILED
+        )
 
     # Three jobs can meet again by chance, so only the large herd decides.
     headline = (
@@ -220,17 +228,17 @@ def _large_herd(world: GrownWorld) -> Caption:
         else:
             crowd = f"{wave.most_in_a_window} of {HERD} retries come within {WINDOW_MILLIS} ms"
             text = f"{crowd}, but the limit is {MOST_IN_A_WINDOW}."
-        return Caption(headline, text, "dead")
+        return Caption(headline, text, Ending.FAILED)
     most = max(wave.most_in_a_window for wave in now)
     busiest = f"At most {most} of the {HERD} retries come within any {WINDOW_MILLIS} ms."
     if any(wave.is_narrow for wave in now):
         return Caption(
             "The delays differ, even at the maximum backoff.",
             f"{busiest} A wider range of delays would help the bank more.",
-            "ok",
+            Ending.HELD,
         )
     text = f"{busiest} Jitter doesn't reduce the total number of calls."
-    return Caption("The retries are spread out, even at the maximum backoff.", text, "ok")
+    return Caption("The retries are spread out, even at the maximum backoff.", text, Ending.HELD)
 
 
 def lost_reply(world: GrownWorld) -> Caption:
@@ -264,7 +272,7 @@ def lost_reply(world: GrownWorld) -> Caption:
     world.run(4000, until=world.is_quiet)
     price = "The trade-off: your queue must remember each request key long after the job is done."
     return _wrong_order(world) or Caption(
-        "Five requests created three orders, and each order was paid once.", price, "ok"
+        "Five requests created three orders, and each order was paid once.", price, Ending.HELD
     )
 
 
@@ -277,12 +285,12 @@ def _wrong_order(world: GrownWorld) -> Caption | None:
     owner = world.bank.orders[wrong.job_id]
     if owner == wrong.order:
         text = f"The duplicate request created a new job, {wrong.job_id}, so the bank got a different key."
-        return Caption(f"{wrong.order} was paid twice.", text, "dead")
+        return Caption(f"{wrong.order} was paid twice.", text, Ending.FAILED)
     harm = "was never paid" if wrong.order in world.bank.unpaid else "got another order's job"
     return Caption(
         f"{wrong.order} {harm}.",
         f"Your `submit` returned {wrong.job_id}, which is the job for {owner}.",
-        "dead",
+        Ending.FAILED,
     )
 
 
@@ -315,23 +323,23 @@ def power_cut(world: GrownWorld) -> Caption:
         "The trade-off: each change must be saved before the call returns."
     )
     return _harm_of_a_cut(world) or Caption(
-        "Your queue survived two power cuts without losing anything.", text, "ok"
+        "Your queue survived two power cuts without losing anything.", text, Ending.HELD
     )
 
 
 def _harm_of_a_cut(world: GrownWorld) -> Caption | None:
     if lost := world.notes.lost:
         text = "Your `submit` had accepted those jobs, but they're gone after the restart."
-        return Caption(f"Your queue lost {len(lost)} of {len(world.views)} jobs.", text, "dead")
+        return Caption(f"Your queue lost {len(lost)} of {len(world.views)} jobs.", text, Ending.FAILED)
     if forgotten := world.notes.forgotten:
         text = "Your `view` raises `UnknownJobError`, so nobody can find out that the job has finished."
-        return Caption(f"Your queue forgot job {forgotten[0]}.", text, "dead")
+        return Caption(f"Your queue forgot job {forgotten[0]}.", text, Ending.FAILED)
     tokens = Counter(hand_out.token for hand_out in world.queue.hand_outs)
     if repeated := [token for token, times in tokens.items() if times > 1]:
         return Caption(
             "Your `poll` returned the same token twice.",
             f"A zombie worker could still be using `{repeated[0]}`.",
-            "dead",
+            Ending.FAILED,
         )
     return _not_all_done(world)
 
