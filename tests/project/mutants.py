@@ -37,6 +37,7 @@ OWN_TESTS = {
     "webui/workbench/editing.py": (EDITOR, "tests/webui/test_site_board.py"),
     "webui/workbench/status.py": DECISIONS,
     "webui/workbench/guidance.py": DECISIONS,
+    "webui/workbench/steps.py": DECISIONS,
     "exercises/grader/classroom/learner_work/candidates.py": FILE_CHOICE,
     "exercises/grader/classroom/learner_work/learner_files.py": FILE_CHOICE,
     "exercises/grader/classroom/grading/comparison.py": FILE_CHOICE,

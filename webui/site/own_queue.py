@@ -217,7 +217,7 @@ class Board:
     def _move(self, step: str, form: dict[str, str]) -> tuple[int, str]:
         if form.get("move") == "check":  # "Check again"
             PAGE.can_race = self._worker.has_jspi
-        view = Tab(self._bench, step, form, can_take=_can_take).move()
+        view = Tab(self._bench, self._bench.steps[step], form, can_take=_can_take).move()
         self._has_shown_revision = True
         if view is None:
             return HTTPStatus.NO_CONTENT, ""

@@ -235,14 +235,14 @@ def _build_page(exercise: str = OWN_QUEUE) -> str:
         if bench.part_one:  # else each picture would say that part one comes first
             bench.open().replace("# The visitor's own queue")
         answer = bench.open()
-        views = {step: Tab(bench, step).first_view().variables() for step in bench.part.steps}
+        views = {name: Tab(bench, step).first_view().variables() for name, step in bench.steps.items()}
 
     pictures = {step: render_template("workbench/world.html", **view) for step, view in views.items()}
     version = version_of(answer.text.encode()) if bench.part.has_scenes else NO_FILE
     starter = {"text": answer.text, "version": version, "earlier": []}
     # Only the visitor's Python knows the text of an answer that grows from another.
     beginning = {"pictures": pictures, "file": None if bench.exercise.origin else starter}
-    return render_template("site/build.html", beginning=beginning, **views[bench.part.steps[0]])
+    return render_template("site/build.html", beginning=beginning, **next(iter(views.values())))
 
 
 def _needs_python_page() -> str:

@@ -18,6 +18,7 @@ from webui.workbench.revisions import Content, Revision, Starter, in_a_thread
 from webui.workbench.scenes import pay_once
 from webui.workbench.scenes.plays import Plays
 from webui.workbench.scenes.world import Frame
+from webui.workbench.steps import list_steps
 
 
 class Workbench:
@@ -34,6 +35,7 @@ class Workbench:
         self.folder = folder
         self.file = AnswerFile.of(exercise, folder)
         self.part = part_of(exercise)
+        self.steps = list_steps(self.part)
         self.part_one = Original(own_queue(), self.file.beside(own_queue())) if self.part.is_a_copy else None
         self.task_in_view = 0
         self.plays = Plays()
@@ -95,7 +97,7 @@ class Workbench:
 
     def add_pay(self, answer: OpenAnswer) -> None:
         """Add the stub of `pay` to the learner's own queue, unless that has a `pay`."""
-        if PAY_ONCE in self.part.steps:
+        if PAY_ONCE in self.steps:
             answer.save(pay_once.with_stub(answer.text), answer.version)
 
     def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
@@ -153,17 +155,17 @@ class Workbench:
         return self._save_warnings if progress == self._progress_after_save else []
 
     def current_step(self) -> str:
-        """Return the furthest step so far."""
+        """Return the name of the furthest step so far."""
         progress = self.progress()
         state = progress.of(self.exercise.id)
         has_begun_open_task = state.verdict != Verdict.NOT_ATTEMPTED
-        if PAY_ONCE in self.part.steps and progress.is_pay_once_due() and not has_begun_open_task:
+        if PAY_ONCE in self.steps and progress.is_pay_once_due() and not has_begun_open_task:
             return PAY_ONCE
         if state.passed:
-            return self.part.last_step or self.part.steps[-1]
+            return self.part.last_step or str(self.exercise.tasks[-1].number)
         furthest = max(state.task_shown, state.open_task)
         reached = [str(task.number) for task in self.exercise.tasks if task.number <= furthest]
-        return reached[-1] if reached else self.part.steps[0]
+        return reached[-1] if reached else next(iter(self.steps))
 
     def earned_tasks(self) -> set[int]:
         """Return the tasks that any version has passed since the last reset."""
