@@ -65,7 +65,7 @@ class Report:
         if self.check.task < tasks[self.first_shown]:
             earlier = f"Task {self.check.task} doesn't pass either, so fix that task first."
             return f"A moment ago, this page showed a failure in task {tasks[self.first_shown]}. {earlier}"
-        return "A moment ago, this page showed a different failing check. Fix the check below first."
+        return "A moment ago, this page showed a different failing check. Fix this one first."
 
     @cached_property
     def explanation(self) -> Explanation:
@@ -87,6 +87,20 @@ class Report:
         if self.result.setback_in:
             classes.append("setback")
         return " ".join(classes)
+
+    @property
+    def cause(self) -> str:
+        """The cause in a sentence or two, as plain text with backticks. It stands for a folded report."""
+        if self.status.is_to_write and not self.result.is_emptied:
+            return self.headline if self.stub else self.to_do or self.headline
+        diagnosis = self.result.diagnosis
+        if diagnosis and diagnosis.is_proved:
+            return f"Line {diagnosis.repaired[0].line.number}: {diagnosis.title}."
+        if self.result.is_emptied or self.explanation.states_values:
+            return self.explanation.headline
+        if diagnosis and not diagnosis.rivals and not self.check.cause:
+            return self.explanation.lead
+        return what_happened(self.check)
 
     # -- in the caption -----------------------------------------------------------------------------------
 
@@ -162,8 +176,7 @@ class Report:
         """The line to blame. A line that has merely run isn't one."""
         if self.status.is_to_write:
             return None if self.check.trace else self.check.line
-        is_blamed = self.check.line_label == "your line" and not self.explanation.repaired
-        return self.check.line if is_blamed else None
+        return None if self.explanation.repaired else self.check.blamed_line
 
     @property
     def shows_values(self) -> bool:
@@ -191,10 +204,9 @@ class Report:
         return next((step for step, is_failing in self.calls if is_failing), "")
 
     @property
-    def returned_at(self) -> SourceLine | None:
-        """Where the last call returned. Beside a repaired line or the edited ones, it would only distract."""
-        has_better_lines = self.explanation.repaired or self.shows_edit or self.status.is_to_write
-        return self.check.line if self.check.has_returned and not has_better_lines else None
+    def ended_at(self) -> SourceLine | None:
+        """Where the last call returned or was rejected. That line is usually right, so it's folded away."""
+        return self.check.line if self.check.has_returned or self.check.has_rejected else None
 
     @property
     def note(self) -> str:

@@ -193,11 +193,24 @@ class CheckResult:
         return self.about
 
     @property
+    def blamed_line(self) -> SourceLine | None:
+        """`line`, if the failure is evidence against it. Having run, returned or rejected is none."""
+        is_only_context = self.note == SEEN_AT_THE_END or self.has_returned or self.has_rejected
+        return None if is_only_context else self.line
+
+    @property
     def line_label(self) -> str:
         """What to call `line`. "Your line" would blame a line that has merely run."""
         if self.note == SEEN_AT_THE_END:
             return "context"
+        if self.has_rejected:
+            return "raised at"
         return "returned at" if self.has_returned else "your line"
+
+    @property
+    def has_rejected(self) -> bool:
+        """Whether `line` is a `raise` that rejected a valid call. The mistake is in whatever led there."""
+        return self.how.startswith(How.RAISED) and self.line is not None and self.line.text.startswith("raise ")
 
     @property
     def has_returned(self) -> bool:

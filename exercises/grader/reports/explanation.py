@@ -55,7 +55,7 @@ _ADVICE_BY_OUTCOME = {
         "Only an object has the values."
     ),
 }
-_RETURNED_ERROR = "That line returns an error as an ordinary value. To refuse a call, write raise."
+_RETURNED_ERROR = "Your code returns an error as an ordinary value. To refuse a call, write raise."
 _IDS_FROM_ZERO = "The ids begin at J1, and yours at J0. Add one to the number in each id."
 _ANYWHERE = "The fault can be in these lines, in a line that is missing, or in older code."
 _CHECK_AGAIN = "That says nothing about your code, so check again."
@@ -156,7 +156,7 @@ def _task_to_hint_at(result: Result, exercise: Exercise) -> Task | None:
 
 def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: Result) -> Explanation:
     if check.cause:
-        return replace(explanation, lead=_START_THERE if check.line and not check.has_returned else "")
+        return replace(explanation, lead=_START_THERE if check.blamed_line else "")
     if not _breaks_its_promise(check):
         return explanation
     lead = "What the check is about:"

@@ -219,7 +219,7 @@ def own_line(line: SourceLine | None, path: str, *, label: str = "your line") ->
     """Yield two report lines: the location of a line in the learner's file, and its text. Nothing for None."""
     if line is not None:
         inside = f", in {line.function}" if line.function not in {"", "<module>"} else ""
-        aligned = label.replace(" at", "   at").ljust(len("expected  "))
+        aligned = label.removesuffix(" at").ljust(len("expected  ")) + (" at" if label.endswith(" at") else "")
         yield Line(f"  {aligned} {path}:{line.number}{inside}")
         yield Line(f"               {line.text}", "quiet")
 
