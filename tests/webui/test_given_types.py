@@ -1,0 +1,90 @@
+"""What the editor completes from outside the learner's file is real, and gives nothing away."""
+
+import ast
+import inspect
+import random
+import re
+import sqlite3
+import threading
+
+import pytest
+
+from exercises import examples
+from exercises.ex13_break_the_queue import right_queue
+from exercises.grader.judging.catalogue import find
+from exercises.harness.disk import Disk
+from exercises.harness.jobs import syncing
+from exercises.playback import payers
+from jobqueue import Context, Lease, ManualClock, TimeSource
+from webui.workbench.given_types import declarations_for
+
+LIBRARIES = {
+    "dict": dict,
+    "list": list,
+    "TimeSource": TimeSource,
+    "ManualClock": ManualClock,
+    "threading": threading,
+    "Lock": threading.RLock(),
+    "random": random,
+    "sqlite3": sqlite3,
+    "Connection": sqlite3.Connection,
+    "Cursor": sqlite3.Cursor,
+    "Store": Disk,
+}
+
+
+def declared(exercise):
+    """Return each class's members by name, with a method's parameters or else None."""
+    classes = {}
+    for node in ast.parse(declarations_for(find(exercise))).body:
+        members = classes.setdefault(node.name, {})
+        for member in node.body:
+            if isinstance(member, ast.FunctionDef):
+                members[member.name] = [parameter.arg for parameter in member.args.args]
+            else:
+                members[member.target.id] = None
+    return classes
+
+
+def names_of(real):
+    return {*dir(real), *getattr(real, "__annotations__", ())}
+
+
+@pytest.fixture(scope="module")
+def given():
+    order, bank, _, mail = examples.shop()
+    _, source, _ = examples.sales_import(1)
+    return {
+        "ex13": {"Queue": right_queue.Queue, "Lease": right_queue.Lease, "JobView": right_queue.JobView},
+        "ex14": {"Order": order, "Bank": bank, "Mail": mail},
+        "ex15": {"Context": Context, "Lease": Lease, "Source": source},
+        "ex16": {"Change": syncing.Change, "Crm": examples.Crm, "Record": syncing.Record},
+        "ex18": {"Bank": payers.Bank},
+        "ex19": {"Bank": payers.Bank},
+    }
+
+
+@pytest.mark.parametrize("exercise", ["ex01", "ex10", "ex13", "ex14", "ex15", "ex16", "ex18", "ex19"])
+def test_every_declared_member_exists(given, exercise):
+    real = LIBRARIES | given.get(exercise, {})
+    for name, members in declared(exercise).items():
+        assert set(members) <= names_of(real[name])
+
+
+@pytest.mark.parametrize("exercise", ["ex13", "ex14", "ex15", "ex16", "ex18"])
+def test_a_given_member_is_named_in_the_task_and_has_its_real_parameters(given, exercise):
+    text = find(exercise).text("task.md") + find(exercise).text("starter.py")
+    for name, real in given[exercise].items():
+        for member, parameters in declared(exercise)[name].items():
+            assert re.search(rf"[`.]{member}[`(.]", text)
+            if parameters is not None:
+                signature = inspect.signature(getattr(real, member))
+                assert parameters == [parameter for parameter in signature.parameters if parameter != "self"]
+
+
+def test_a_connection_is_that_of_the_database_which_the_starter_imports():
+    psycopg = pytest.importorskip("psycopg")
+    assert "Connection" not in declared("ex01")
+    assert "executemany" in declared("ex10")["Connection"]
+    for name in "Connection", "Cursor":
+        assert set(declared("ex11")[name]) <= names_of(getattr(psycopg, name))
