@@ -11,7 +11,10 @@ from click.testing import CliRunner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.edits import edit_between
+from exercises.grader.judging.records import CheckResult, Result, Verdict
+from exercises.grader.judging.replies import source_line
 from exercises.grader.progress.progress_file import Progress
+from exercises.grader.reports.report import head
 from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import STARTER, after_task
 from webui.cli import main
@@ -364,6 +367,26 @@ def test_an_assignment_to_the_frozen_policy_gets_no_advice_to_copy_it():
 def test_an_error_in_a_decorator_is_shown_at_the_decorator():
     source = changed(after_task(4), ("    def view(", "    @lockd\n    def view("))
     assert f"{FILE.path}:{number_of('@lockd', source)}, in JobQueue" in check(source)
+
+
+LONG = "backoff = min(self.policy.max_backoff_millis,{gap}self.policy.base_backoff_millis * 2 {slip})"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("gap", [" ", "\n            "], ids=["one line", "two lines"])
+@pytest.mark.parametrize("slip", ["^ (job.attempts - 1)", "** (job.attempts - 1) // 0"])
+def test_a_long_statement_is_quoted_to_its_end(slip, gap):
+    right = "backoff = self.policy.base_backoff_millis * 2 ** (job.attempts - 1)"
+    source = changed(after_task(4), (right, LONG.format(gap=gap, slip=slip)))
+    assert LONG.format(gap=" ", slip=slip) in check(source)
+
+
+@pytest.mark.parametrize(("gap", "ending"), [(" ", "x)"), ("\n", "x" * 81 + " ...")], ids=["one", "two"])
+def test_a_long_statement_is_recorded_as_in_earlier_releases(gap, ending):
+    line = source_line((1, "poll"), f"f(1,{gap}{'x' * 100})".splitlines())
+    result = Result("ex18", "", (CheckResult("a", 1, 1, "", Verdict.FAIL, line=line),))
+    assert head(result).endswith(ending)
+    assert list(result.as_json()["checks"][0]["line"]) == ["number", "function", "text"]
 
 
 BEFORE = '''

@@ -80,11 +80,12 @@ REPORTED_FIRST = {
 
 @dataclass(frozen=True, slots=True)
 class SourceLine:
-    """One line of the learner's file."""
+    """One line of the learner's file. If it `is_joined`, its text is a whole statement of several lines."""
 
     number: int
     function: str
     text: str
+    is_joined: bool = field(default=False, repr=False, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -438,6 +439,8 @@ class Result:
         for check in fields["checks"]:
             del check["rows"]
             del check["deciding"]
+            if check["line"]:
+                del check["line"]["is_joined"]
         if self.diagnosis:
             del fields["diagnosis"]["repaired"]
         return {"points": self.points, "possible": self.possible, "passed": self.passed, **fields}

@@ -80,4 +80,5 @@ def _source_line(
     lines: tuple[str, ...], number: int, function: str, earlier_lines: tuple[int, ...]
 ) -> SourceLine:
     number = shown_line(lines, number, earlier_lines, function)
-    return SourceLine(number, function, statement_text(lines, number))
+    text = statement_text(lines, number)
+    return SourceLine(number, function, text, is_joined=text != lines[number - 1].strip())

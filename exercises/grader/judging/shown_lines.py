@@ -12,7 +12,7 @@ from collections.abc import Sequence
 
 from exercises.grader.judging.syntax import FUNCTIONS, spans, statements
 
-LONGEST_TEXT = 90
+LONGEST_TEXT = 2_000  # of quoted code. The mistake can be at its end, so this only stops a flood
 BRANCHING = ast.If | ast.For | ast.While | ast.Match | ast.Try
 
 
@@ -79,7 +79,7 @@ def _is_cleanup_of(statement: ast.stmt, number: int) -> bool:
 
 
 def statement_text(lines: Sequence[str], number: int) -> str:
-    """Return the text of a line. For a simple statement of several lines, return all of it, cut to a length.
+    """Return the text of a line. For a simple statement of several lines, return all of it.
 
     >>> statement_text(["x = f(", "    1,", ")", "if x:", "    y = 2"], 1)
     'x = f(1,)'
@@ -91,9 +91,12 @@ def statement_text(lines: Sequence[str], number: int) -> str:
     if statement is None or statement.lineno == statement.end_lineno:
         return lines[number - 1].strip()
     text = _joined([line.strip() for line in lines[statement.lineno - 1 : statement.end_lineno]])
-    if len(text) > LONGEST_TEXT:
-        return text[: LONGEST_TEXT - len(" ...")] + " ..."
-    return text
+    return clipped(text, LONGEST_TEXT)
+
+
+def clipped(text: str, longest: int) -> str:
+    """Return the text, or its beginning with " ..." if it has more than `longest` characters."""
+    return text if len(text) <= longest else text[: longest - len(" ...")] + " ..."
 
 
 def _joined(lines: list[str]) -> str:

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import CheckResult, How, Result, Verdict
+from exercises.grader.judging.shown_lines import LONGEST_TEXT
 from exercises.grader.lines import WIDTH, Line, wrapped
 from exercises.grader.reports.explanation import Explanation, explain, if_already_written
 from exercises.grader.reports.hints import hint_line
@@ -30,7 +31,6 @@ FEWEST_STEPS = 5  # of a shortened trace, unless the check has named the steps t
 PRINTED_LINES_IF_SHORTENED = 2
 MOST_CHANGED_LINES = 12
 MOST_REMOVED_LINES = 4
-LONGEST_LINE = 2 * WIDTH  # of those: the slip can be at a line's end
 
 
 def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
@@ -70,7 +70,8 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     if result.diagnosis and result.diagnosis.is_proved:  # its source lines displace blank lines, not steps
         trace_room += sum(not line.text for line in (*story(check, result), *below))
     trace = _fitted_trace(check, result, trace_room)
-    lines = [*map(_truncate, [*above, *trace]), *below]
+    quoted = list(own_line(check.line, result.path))[1:]  # the mistake can be at its end
+    lines = [line if line in quoted else _truncate(line) for line in (*above, *trace)] + below
     if len(lines) > room:
         lines = [line for line in lines if line.text]
     return lines
@@ -128,9 +129,9 @@ def _advice(explanation: Explanation, path: str, *, is_whole: bool) -> Iterator[
     for paragraph in explanation.details:
         yield from _indented(paragraph)
     for repair in explanation.repaired:
-        yield from map(_truncate, own_line(repair.line, path))
+        yield from own_line(repair.line, path)
         if repair.repaired:
-            yield Line(f"  repaired     {excerpt(repair.repaired, LONGEST_LINE)}", "good")
+            yield Line(f"  repaired     {excerpt(repair.repaired, LONGEST_TEXT)}", "good")
     if explanation.since:
         yield from _edit_lines(explanation, is_whole=is_whole)
     yield from _indented(explanation.task_hint)
@@ -147,7 +148,7 @@ def _edit_lines(explanation: Explanation, *, is_whole: bool) -> Iterator[Line]:
         shown = listed.lines if is_whole else listed.lines[:most]
         yield Line(f"  {listed.label}:")
         for line in shown:
-            yield Line(f"{line.number if listed.are_present else '-':>6}  {excerpt(line.text, LONGEST_LINE)}")
+            yield Line(f"{line.number if listed.are_present else '-':>6}  {excerpt(line.text, LONGEST_TEXT)}")
         if left_out := len(listed.lines) - len(shown):
             yield Line(f"   ...  {plural(left_out, 'more line')}, see --all", "quiet")
     yield Line(explanation.caveat)

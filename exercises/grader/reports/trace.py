@@ -23,6 +23,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.catalogue import option_for
 from exercises.grader.judging.records import JOB_ID, NEW_OBJECT, CheckResult, Result, RowKind, SourceLine
+from exercises.grader.judging.shown_lines import LONGEST_TEXT, clipped
 from exercises.grader.lines import WIDTH, Line, wrapped
 from jobqueue.installation import jobkit
 from jobqueue.wording import plural
@@ -221,7 +222,7 @@ def own_line(line: SourceLine | None, path: str, *, label: str = "your line") ->
         inside = f", in {line.function}" if line.function not in {"", "<module>"} else ""
         aligned = label.removesuffix(" at").ljust(len("expected  ")) + (" at" if label.endswith(" at") else "")
         yield Line(f"  {aligned} {path}:{line.number}{inside}")
-        yield Line(f"               {line.text}", "quiet")
+        yield Line(f"               {clipped(line.text, LONGEST_TEXT)}", "quiet")
 
 
 def folded(check: CheckResult) -> CheckResult:
