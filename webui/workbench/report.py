@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.records import SEEN_AT_THE_END, CheckResult, Result, SourceLine, Verdict
 from exercises.grader.judging.runner import REFUTING
-from exercises.grader.reports.explanation import Explanation, explain
+from exercises.grader.reports.explanation import Explanation, explain, setback_hint
 from jobqueue.installation import with_programs
 from webui.workbench.figures import Figure
 from webui.workbench.status import TaskState, TaskStatus
@@ -75,7 +75,7 @@ class Report:
     @property
     def id(self) -> str:
         """An id that changes with the failure, so that the hints fold again."""
-        diagnosis = self.result.diagnosis
+        diagnosis = self.result.hinted_diagnosis
         return f"report-{self.check.name}-{diagnosis.misconception if diagnosis else ''}"
 
     @property
@@ -93,14 +93,19 @@ class Report:
         """The cause in a sentence or two, as plain text with backticks. It stands for a folded report."""
         if self.status.is_to_write and not self.result.is_emptied:
             return self.headline if self.stub else self.to_do or self.headline
+        explanation = self.explanation
         diagnosis = self.result.diagnosis
-        if diagnosis and diagnosis.is_proved:
-            return f"Line {diagnosis.repaired[0].line.number}: {diagnosis.title}."
-        if self.result.is_emptied or self.explanation.states_values:
-            return self.explanation.headline
-        if diagnosis and not diagnosis.rivals and not self.check.cause:
-            return self.explanation.lead
-        return what_happened(self.check)
+        if diagnosis and explanation.repaired:
+            return f"Line {explanation.repaired[0].line.number}: {diagnosis.title}."
+        if explanation.has_proof:
+            return explanation.lead
+        if explanation.hints and not self.check.cause:
+            finding = explanation.lead
+        elif self.result.is_emptied or explanation.states_values:
+            finding = explanation.headline
+        else:
+            finding = what_happened(self.check)
+        return f"{explanation.calls} {finding}".lstrip()
 
     # -- in the caption -----------------------------------------------------------------------------------
 
@@ -161,8 +166,15 @@ class Report:
         """What went wrong, in bold."""
         headline = self.explanation.headline
         if self.has_caption:
-            return ""
-        return f"Fails: {headline}" if headline == self.check.promise else headline
+            return self.explanation.calls
+        if headline == self.check.promise:
+            headline = f"Broken rule: {headline}"
+        return f"{self.explanation.calls} {headline}".lstrip()
+
+    @property
+    def has_short_lead(self) -> bool:
+        """Whether the explanation's lead can stand without its details, which come after the hints."""
+        return bool(self.explanation.hints) or not self.explanation.details
 
     @property
     def details(self) -> str:
@@ -176,7 +188,7 @@ class Report:
         """The line to blame. A line that has merely run isn't one."""
         if self.status.is_to_write:
             return None if self.check.trace else self.check.line
-        return None if self.explanation.repaired else self.check.blamed_line
+        return None if self.explanation.has_proof else self.check.blamed_line
 
     @property
     def shows_values(self) -> bool:
@@ -224,15 +236,11 @@ class Report:
         result = self.result
         if result.is_emptied:
             return []
-        task = self.explanation.hinted_task
-        # A learner who stays on a passed task's page to try something hasn't read the next task.
-        is_task_unread = task is not None and task.number > self.status.task.number
-        if task and not is_task_unread and (not self.has_caption or task == self.status.task):
-            return [Hint(f"Hint for task {task.number}", task.first_step)]
+        if task := self.explanation.hinted_task:
+            return [Hint(f"Hint for task {task.number}", setback_hint(task))]
 
         texts = tuple(map(with_programs, self.explanation.hints))
-        is_bare_setback = result.setback_in and not (texts or is_task_unread or self.has_caption)
-        if not self._gives_hints or result.is_unloadable or is_bare_setback:
+        if not self._gives_hints or result.is_unloadable:
             return []
         if not texts or self.status.is_to_write:
             return [

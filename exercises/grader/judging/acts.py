@@ -34,6 +34,7 @@ class Act(NamedTuple):
         in_full: The call with all its arguments, if `what` leaves some out.
         inside: In a watched run, the statements of this call.
         takes: The number of the job that the worker takes in this step. Its next steps belong to that job.
+        method: The name of the answer's method that this step calls, if it calls one directly.
     """
 
     what: str
@@ -44,6 +45,7 @@ class Act(NamedTuple):
     in_full: str = ""
     inside: tuple["Act", ...] = ()
     takes: int | None = None
+    method: str = ""
 
     def opened(self) -> list["Act"]:
         """Return a call as its beginning, its statements and its end."""

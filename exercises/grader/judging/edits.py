@@ -23,7 +23,7 @@ STUB = "raise NotImplementedError"
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 
 
-class _Code(NamedTuple):
+class Code(NamedTuple):
     """A line of code. `function` is the innermost one that it belongs to."""
 
     number: int
@@ -34,7 +34,13 @@ class _Code(NamedTuple):
 
     @property
     def function_name(self) -> str:
+        """Empty outside of any function."""
         return self.function.name if self.function else ""
+
+    @property
+    def source_line(self) -> SourceLine:
+        """This line, for a report."""
+        return SourceLine(self.number, self.function_name, self.text)
 
     @property
     def key(self) -> str:
@@ -42,7 +48,7 @@ class _Code(NamedTuple):
         return self.text.replace("'", '"')
 
 
-_Pair = tuple[_Code | None, _Code | None]  # a line in the old and in the new version
+_Pair = tuple[Code | None, Code | None]  # a line in the old and in the new version
 
 
 def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
@@ -55,8 +61,8 @@ def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
     """
     if not statements(lines_of(before)) or not statements(lines_of(after)):  # Python can't read one of them
         return Edit()
-    old_code = _code_of(before)
-    new_code = _code_of(after)
+    old_code = code_of(before)
+    new_code = code_of(after)
     reach = _Reach(after, new_code, ran)
     pairs = _with_whole_blocks(list(_aligned(old_code, new_code)))
     twins = [(old, new) for old, new in pairs if old and new and reach.has_entered(new.function_name)]
@@ -80,12 +86,12 @@ def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
     return Edit(_source_lines(changed), _source_lines(moved), _source_lines(removed), ran is not None)
 
 
-def _source_lines(code: list[_Code]) -> tuple[SourceLine, ...]:
+def _source_lines(code: list[Code]) -> tuple[SourceLine, ...]:
     in_order = sorted(code, key=lambda line: line.number)
-    return tuple(SourceLine(line.number, line.function_name, line.text) for line in in_order)
+    return tuple(line.source_line for line in in_order)
 
 
-def _aligned(old_code: list[_Code], new_code: list[_Code]) -> Iterator[_Pair]:
+def _aligned(old_code: list[Code], new_code: list[Code]) -> Iterator[_Pair]:
     """Yield each line with its twin in the other version, or with None. Equal functions are left out."""
     unchanged = _functions_of(old_code) & _functions_of(new_code)  # wherever they stand now
     old_code = [line for line in old_code if _text_of(line.function) not in unchanged]
@@ -124,7 +130,7 @@ def _with_whole_blocks(pairs: list[_Pair]) -> list[_Pair]:
 class _Reach:
     """Says which parts of a source a check has reached. If that isn't known, it says yes to all."""
 
-    def __init__(self, source: str, code: list[_Code], ran: set[int] | None) -> None:
+    def __init__(self, source: str, code: list[Code], ran: set[int] | None) -> None:
         self._functions = {line.function_name for line in code}
         self._ran = {line.number for line in code} if ran is None else set(ran)
         self._entered = {
@@ -147,7 +153,7 @@ class _Reach:
             if line.number not in in_statements and following.number in self._ran:
                 self._ran.add(line.number)
 
-    def has_run(self, line: _Code) -> bool:
+    def has_run(self, line: Code) -> bool:
         return line.number in self._ran
 
     def has_entered(self, function_name: str) -> bool:
@@ -165,7 +171,8 @@ def _own_lines(statement: ast.stmt) -> range:
     return range(first, (statement.end_lineno or first) + 1)
 
 
-def _code_of(source: str) -> list[_Code]:
+def code_of(source: str) -> list[Code]:
+    """Return the lines of a source that Python can read, without comments, docstrings and blank lines."""
     lines = list(lines_of(source))
     for token in tokenize.generate_tokens(StringIO("\n".join(lines)).readline):
         if token.type == tokenize.COMMENT:
@@ -187,7 +194,7 @@ def _code_of(source: str) -> list[_Code]:
             docstrings.update(_own_lines(statement))
 
     return [
-        _Code(number, line.strip(), len(line) - len(line.lstrip()), depths[number], functions.get(number))
+        Code(number, line.strip(), len(line) - len(line.lstrip()), depths[number], functions.get(number))
         for number, line in enumerate(lines, start=1)
         if line.strip() and number not in docstrings
     ]
@@ -200,7 +207,7 @@ def _is_a_docstring(statement: ast.stmt) -> bool:
     return False
 
 
-def _functions_of(code: list[_Code]) -> set[str]:
+def _functions_of(code: list[Code]) -> set[str]:
     return {_text_of(line.function) for line in code if line.function}
 
 

@@ -211,7 +211,10 @@ class CheckResult:
     @property
     def has_rejected(self) -> bool:
         """Whether `line` is a `raise` that rejected a valid call. The mistake is in whatever led there."""
-        return self.how.startswith(How.RAISED) and self.line is not None and self.line.text.startswith("raise ")
+        if self.line is None or not self.how.startswith((How.RAISED, How.CRASHED)):
+            return False
+        error, _, _message = self.got.partition(":")
+        return self.line.text.startswith(f"raise {error}")
 
     @property
     def has_returned(self) -> bool:
@@ -289,6 +292,23 @@ class Edit:
 
 
 @dataclass(frozen=True, slots=True)
+class Undo:
+    """A change since the kept version without which the failed check passes.
+
+    Attributes:
+        lines: What stands there now; empty if the change is a deletion.
+        earlier: What stood there before; empty if the change only adds a line.
+        place: The first of `lines`, or else the line after which `earlier` was put back.
+        is_cause: False if the change can be right, and only bring out a mistake in other code.
+    """
+
+    lines: tuple[SourceLine, ...]
+    earlier: tuple[str, ...]
+    place: SourceLine
+    is_cause: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class CloserLook:
     """What a second run of the reported check has shown.
 
@@ -298,6 +318,8 @@ class CloserLook:
         setback_in: The learner's task, if the check has passed on that version, which is a *setback*; else 0.
         loss: A sentence that says that the learner's code is gone from the file; else empty.
         latest_copy: After a loss, the path of the latest version or backup that has code; empty without one.
+        undos: After a setback, the changes without which the check passes.
+        mistake: If one of those is the cause, the known mistake whose hints fit.
     """
 
     afterwards: tuple[str, ...] = ()
@@ -306,13 +328,20 @@ class CloserLook:
     setback_in: int = 0
     loss: str = ""
     latest_copy: str = ""
+    undos: tuple[Undo, ...] = ()
+    mistake: Diagnosis | None = None
+
+    @property
+    def has_cause(self) -> bool:
+        """Whether one change is known to have caused the setback."""
+        return any(undo.is_cause for undo in self.undos)
 
     @property
     def finding(self) -> list[str]:
         """The same in a few lines, for `Result.finding`."""
         found = [f"afterwards {view}" for view in self.afterwards]
         for listed in self.edit.lists:
-            if listed.are_present:
+            if listed.are_present and not self.has_cause:
                 numbers = ", ".join(str(line.number) for line in listed.lines)
                 found.append(f"{listed.label}, since task {self.since_task} first passed: {numbers}")
         return found
@@ -379,6 +408,12 @@ class Result:
         return self.closer_look.setback_in if self.closer_look else 0
 
     @property
+    def hinted_diagnosis(self) -> Diagnosis | None:
+        """The diagnosis whose hints the learner gets. Once a setback's cause is known, another one can fit."""
+        look = self.closer_look
+        return look.mistake if look and look.has_cause else self.diagnosis
+
+    @property
     def is_emptied(self) -> bool:
         """Whether the learner's code is gone from the file."""
         return self.closer_look is not None and bool(self.closer_look.loss)
@@ -416,10 +451,12 @@ class Result:
             found.append(f"expected {check.expected}, got {check.got}")
         if check.note and not check.schedule:
             found.append(check.note)
+        look = self.closer_look
+        has_better_line = look and look.setback_in and (look.has_cause or check.has_returned)
         if self.diagnosis and self.diagnosis.is_proved:
             line = self.diagnosis.repaired[0].line
             found.append(f"your line {self.path}:{line.number}: {line.text}")
-        elif check.line and not (self.setback_in and check.has_returned):
+        elif check.line and not has_better_line:
             found.append(f"{check.line_label} {self.path}:{check.line.number}: {check.line.text}")
         if check.expected and check.how != How.CRASHED and not self.setback_in:
             found.append(f"What the check is about: {check.purpose}")

@@ -21,9 +21,12 @@ from exercises.grader.judging.records import (
     How,
     RepairedLine,
     Result,
+    Undo,
     Verdict,
 )
+from exercises.grader.judging.shown_lines import LONGEST_TEXT, clipped
 from exercises.grader.reports import own_queue_in_ex07
+from exercises.grader.reports.trace import calls_behind
 from jobqueue.installation import argument, is_for_powershell, jobkit, plain_commands, program
 
 LONGEST_VALUE = 160  # characters, in a headline
@@ -70,14 +73,17 @@ class Explanation:
 
     Attributes:
         setback: That the check has passed before. It stands above the headline.
+        calls: The call that failed, and those whose effect it shows. It stands before the headline.
         headline: What went wrong.
         states_values: Whether the headline is the expected and the actual value.
         rule: The rule that the check tests, unless that is the headline.
         lead: The diagnosis, or else advice.
         details: The paragraphs below it.
         repaired: The lines whose repair has proved the diagnosis.
+        undos: The changes without which the check passes, if `lead` or `suspicion` is about them.
+        suspicion: What to make of `undos`, if none is known to be the cause.
         hints: For the diagnosis, each clearer than the one before.
-        hinted_task: After a setback without a diagnosis, the task whose first step is the hint.
+        hinted_task: After a setback without a diagnosis, the broken task, whose first step is the hint.
         afterwards: What the answer's `view` says after the failing step.
         since: Since when the lines of `edit` have changed; empty if there are none to show.
         edit: The learner's changes.
@@ -101,25 +107,34 @@ class Explanation:
     debugging: str = ""
     hinted_task: Task | None = None
     without_the_page: str = ""
+    calls: str = ""
+    undos: tuple[Undo, ...] = ()
+    suspicion: str = ""
+
+    @property
+    def has_proof(self) -> bool:
+        """Whether `lead` states the cause as a fact, because a repair or an undo has shown it."""
+        return bool(self.repaired) or any(undo.is_cause for undo in self.undos)
 
     @property
     def task_hint(self) -> str:
         """The hint for `hinted_task`; empty without one."""
         task = self.hinted_task
-        return f"Hint for task {task.number}, {task.title}: {task.first_step}" if task else ""
+        return f"Hint for task {task.number}, {task.title}: {setback_hint(task)}" if task else ""
 
 
 def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
     """Explain a result's reported check. Without `hints`, as in a rehearsal, say only what went wrong."""
     if result.closer_look and result.is_emptied:
         return _way_back(result.closer_look, exercise)
-    explanation = _what_went_wrong(check, result, exercise)
+    explanation = replace(_what_went_wrong(check, result, exercise), calls=calls_behind(check))
     if hints and own_queue_in_ex07.explains(check, exercise):
         return replace(explanation, lead=own_queue_in_ex07.LEAD, details=own_queue_in_ex07.CHANGES)
     if hints and result.closer_look:
         explanation = _with_closer_look(explanation, result.closer_look, check)
-        explanation = replace(explanation, hinted_task=_task_to_hint_at(result, exercise))
-    if not hints or check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.GRADER_FAULT}:
+    if hints and result.setback_in:
+        explanation = _with_setback_hints(explanation, result.hinted_diagnosis, check, exercise)
+    if not hints or explanation.has_proof or check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.GRADER_FAULT}:
         return explanation
 
     explanation = replace(explanation, debugging=_debugging(check, result, exercise))
@@ -133,6 +148,21 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
     return _without_a_diagnosis(explanation, check, result)
 
 
+def _with_setback_hints(
+    explanation: Explanation, diagnosis: Diagnosis | None, check: CheckResult, exercise: Exercise
+) -> Explanation:
+    if diagnosis is None:
+        return replace(
+            explanation, hinted_task=next(task for task in exercise.tasks if task.number == check.task)
+        )
+    return replace(explanation, details=(named_cause(diagnosis.title, is_proved=False),), hints=diagnosis.hints)
+
+
+def setback_hint(task: Task) -> str:
+    """Return the hint for a task that an edit has broken."""
+    return f"Compare your code with that task's requirements. Its first step was: {task.first_step}"
+
+
 def _way_back(look: CloserLook, exercise: Exercise) -> Explanation:
     """Explain how to restore an answer that was emptied."""
     if look.latest_copy:
@@ -144,14 +174,6 @@ def _way_back(look: CloserLook, exercise: Exercise) -> Explanation:
         lead="To restore an earlier version, press Go back below the editor on the exercise's page.",
         without_the_page=f"Otherwise, use your editor's Undo, or {otherwise}",
     )
-
-
-def _task_to_hint_at(result: Result, exercise: Exercise) -> Task | None:
-    """Return the task that a learner is writing at a setback; None with a diagnosis, or if all are done."""
-    look = result.closer_look
-    if look is None or not look.setback_in or result.diagnosis:
-        return None
-    return next((task for task in exercise.tasks if task.number > look.since_task), None)
 
 
 def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: Result) -> Explanation:
@@ -182,7 +204,13 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
         task = next(task for task in exercise.tasks if task.number == check.task)
         return [f"Task {task.number}. {task.first_step}", if_already_written(check, result, exercise)]
     explanation = explain(check, result, exercise)
-    return list(filter(None, [_advice_on(check, exercise), explanation.task_hint, explanation.debugging]))
+    advice = [_advice_on(check, exercise)]
+    if explanation.has_proof:
+        advice = [
+            explanation.lead,
+            *(f"earlier {clipped(text, LONGEST_TEXT)}" for text in explanation.undos[0].earlier),
+        ]
+    return list(filter(None, [*advice, explanation.task_hint, explanation.debugging]))
 
 
 def if_already_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
@@ -239,10 +267,28 @@ def _with_closer_look(explanation: Explanation, look: CloserLook, check: CheckRe
     if look.setback_in:
         setback = f"Task {check.task} has passed before. This check still passes on {version}."
         explanation = replace(explanation, setback=setback)
+    if look.has_cause:
+        return replace(explanation, lead=_describe_cause(look.undos[0]), undos=look.undos)
+    if look.undos and not check.cause:  # an exception's own line is the better lead
+        changes = "this change" if len(look.undos) == 1 else "any one of these changes"
+        suspicion = f"The check passes if you undo {changes}. Start looking there."
+        explanation = replace(explanation, undos=look.undos, suspicion=suspicion)
     if not look.edit.lists:
         return explanation
     since = "Since that version:" if look.setback_in else f"Since {version}:"
     return replace(explanation, since=since, edit=look.edit, caveat=_ANYWHERE)
+
+
+def _describe_cause(undo: Undo) -> str:
+    number = undo.place.number
+    owner = f"`{undo.place.function}`" if undo.place.function else "your file"
+    if not undo.earlier:
+        return f"You added line {number} to {owner}. The check passes without it."
+    if undo.lines:
+        return f"You changed {owner} at line {number}. The check passes with your earlier code there."
+    if len(undo.earlier) == 1:
+        return f"A line is missing from {owner}. The check passes if you put it back after line {number}."
+    return f"Some lines are missing from {owner}. The check passes if you put them back after line {number}."
 
 
 def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanation:

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import CheckResult, How, Result, Verdict
-from exercises.grader.judging.shown_lines import LONGEST_TEXT
+from exercises.grader.judging.shown_lines import LONGEST_TEXT, clipped
 from exercises.grader.lines import WIDTH, Line, wrapped
 from exercises.grader.reports.explanation import Explanation, explain, if_already_written
 from exercises.grader.reports.hints import hint_line
@@ -58,10 +58,11 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
         below = [Line(), *first_step, *_indented(if_already_written(check, result, exercise))] if hints else []
     else:
         explanation = explain(check, result, exercise, hints=hints)
-        above = [*wrapped(explanation.setback, "strong"), *wrapped(explanation.headline, "bad")]
+        above = [*wrapped(explanation.setback, "strong"), *wrapped(explanation.calls, "bad")]
+        above += wrapped(explanation.headline, "bad")
         above += [*wrapped(explanation.rule, "quiet"), *_note_on_earlier_task(result, check)]
         below = _below_the_trace(explanation, result.path, is_whole=room is None)
-        if explanation.repaired or (explanation.since and check.has_returned):
+        if explanation.has_proof or (explanation.since and check.has_returned):
             check = replace(check, line=None)  # the line at which the call ended would only distract
 
     if room is None:
@@ -126,12 +127,16 @@ def _below_the_trace(explanation: Explanation, path: str, *, is_whole: bool) -> 
 
 def _advice(explanation: Explanation, path: str, *, is_whole: bool) -> Iterator[Line]:
     yield from wrapped(explanation.lead, "strong")
+    if explanation.has_proof:
+        yield from _undo_lines(explanation, path)
     for paragraph in explanation.details:
         yield from _indented(paragraph)
     for repair in explanation.repaired:
         yield from own_line(repair.line, path)
         if repair.repaired:
             yield Line(f"  repaired     {excerpt(repair.repaired, LONGEST_TEXT)}", "good")
+    if explanation.suspicion:
+        yield from _undo_lines(explanation, path)
     if explanation.since:
         yield from _edit_lines(explanation, is_whole=is_whole)
     yield from _indented(explanation.task_hint)
@@ -139,6 +144,15 @@ def _advice(explanation: Explanation, path: str, *, is_whole: bool) -> Iterator[
         yield from _indented(hint_line(1, explanation.hints))
     elif explanation.debugging:
         yield Line(explanation.debugging)
+
+
+def _undo_lines(explanation: Explanation, path: str) -> Iterator[Line]:
+    yield from wrapped(explanation.suspicion, "strong")
+    for undo in explanation.undos:
+        for line in undo.lines:
+            yield from own_line(line, path, label="your line" if undo.is_cause else "changed at")
+        for text in undo.earlier:
+            yield Line(f"  earlier      {clipped(text, LONGEST_TEXT)}", "good" if undo.is_cause else "quiet")
 
 
 def _edit_lines(explanation: Explanation, *, is_whole: bool) -> Iterator[Line]:

@@ -21,6 +21,7 @@ from dataclasses import replace
 from itertools import groupby
 from typing import NamedTuple
 
+from exercises.grader.judging.acts import Act
 from exercises.grader.judging.catalogue import option_for
 from exercises.grader.judging.records import JOB_ID, NEW_OBJECT, CheckResult, Result, RowKind, SourceLine
 from exercises.grader.judging.shown_lines import LONGEST_TEXT, clipped
@@ -37,6 +38,7 @@ OPENING_STEPS = 2  # a shortened trace keeps them, since they set the scene
 MOST_FAULTS = 2  # it also keeps the last steps that inject a fault, since later steps depend on them
 STEPS_OF_A_JOB = 3  # and the latest calls for each job that the failure names
 MOST_JOBS = 2
+READING_METHODS = {"view", "dead_letters", "history", "notes", "counts", "waiting", "balance"}
 
 TIME_PASSES = "time passes"  # from `Driver.at`
 # From the crash test, the database drivers and the shop.
@@ -143,6 +145,55 @@ def deciding_steps(check: CheckResult) -> tuple[int, ...]:
         calls = [index for index in range(failing) if _acts_on(job_id, steps[index])]
         deciding += calls[-STEPS_OF_A_JOB:]
     return tuple(deciding)
+
+
+def calls_behind(check: CheckResult) -> str:
+    """Return a sentence that names the call at which a script fails, and the calls whose effect that shows.
+
+    Those are the latest calls for the jobs that the failure names. Any call can change another job too, so a
+    method that only reads also gets the call just before it. Empty if the failing step is no call.
+    """
+    acts = check.acts if check.here is None else check.acts[: check.here + 1]
+    if not acts or not acts[-1].method or not check.expected:
+        return ""
+    *earlier, failing = acts
+    changes = [act for act in earlier if act.method and act.method not in READING_METHODS]
+    is_reading = failing.method in READING_METHODS
+
+    indexes = {len(changes) - 1} if changes and is_reading else set()
+    job_ids = JOB_ID.findall(f"{failing.what} {check.expected} {check.got}")
+    for job_id in list(dict.fromkeys(job_ids))[:MOST_JOBS]:
+        accepted = [
+            index for index, act in enumerate(changes) if _job_of(act) == job_id and not _is_refused(act)
+        ]
+        indexes.update(accepted[-1:])
+    left_out = {failing.method}
+    if not is_reading and JOB_ID.search(check.got):  # then it says nothing that the job was submitted
+        left_out.add("submit")
+    named = [changes[index] for index in sorted(indexes) if changes[index].method not in left_out]
+    calls = " and ".join({act.method: _call_words(act, job_ids) for act in named}.values())
+    if check.cause and not (check.has_rejected or (is_reading and "KeyError" in check.got)):
+        return ""  # the cause names its function, and doesn't point to an earlier call
+    if not calls:
+        return f"The check fails at `{failing.method}`."
+    if is_reading and check.has_returned:
+        return f"After {calls}, `{failing.method}` shows the wrong result."
+    return f"The check fails at `{failing.method}`, after {calls}."
+
+
+def _job_of(act: Act) -> str:
+    found = JOB_ID.search(f"{act.what} {act.result}")
+    return found[0] if found else ""
+
+
+def _is_refused(act: Act) -> bool:
+    return act.result.startswith("refused")
+
+
+def _call_words(act: Act, job_ids: list[str]) -> str:
+    if _is_refused(act):
+        return f"a rejected `{act.method}`"
+    return f"`{act.method}` for {_job_of(act)}" if _job_of(act) in job_ids else f"`{act.method}`"
 
 
 def _switches_and_their_calls(check: CheckResult) -> Iterator[int]:

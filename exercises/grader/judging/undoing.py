@@ -1,0 +1,150 @@
+"""Finds the change behind a setback, by undoing one change at a time and running the failed check again.
+
+A pass alone doesn't prove a line wrong. If `poll` now rightly waits for `run_at`, and the new backoff sets
+`run_at` wrongly, then undoing either change helps. So a change is the cause only if undoing it loses none of
+the learner's new work, or if no other change can be behind it.
+"""
+
+import builtins
+import keyword
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from difflib import SequenceMatcher
+from itertools import groupby
+from typing import NamedTuple
+
+from exercises.grader.judging.edits import Code, code_of
+from exercises.grader.judging.records import Edit, Undo
+from exercises.grader.judging.syntax import lines_of, statements
+
+MOST_TRIES = 30
+MOST_LINES = 6  # of one change: a longer one leads nowhere
+MOST_SUSPECTS = 3
+LEAST_LIKENESS = 0.8  # of a line and its replacement
+_NO_VARIABLES = {"self", *keyword.kwlist, *dir(builtins)}
+
+
+class _Change(NamedTuple):
+    """The lines `old` have become `new`. One of them can be empty. Without `new`, `old` stood after `place`."""
+
+    old: list[Code]
+    new: list[Code]
+    place: Code
+
+    @property
+    def adds_work(self) -> bool:
+        """Whether the new lines do more than the old ones, unlike a deletion or another operator."""
+        return not self.old or bool(_variables(self.new) - _variables(self.old))
+
+
+def helpful_undos(
+    before: str, after: str, edit: Edit, passes: Callable[[str], bool | None]
+) -> tuple[Undo, ...]:
+    """Return the changes without which a check passes. `passes` runs it, or returns None if the time is up."""
+    if not edit.lists:
+        return ()
+    old_code = code_of(before)
+    new_code = code_of(after)
+    changes = sorted(_changes(old_code, new_code, edit), key=lambda change: (change.adds_work, len(change.new)))
+
+    helpful: list[_Change] = []
+    has_tried_all = len(changes) <= MOST_TRIES
+    for change in changes[:MOST_TRIES]:
+        if any(other.place in change.new for other in helpful):  # a part of it is enough
+            continue
+        outcomes = [passes(source) for source in _without(change, after)]
+        if any(outcomes) and not change.adds_work:
+            return (replace(_undo_of(change), is_cause=True),)
+        if any(outcomes):
+            helpful.append(change)
+        if None in outcomes:
+            has_tried_all = False
+            break
+
+    if has_tried_all and len(helpful) == 1 and _stands_alone(helpful[0], old_code, new_code, edit):
+        return (replace(_undo_of(helpful[0]), is_cause=True),)
+    helpful.sort(key=lambda change: not change.place.text.startswith("if "))  # a condition decides the rest
+    return tuple(map(_undo_of, helpful[:MOST_SUSPECTS]))
+
+
+def _stands_alone(change: _Change, old_code: list[Code], new_code: list[Code], edit: Edit) -> bool:
+    """Return whether a change is one line that depends on no other new code, such as a helper with a bug."""
+    if not change.old:  # a new line can be right, and only bring out a fault elsewhere
+        return len(edit.changed) == 1
+    new_names = _variables([line for line in new_code if line != change.place]) - _variables(old_code)
+    return len(change.new) == 1 and new_names.isdisjoint(_variables(change.new))
+
+
+def _changes(old_code: list[Code], new_code: list[Code], edit: Edit) -> Iterator[_Change]:
+    """Yield the changes that can matter to the check, function by function."""
+    changed = {line.number for line in edit.changed}
+    for name in dict.fromkeys(line.function for line in (*edit.removed, *edit.changed)):
+        old = [line for line in old_code if line.function_name == name]
+        new = [line for line in new_code if line.function_name == name]
+        moved = {line.text for line in edit.moved if line.function == name}
+        matcher = SequenceMatcher(a=[line.key for line in old], b=[line.key for line in new], autojunk=False)
+        for kind, old_start, old_end, start, end in matcher.get_opcodes():
+            if kind == "equal" or not new:
+                continue
+            dropped = [line for line in old[old_start:old_end] if line.text not in moved]
+            for change in _changes_in_block(dropped, new[start:end], new[max(start - 1, 0)]):
+                has_run = change.old or change.place.number in changed
+                if has_run and max(len(change.old), len(change.new)) <= MOST_LINES:
+                    yield change
+
+
+def _changes_in_block(dropped: list[Code], added: list[Code], above: Code) -> Iterator[_Change]:
+    """Yield the replaced, the deleted and the new lines of a block that differs, and then the whole block."""
+    twins: dict[Code, Code] = {}
+    for line in added:
+        old = max(dropped, key=lambda old: _likeness(old, line), default=None)
+        if old and _likeness(old, line) >= LEAST_LIKENESS:
+            twins[line] = old
+            yield _Change([old], [line], line)
+        elif line.function and (line.text.startswith("if ") or not line.text.endswith(":")):
+            yield _Change([], [line], line)
+
+    for is_replaced, group in groupby(dropped, key=lambda line: line in twins.values()):
+        deleted = [] if is_replaced else list(group)
+        # The earliest place first: at a later one, the old line could just overwrite a wrong new one.
+        for place in dict.fromkeys([above, *added[:1], *twins, *added[-1:]]):
+            yield from (_Change([line], [], place) for line in deleted if line.depth <= deleted[0].depth)
+            if len(deleted) > 1:
+                yield _Change(deleted, [], place)
+    is_one_replacement = len(dropped) == len(added) == len(twins) == 1
+    if dropped and added and not is_one_replacement:
+        yield _Change(dropped, added, added[0])
+
+
+def _likeness(old: Code, new: Code) -> float:
+    """Return how alike two lines are. Those that assign to the same name, or both return, are alike enough."""
+    if old.depth != new.depth:
+        return 0
+    ratio = SequenceMatcher(a=old.key, b=new.key).ratio()
+    return ratio + LEAST_LIKENESS if old.key.split()[0] == new.key.split()[0] else ratio
+
+
+def _without(change: _Change, source: str) -> Iterator[str]:
+    """Yield the source with a change undone, for each indentation that may fit and that Python can read."""
+    place = change.place
+    start = place.number - 1 if change.new else place.number
+    end = change.new[-1].number if change.new else start
+    old = change.old or [place._replace(text="if False:" if place.text.endswith(":") else "pass")]
+    indents = {place.indent} if change.new else {place.indent, old[0].indent, old[0].indent + 4}
+    for indent in sorted(indents):
+        lines = list(lines_of(source))
+        lines[start:end] = [" " * (indent + line.indent - old[0].indent) + line.text for line in old]
+        if statements(tuple(lines)):
+            yield "\n".join(lines)
+
+
+def _undo_of(change: _Change) -> Undo:
+    earlier = tuple(" " * (line.indent - change.old[0].indent) + line.text for line in change.old)
+    return Undo(tuple(line.source_line for line in change.new), earlier, change.place.source_line)
+
+
+def _variables(code: list[Code]) -> set[str]:
+    """Return the names in these lines, each attribute with its dot. An enum's member is only a value."""
+    names = re.findall(r"\.[a-z_]\w*|(?<![\w.])[A-Za-z_]\w*", " ".join(line.text for line in code))
+    return set(names) - _NO_VARIABLES
