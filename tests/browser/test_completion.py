@@ -169,7 +169,7 @@ def test_ctrl_space_gives_the_list_the_arrows_and_enter_for_one_word(tab, run):
 def test_comments_and_strings_get_no_suggestions(tab):
     tab.clock.install()
     for opening in "# ", '"', "f'", '"\\" ', '"""\n':
-        tab.keyboard.insert_text(f"\n{opening}bank.")
+        tab.keyboard.insert_text(f"\n{opening}Jo")
         press(tab, "Control+Space")
         tab.clock.run_for(1000)
         expect(tab.get_by_role("option")).to_have_count(0)
