@@ -111,7 +111,7 @@ def test_after_a_setback_the_changed_lines_are_marked_and_in_sight(tab, board, a
     tab.click("#step-4")
     answer.write_text(after_task(4).replace("at + min(", "at + max("))
 
-    expect(tab.locator("#verdict")).to_have_text("A check from task 2 now fails")
+    expect(tab.locator("#verdict")).to_contain_text("Task 2 now fails")
     expect(tab.locator("#failing-step")).to_contain_text("next_run_at 65.0 s")
     listed = tab.locator(".changed li", has_text="at + max(")
     expect(tab.locator(".hint")).to_be_in_viewport(ratio=1)
@@ -162,7 +162,7 @@ def test_one_screen_holds_the_task_the_editor_the_picture_and_the_verdict(tab, b
     for task, method in enumerate(methods, start=1):
         tab.goto(with_key(f"{board}build?task={task}"))
         expect(tab.locator(".cm-line", has_text=f"def {method}(")).to_be_in_viewport()
-        for part in "#task-rules", "#code", "#frame", "#checks", "#tab-example", "#types":
+        for part in "#task-rules", "#code", "#frame", "#banner", "#tab-example":
             expect(tab.locator(part)).to_be_in_viewport(ratio=1)
             assert is_uncovered(tab, part)
     tab.locator(".cm-content").press("Control+Home")

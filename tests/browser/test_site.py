@@ -576,14 +576,14 @@ def test_without_its_python_the_build_page_says_so_and_still_has_its_tasks_and_e
     check_access(page)
 
 
-def test_the_next_task_starts_at_its_top_and_keeps_the_chosen_height(new_context, lite_top, host):
+def test_the_next_task_starts_at_its_top_and_keeps_the_chosen_width(new_context, lite_top, host):
     site = Site(has_lite=True)
     Writer(static_board(site, {}), site, host / "a" / "b" / "c").write("/build")
     page = new_context().new_page()
     page.goto(f"{lite_top}/build.html?task=3")
     page.locator("#editor .cm-content").wait_for()
-    page.locator("#divider").press("Home")
-    height = page.locator("#task").bounding_box()["height"]
+    page.locator("#divider").press("ArrowRight")
+    width = page.locator("#task").bounding_box()["width"]
     rules = page.locator("#task-rules")
     rules.evaluate("rules => rules.scrollTo(0, 40)")
     expect(rules).to_have_js_property("scrollTop", 40)
@@ -594,4 +594,4 @@ def test_the_next_task_starts_at_its_top_and_keeps_the_chosen_height(new_context
     expect(rules).to_be_visible()
     expect(rules).to_have_js_property("scrollTop", 0)
     expect(page.locator("body")).to_contain_class("text-continues")
-    assert page.locator("#task").bounding_box()["height"] == height
+    assert page.locator("#task").bounding_box()["width"] == width

@@ -1,4 +1,4 @@
-"""The task's panel on an exercise's page: it scrolls, and the divider resizes it against the editor."""
+"""The task's panel in a narrow window: it scrolls, and the divider resizes it against the editor."""
 
 import pytest
 from playwright.sync_api import expect
@@ -12,7 +12,7 @@ from webui.running_boards import with_key
 
 pytestmark = pytest.mark.slow
 
-LAPTOP = {"viewport": {"width": 1366, "height": 768}}
+HALF_A_SCREEN = {"viewport": {"width": 683, "height": 768}}
 PHONE = {"viewport": {"width": 390, "height": 664}, "has_touch": True}
 SAYS_MORE = "getComputedStyle(document.getElementById('task'), '::after').content.includes('Scroll for more')"
 
@@ -28,7 +28,7 @@ def board(tmp_path, monkeypatch):
         yield address
 
 
-@pytest.fixture(params=[LAPTOP, PHONE], ids=["laptop", "phone"])
+@pytest.fixture(params=[HALF_A_SCREEN, PHONE], ids=["half a screen", "phone"])
 def tab(request, new_context, board):
     page = new_context(**request.param).new_page()
     page.set_default_timeout(PATIENCE * 1000)

@@ -42,7 +42,7 @@ def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own
     expect(page.locator("#calls")).to_contain_text("view J1 RUNNING")
 
     answer.write_text(after_task(2), encoding="utf-8")
-    expect(caption).to_contain_text("The checks pass")
+    expect(page.locator("#verdict")).to_contain_text("Task 2 passes")
     page.get_by_role("button", name="Crash A").click()
     expect(caption).to_contain_text("Your queue took job J1 back")
     check_access(page, [*ALL_LOOKS, ("light", 683)])

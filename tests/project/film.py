@@ -205,4 +205,4 @@ if __name__ == "__main__":
         # So tall that Jupyter, which draws only the visible cells, draws the whole lesson.
         photograph_puzzle(browser.new_page(viewport={"width": 1000, "height": 6000}), DOCS / "puzzle.webp")
         photograph_real_run(browser.new_page(viewport={"width": 1000, "height": 6000}), DOCS / "for-real.webp")
-        photograph_build(browser.new_page(viewport={"width": 1366, "height": 768}), DOCS / "build.webp")
+        photograph_build(browser.new_page(viewport={"width": 1366, "height": 650}), DOCS / "build.webp")

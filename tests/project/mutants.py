@@ -38,6 +38,7 @@ OWN_TESTS = {
     "webui/workbench/status.py": DECISIONS,
     "webui/workbench/guidance.py": DECISIONS,
     "webui/workbench/steps.py": DECISIONS,
+    "webui/workbench/banner.py": DECISIONS,
     "exercises/grader/classroom/learner_work/candidates.py": FILE_CHOICE,
     "exercises/grader/classroom/learner_work/learner_files.py": FILE_CHOICE,
     "exercises/grader/classroom/grading/comparison.py": FILE_CHOICE,

@@ -181,9 +181,7 @@ def test_a_run_shows_the_tabs_failure_first_and_says_why_the_report_then_changes
     until(lambda: 'data-failed="yes"' in page.post())
     early = words(page.html)
     may_go_on.set()
-    assert re.search(
-        r"Looking for the cause… 1 of 81 checks have run\..* Expected: .* Got: .* Calls made", early
-    )
+    assert re.search(r"Looking for the cause… .* Expected: .* Got: .* Calls made", early)
     assert "✓" not in early
     assert "A moment ago, this page showed a failure in task 4. Task 1 doesn't pass" in page.result()
     assert "showed a failure in task" not in page.run(too_long)
@@ -254,7 +252,7 @@ def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
     db.commit()
 """
     assert "Your code doesn't pass this check yet: If the worker crashes at any step" in page.run(source)
-    assert 'class="caption run"' in page.html
+    assert 'class="caption ready"' in page.html
     assert "press Run again" in page.html
     assert "common cause" in page.run(source).lower()
 

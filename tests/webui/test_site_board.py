@@ -216,7 +216,7 @@ def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_w
     page = tab.settled(1)
     assert "Task 1 is undecided" in page
     assert 'href="/a/build/ex19.html?task=2">Next task' in page
-    assert [claim for claim in ("Task 1 passes", "✓ 1", "The checks pass") if claim in page] == []
+    assert [claim for claim in ("Task 1 passes", "✓ 1", "watch your code") if claim in page] == []
     assert (tab.stored["step"], tab.stored["done"]) == ("3", ["exercises/ex19#task-2"])
     assert tab.stored["undecided"] == ["exercises/ex19#task-1"]
     assert tab.stored["opened"]["earlier"][-1]["title"] == "First version that finished task 1"
@@ -284,7 +284,7 @@ def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(t
 
 @pytest.mark.slow
 def test_without_jspi_an_earlier_task_that_is_open_is_not_inconclusive(tmp_path):
-    assert "Task 2</a> must pass first" in Tab(tmp_path, after_task(1)).settled(8)
+    assert "Task 2 must pass first" in Tab(tmp_path, after_task(1)).settled(8)
 
 
 @pytest.mark.slow

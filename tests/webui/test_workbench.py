@@ -196,7 +196,7 @@ def race_frames(**fields):
         ({"schedule": "AB", "rows": RACE[:3], "expected": "no error"}, "dead: Your code raised an error."),
         (
             {"schedule": "AB", "verdict": Verdict.INCONCLUSIVE},
-            "dead: The check couldn't tell whether this run is correct. Why.",
+            "run: The check couldn't tell whether this run is correct. Why.",
         ),
     ],
     ids=["no race", "hang", "race", "error in a race", "error in turn", "inconclusive"],
@@ -338,7 +338,7 @@ def test_a_save_takes_the_old_verdict_away_before_the_new_one_is_there(tmp_path,
     may_check.set()
     assert "Checking…" in meanwhile
     assert "✓" not in meanwhile.partition('id="frame"')[2]
-    tab.wait_for("Your file can't be checked")
+    tab.wait_for("Your file can&#39;t be checked")
 
 
 def test_saving_an_imported_module_checks_the_answer_again(tmp_path):
@@ -357,7 +357,7 @@ def test_check_again_runs_an_unchanged_file_again(tmp_path):
     for words_of_the_error in "first run", "second run":
         reason.write_text(words_of_the_error)
         tab.post("check")
-        tab.wait_for("Your file can't be checked")
+        tab.wait_for("Your file can&#39;t be checked")
         assert f"ValueError: {words_of_the_error}" in tab.html.partition('id="checks"')[2]
 
 

@@ -19,7 +19,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any, NamedTuple, Protocol, TypedDict
 from urllib.parse import parse_qsl, urlsplit
 
-from exercises.course import FINALE, FINALE_STORY, IDEAS, OWN_QUEUE, PART_TWO, PATHS, PAY_ONCE, CourseStep
+from exercises.course import IDEAS, OWN_QUEUE, PATHS, CourseStep
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import save
@@ -268,15 +268,20 @@ class Board:
         """Return what the page shows before Python has started, and what the site's map counts as done."""
         bench = self._bench
         state = self._state()
-        ticks = [str(task) for task in sorted(bench.earned_tasks())]
-        if state.has_paid_once:
-            ticks.append(PAY_ONCE)
+        progress = bench.progress()
+        ticks = [str(task) for task in sorted(progress.earned_tasks(bench.exercise))]
+        ticks += [name for name, step in bench.steps.items() if step.has_been_won(progress)]
         key = f"exercises/{bench.exercise.short}"
         done = [f"{key}#task-{tick}" for tick in ticks]
         if state.has_passed:
             done.append(key)
-        if FINALE_STORY in bench.progress().course.watched:
-            done.append(f"exercises/{PART_TWO}#task-{FINALE}")
+        held_up = [
+            f"{key}#task-{name}"
+            for name, step in bench.steps.items()
+            if progress.is_held_up(bench.exercise, step.task)
+        ]
+        if held_up:
+            held_up.append(key)
         undecided = [f"{key}#task-{task}" for task in state.undecided_tasks]
         opened, _status = reply_to(bench, "open", {})
         return {
@@ -285,4 +290,5 @@ class Board:
             "ticks": ticks,
             "done": done,
             "undecided": undecided,
+            "heldUp": {bench.exercise.short: held_up},
         }

@@ -167,15 +167,6 @@ class Workbench:
         reached = [str(task.number) for task in self.exercise.tasks if task.number <= furthest]
         return reached[-1] if reached else next(iter(self.steps))
 
-    def earned_tasks(self) -> set[int]:
-        """Return the tasks that any version has passed since the last reset."""
-        state = self.progress().of(self.exercise.id)
-        # An answer that an earlier release has checked has no first passes yet.
-        in_last_check = {
-            task.number for task in self.exercise.tasks if state.passed or task.number < state.open_task
-        }
-        return in_last_check.union(self.file.first_passes()).difference(state.undecided_tasks)
-
     def note_played(self, revision: Revision, frame: Frame) -> None:
         """Record "Pay once" if the learner has played it to a good end, on a queue that has tokens."""
         open_tasks = revision.findings().open_tasks

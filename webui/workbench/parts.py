@@ -1,6 +1,5 @@
 """What differs between the pages of part one, part two and any other exercise. The templates never ask."""
 
-from collections.abc import Sequence
 from functools import cache
 
 from exercises.course import (
@@ -13,7 +12,6 @@ from exercises.course import (
     idea_of,
 )
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
-from webui.workbench.given_types import GivenType
 from webui.workbench.scenes.world import Caption
 
 
@@ -57,10 +55,6 @@ class Part:
         """Return the lesson to link beside a task's text."""
         return None if self.exercise.is_own else idea_of(self.exercise.short)
 
-    def shown_types(self, types: Sequence[GivenType]) -> Sequence[GivenType]:
-        """Return the given types to list below a task's result."""
-        return types
-
 
 class PartWithScenes(Part):
     """A part of the learner's own queue."""
@@ -100,10 +94,6 @@ class PartTwo(PartWithScenes):
     invitation = Caption("Part two starts from a copy of your queue.", "Your file from part one won't change.")
     start_button = ("copy", "Copy my queue")
     starter_name = "A new copy of part one"
-
-    def shown_types(self, types: Sequence[GivenType]) -> Sequence[GivenType]:  # noqa: ARG002
-        """The learner knows them by now, and the lanes need their room."""
-        return ()
 
 
 def part_of(exercise: Exercise) -> Part:

@@ -66,6 +66,12 @@ class Findings:
         """What went wrong with saving the result."""
         return self.checked.warnings if self.checked else []
 
+    def passes_now(self, task: int) -> bool:
+        """Return whether a task's checks pass, and the earlier tasks' too if the tasks come one by one."""
+        if self.exercise.task_by_task:
+            return all(task < number for number in self.open_tasks)
+        return task not in self.open_tasks
+
     def holds_up(self, task: int) -> bool:
         """Return whether the checks have ended, and this task or an earlier one doesn't pass."""
         return self.checked is not None and any(number <= task for number in self.open_tasks)

@@ -6,7 +6,7 @@ from functools import partial
 
 from markupsafe import Markup
 
-from exercises.course import FINALE, OWN_QUEUE_ID, PAY_ONCE, PAY_ONCE_FOLLOWS
+from exercises.course import FINALE, FINALE_STORY, OWN_QUEUE_ID, PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import Task, find
 from exercises.grader.judging.stubs import first_method
@@ -40,6 +40,7 @@ class TaskStep(Step):
         self.sign = self.name
         self.label = task.title
         self.title = f"Task {task.number}: {task.title}"
+        self.short_title = f"Task {task.number}"
 
     def text(self, status: TaskStatus, revision: Revision | None) -> StepText:
         exercise = self.part.exercise
@@ -50,7 +51,7 @@ class TaskStep(Step):
             example=coloured(runnable_example(exercise, task.number).rstrip()),
             reference=texts.reference(exercise),
             lesson=self.part.lesson_of(task.number),
-            types=self.part.shown_types(revision.types if revision else types_of(exercise)),
+            types=revision.types if revision else types_of(exercise),
         )
 
     def next_link(self, situation: Situation) -> Link | None:
@@ -83,7 +84,7 @@ class TaskStep(Step):
         if situation.status.state is TaskState.UNDECIDED:
             return "You can continue, although some of this task's checks couldn't run here."
         if situation.status.passes and playback.position == playback.first_button:
-            return "✓ The checks pass. Press the button to watch your code handle this case."
+            return "Press the button to watch your code handle this case."
         return super().advice(situation)
 
 
@@ -134,6 +135,7 @@ class PayOnce(Step):
     sign = "$"
     label = "pay once"
     title = "Pay once"
+    short_title = title
     text_template = "workbench/pay.html"
     comes_after_its_task = True
     has_last_screen = True
@@ -200,6 +202,7 @@ class Finale(Step):
     sign = "★"
     label = "a bad day"
     title = "Finale: a bad day"
+    short_title = "Finale"
     text_template = "workbench/part_two/day.html"
     has_last_screen = True
 
@@ -209,6 +212,9 @@ class Finale(Step):
             return record_step(self.part.exercise, answer, self.name, pay_once.with_own_pay(answer, part_one))
 
         return revision.once(f"scene {self.name}", record_frames)
+
+    def has_been_won(self, progress: Progress) -> bool:
+        return FINALE_STORY in progress.course.watched
 
     def result_templates(self, situation: Situation) -> list[str]:
         templates = []

@@ -81,7 +81,9 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
     elif check.expected:
         ending = Caption("This run fails a check:", check.promise, Ending.FAILED)
     else:
-        ending = Caption("The check couldn't tell whether this run is correct.", check.reason, Ending.FAILED)
+        ending = Caption(
+            "The check couldn't tell whether this run is correct.", check.reason, Ending.UNFINISHED
+        )
     return [*frames, RaceFrame(ending, rows=rows)]
 
 
@@ -102,9 +104,9 @@ def _without_a_race(check: CheckResult | None) -> Caption:
     if check and check.verdict is Verdict.INCONCLUSIVE:
         return Caption(
             "There's no race condition to show.",
-            "The check couldn't reach a result, for the reason given below.",
+            "The check couldn't reach a result. Its report says why.",
         )
-    return Caption("There's no race condition to show yet.", "First fix the failing check below.")
+    return Caption("There's no race condition to show yet.", "First fix the failing check.")
 
 
 def passing_race(exercise: Exercise, answer: Answer, check_name: str) -> CheckResult:

@@ -1,59 +1,98 @@
-// The divider between the task and the editor. It sets the task's height, and editor.css gives the editor the rest.
+// The divider between the task and the editor. It sets the task's height, or in a wide window its column's width.
 //
-// Heights are in percent of the window's, so a choice still fits after the window has changed.
+// Sizes are in percent of the window's, so a choice still fits after the window has changed.
 
-const [LEAST, MOST, STEP] = [15, 65, 5];
-const STORAGE_KEY = "task height";
+import { wideWindow } from "./desk.js";
+
+const STEP = 5;
 const divider = document.getElementById("divider");
+const task = () => document.getElementById("task");
 
-const percentOf = (pixels) => (100 * pixels) / innerHeight;
-const clamp = (height) => Math.min(Math.max(height, LEAST), MOST);
-const taskHeight = () => percentOf(document.getElementById("task").offsetHeight);
+const HEIGHT = {
+  name: "height",
+  label: "Height of the task",
+  orientation: "horizontal",
+  unit: "dvh",
+  min: 15,
+  max: 65,
+  shrinkKey: "ArrowUp",
+  growKey: "ArrowDown",
+  taskSize: () => (100 * task().offsetHeight) / innerHeight,
+  position: (pointer) => (100 * pointer.clientY) / innerHeight,
+};
+const WIDTH = {
+  name: "width",
+  label: "Width of the task",
+  orientation: "vertical",
+  unit: "vw",
+  min: 15,
+  max: 60,
+  shrinkKey: "ArrowLeft",
+  growKey: "ArrowRight",
+  taskSize: () => (100 * task().offsetWidth) / innerWidth,
+  position: (pointer) => (100 * pointer.clientX) / innerWidth,
+};
 
-/** The height is set outside the form, whose content each reply replaces. */
-function resize(height) {
-  document.body.style.setProperty("--task-height", `${clamp(height)}dvh`);
-  divider.ariaValueNow = Math.round(clamp(height));
+const currentAxis = () => (wideWindow.matches ? WIDTH : HEIGHT);
+const clamp = (axis, size) => Math.min(Math.max(size, axis.min), axis.max);
+
+/** The size is set outside the form, whose content each reply replaces. */
+function resize(axis, size) {
+  document.body.style.setProperty(`--task-${axis.name}`, `${clamp(axis, size)}${axis.unit}`);
+  describe();
 }
 
-function remember() {
+function describe() {
+  const axis = currentAxis();
+  divider.ariaLabel = axis.label;
+  divider.ariaOrientation = axis.orientation;
+  divider.ariaValueMin = axis.min;
+  divider.ariaValueMax = axis.max;
+  if (task()) divider.ariaValueNow = Math.round(clamp(axis, axis.taskSize()));
+}
+
+function remember({ name }) {
   try {
-    localStorage.setItem(STORAGE_KEY, parseFloat(document.body.style.getPropertyValue("--task-height")));
+    localStorage.setItem(`task ${name}`, parseFloat(document.body.style.getPropertyValue(`--task-${name}`)));
   } catch {
-    /* then the next page begins with the usual height */
+    /* then the next page begins with the usual size */
   }
 }
 
-function rememberedHeight() {
+function rememberedSize({ name }) {
   try {
-    return Number(localStorage.getItem(STORAGE_KEY));
+    return Number(localStorage.getItem(`task ${name}`));
   } catch {
     return 0;
   }
 }
 
-let drag = null; // where the pointer went down, and the task's height then
-divider.addEventListener("pointerdown", ({ pointerId, clientY, button }) => {
-  if (button !== 0) return;
-  drag = { y: clientY, height: taskHeight() };
-  divider.setPointerCapture(pointerId);
+let drag = null; // its axis, and the distance from the pointer's position to the task's size
+divider.addEventListener("pointerdown", (event) => {
+  if (event.button !== 0) return;
+  const axis = currentAxis();
+  drag = { axis, offset: axis.taskSize() - axis.position(event) };
+  divider.setPointerCapture(event.pointerId);
 });
-divider.addEventListener("pointermove", ({ clientY }) => drag && resize(drag.height + percentOf(clientY - drag.y)));
+divider.addEventListener("pointermove", (event) => drag && resize(drag.axis, drag.axis.position(event) + drag.offset));
 divider.addEventListener("lostpointercapture", () => {
   drag = null;
-  remember();
+  remember(currentAxis());
 });
 
 divider.addEventListener("keydown", (event) => {
-  const height = { ArrowUp: taskHeight() - STEP, ArrowDown: taskHeight() + STEP, Home: LEAST, End: MOST }[event.key];
-  if (height === undefined) return;
+  const axis = currentAxis();
+  const size = axis.taskSize();
+  const sizes = { [axis.shrinkKey]: size - STEP, [axis.growKey]: size + STEP, Home: axis.min, End: axis.max };
+  if (!(event.key in sizes) || event.altKey) return;
   event.preventDefault();
-  resize(height);
-  remember();
+  resize(axis, sizes[event.key]);
+  remember(axis);
 });
 
-// Until the learner chooses a height, it depends on the task's length.
-divider.addEventListener("focus", () => (divider.ariaValueNow = Math.round(clamp(taskHeight()))));
-divider.ariaValueMin = LEAST;
-divider.ariaValueMax = MOST;
-if (rememberedHeight()) resize(rememberedHeight());
+divider.addEventListener("focus", describe); // until the learner chooses a height, it depends on the task's length
+wideWindow.addEventListener("change", describe);
+describe();
+for (const axis of [HEIGHT, WIDTH]) {
+  if (rememberedSize(axis)) resize(axis, rememberedSize(axis));
+}

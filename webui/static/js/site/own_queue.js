@@ -106,7 +106,7 @@ function firstPicture(step) {
   for (const tick of files.pageOf(exercise).ticks) {
     const link = picture.querySelector(`#step-${tick}`);
     if (!link) continue; // a teacher has removed the task
-    link.className = tick === "pay" || world.querySelector(`#step-${tick}.ok`) ? "ok" : "earlier";
+    link.className = world.querySelector(`#step-${tick}.ok`) ? "ok" : "earlier";
     link.querySelector("b").prepend("✓ ");
   }
   return picture.innerHTML;

@@ -47,13 +47,23 @@ const isOpen = ({ key }) => !read().done.includes(key);
 
 /** Add what a Python reports: a notebook's kernel (lesson/browser.py), or the one that checks an exercise's page. */
 export function note(news) {
-  change(({ done, undecided, path }) => ({
+  change(({ done, undecided, heldUp, path }) => ({
     done: union(done, news.done),
     undecided: union(undecided, news.undecided),
+    heldUp: news.heldUp ? { ...heldUp, ...news.heldUp } : heldUp, // by exercise, the steps that its last check didn't pass
     path: news.path || path,
     begun: true,
   }));
   show();
+}
+
+function showEarlierPasses() {
+  const heldUp = Object.values(read().heldUp ?? {}).flat();
+  for (const link of document.querySelectorAll("a.item.done")) {
+    link.querySelector(".passed-earlier")?.remove();
+    if (!heldUp.includes(link.dataset.key)) continue;
+    link.querySelector("span").insertAdjacentHTML("beforeend", '<small class="passed-earlier">passed earlier</small>');
+  }
 }
 
 function showMarks() {
@@ -199,6 +209,7 @@ function showNextStep(course) {
 
 function show() {
   showMarks();
+  showEarlierPasses();
   if (find("#passed") && isDone(location.href)) showPassed(find("#passed"));
   if (find(".listed .done")) showNextInList(find("#begin a"));
   if (find("#paths")) showNextStep(JSON.parse(find("#paths").textContent));

@@ -1,0 +1,150 @@
+"""What stands beside the editor in a laptop's window, as the learner arrives, writes, runs and repairs."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.conftest import ALL_LOOKS, check_access
+from tests.browser.page_steps import own_board
+from tests.exercises.own_queue_stages import after_task
+from tests.patience import PATIENCE, until
+from tests.worker.boards import own_data
+from webui.running_boards import with_key
+
+pytestmark = pytest.mark.slow
+
+SLIP = after_task(2).replace("now >= job.lease_until", "now > job.lease_until")
+LISTEN = """() => {
+  window.heard = [];
+  const region = document.getElementById("final-verdict");
+  const hear = () => region.textContent && heard.push(region.textContent.trim());
+  new MutationObserver(hear).observe(region, { childList: true, characterData: true, subtree: true });
+}"""
+
+
+@pytest.fixture
+def tab(new_context, tmp_path, monkeypatch):
+    """Open task 2, which the learner hasn't begun."""
+    for name, folder in own_data(tmp_path).items():
+        monkeypatch.setenv(name, folder)
+    answer = tmp_path / "answers/ex18_your_own_queue.py"
+    answer.parent.mkdir()
+    answer.write_text(after_task(1), encoding="utf-8")
+    with own_board(tmp_path) as board, new_context(viewport={"width": 1366, "height": 650}).new_page() as page:
+        page.set_default_timeout(PATIENCE * 1000)
+        page.goto(with_key(f"{board}build?task=2"))
+        expect(page.locator("#verdict")).to_contain_text("Task 2: to do")
+        page.locator(".cm-content").wait_for()
+        yield page
+
+
+def run(page, source):
+    page.locator(".cm-content").press("Control+a")
+    page.keyboard.insert_text(source)
+    page.keyboard.press("Control+Enter")
+
+
+def expect_in_view(page, *selectors):
+    for selector in selectors:
+        expect(page.locator(selector).first).to_be_in_viewport(ratio=0.99)
+
+
+def test_the_picture_the_task_and_the_cause_each_show_when_they_are_needed(tab):
+    expect_in_view(tab, "#scene", "#press", "#editor")
+    line_height = tab.locator(".cm-line", has_text="def poll").bounding_box()["height"]
+    assert tab.locator("#editor").bounding_box()["height"] >= 25 * line_height
+
+    tab.click("#editor")
+    expect_in_view(tab, "#task-rules li:last-child")
+    expect(tab.locator("#scene")).to_be_hidden()
+
+    tab.evaluate(LISTEN)
+    run(tab, SLIP)
+    expect_in_view(tab, "#banner.dead", "#failure", ".hint")
+    expect(tab.locator(".cm-content")).to_be_focused()
+    tab.keyboard.type("#")
+    expect_in_view(tab, "#stale", "#failure", ".hint")
+    tab.keyboard.press("F2")
+    expect_in_view(tab, "#short-cause", "#task-rules li:last-child")
+
+    run(tab, after_task(2))
+    expect_in_view(tab, "#banner.ok", "#scene")
+    tab.get_by_role("button", name="Crash A").click()
+    expect(tab.locator("#caption")).to_contain_text("Your queue took job J1 back")
+    assert tab.evaluate("heard") == ["✕ Task 2 fails", "✓ Task 2 passes"]
+
+
+@pytest.mark.weekly
+def test_the_task_keeps_its_scroll_position_through_a_failure_and_its_scene(tab):
+    tab.set_viewport_size({"width": 1366, "height": 450})
+    tab.evaluate("delete Element.prototype.moveBefore")  # in Safari, an element that moves loses its position
+    tab.click("#pane-task")
+    rules = tab.locator("#task-rules")
+    rules.evaluate("rules => rules.scrollTo(0, 30)")
+    run(tab, SLIP)
+    expect_in_view(tab, "#banner.dead")
+    expect(tab.locator("#scene")).to_be_hidden()
+    tab.get_by_role("button", name="Crash A").click()
+    expect(tab.locator("#scene")).to_be_in_viewport()
+    expect_in_view(tab, "#short-cause")
+    tab.click("#pane-task")
+    expect(rules).to_have_js_property("scrollTop", 30)
+    tab.click("#pane-checks")
+    check_access(tab, ALL_LOOKS)
+
+
+@pytest.mark.weekly
+def test_a_hint_and_an_example_stay_open_while_the_learner_uses_them(tab):
+    tab.click("#run")
+    expect(tab.locator("#pane-checks")).to_have_attribute("aria-pressed", "true")
+    tab.get_by_text("Hint: where to start").click()
+    tab.locator(".cm-content").press("Control+a")
+    tab.keyboard.insert_text(SLIP)
+    expect(tab.locator(".hint")).to_be_in_viewport()
+
+    tab.click("#tab-example")
+    tab.click("#run-example")
+    expect_in_view(tab, "#banner.dead", "#example-output")
+    expect(tab.locator("#checks")).to_be_hidden()
+
+
+@pytest.mark.weekly
+def test_a_verdict_scrolls_no_narrow_page_while_the_learner_types(tab):
+    tab.set_viewport_size({"width": 800, "height": 650})
+    held = []
+    tab.route("**/build/save", lambda route: held.append(route), times=1)  # noqa: PLW0108 - it reads the signature
+    run(tab, SLIP)
+    until(lambda: tab.title() and held)
+    tab.keyboard.type("#")
+    position = tab.evaluate("scrollY")
+    held[0].continue_()
+    tab.locator("#banner.dead").wait_for()
+    tab.locator("#watcher").wait_for(state="attached")
+    assert tab.evaluate("scrollY") == position
+
+
+@pytest.mark.parametrize("width", [1366, 1920])
+def test_the_keyboard_goes_through_the_result_the_task_and_the_editor(tab, width):
+    tab.set_viewport_size({"width": width, "height": 650})
+    tab.focus("#step-play")
+    cards = []
+    while "code" not in cards:
+        tab.keyboard.press("Tab")
+        cards.append(tab.evaluate("document.activeElement.closest('#result, #task, #divider, #code').id"))
+    cards = list(dict.fromkeys(cards))
+    assert cards == ["result", "task", "divider", "code"]
+    corners = [tab.locator(f"#{card}").bounding_box() for card in cards]
+    assert corners == sorted(corners, key=lambda corner: (corner["x"], corner["y"]))
+
+
+@pytest.mark.weekly
+def test_the_divider_resizes_the_columns_and_the_next_page_keeps_them(tab):
+    width = tab.locator("#task").bounding_box()["width"]
+    divider = tab.get_by_role("separator", name="Width of the task").bounding_box()
+    tab.mouse.move(divider["x"] + 5, 300)
+    tab.mouse.down()
+    tab.mouse.move(divider["x"] + 105, 300)
+    tab.mouse.up()
+    tab.click("#step-3")
+    expect(tab.locator("#tab-task")).to_have_text("Task 3")
+    tab.locator(".cm-content").wait_for()
+    assert tab.locator("#task").bounding_box()["width"] == pytest.approx(width + 100, abs=2)

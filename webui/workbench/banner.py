@@ -1,0 +1,162 @@
+"""Words the verdict that stands above an exercise's result. `banner.html` prints it."""
+
+from enum import StrEnum
+from typing import NamedTuple
+
+from exercises.grader.judging.records import Verdict
+from webui.workbench.guidance import Situation
+from webui.workbench.report import Report
+from webui.workbench.scenes import pay_once
+from webui.workbench.scenes.world import Ending
+from webui.workbench.status import TaskState, TaskStatus
+from webui.workbench.steps import Finale, PayOnce
+
+
+class BannerKind(StrEnum):
+    """What a banner means. `desk.js` goes by it when it chooses what to show beside the editor."""
+
+    CHECKING = "checking"
+    DIAGNOSING = "diagnosing"  # a check fails, but its task can still turn out to be unwritten
+    PLAYING = "playing"  # a scene will give the verdict
+    TO_DO = "to-do"
+    UNDECIDED = "undecided"
+    MISTAKE = "mistake"
+    PASSED = "passed"
+
+
+_SIGNS = {BannerKind.TO_DO: "○", BannerKind.UNDECIDED: "?", BannerKind.MISTAKE: "✕", BannerKind.PASSED: "✓"}
+_HUES = {
+    BannerKind.TO_DO: "ready",
+    BannerKind.UNDECIDED: "wait",
+    BannerKind.MISTAKE: "dead",
+    BannerKind.PASSED: "ok",
+}
+
+
+class Banner(NamedTuple):
+    """A verdict.
+
+    Attributes:
+        detail: A few words below the title.
+        cause: What stays in view of a failure while its report is folded.
+        failing_task: An earlier task to link to; 0 for none.
+    """
+
+    kind: BannerKind
+    title: str
+    detail: str = ""
+    cause: str = ""
+    failing_task: int = 0
+
+    @property
+    def is_final(self) -> bool:
+        """Whether a screen reader should announce it."""
+        return self.kind in _SIGNS
+
+    @property
+    def sign(self) -> str:
+        """The sign before the title; empty until the verdict is final."""
+        return _SIGNS.get(self.kind, "")
+
+    @property
+    def hue(self) -> str:
+        """The CSS class that colors the banner."""
+        return _HUES.get(self.kind, "")
+
+
+def choose_banner(situation: Situation, report: Report | None, earned_tasks: set[int]) -> Banner:
+    """Return the page's verdict. `earned_tasks` are the tasks that any version has passed."""
+    status = situation.status
+    if status.state is TaskState.CHECKING:
+        return Banner(BannerKind.CHECKING, "Checking…", _describe_progress(status))
+    if status.state is TaskState.DIAGNOSING:
+        return Banner(BannerKind.DIAGNOSING, "Not passing yet", "Looking for the cause…")
+    if report:
+        return _describe_failure(report, has_passed_earlier=report.check.task in earned_tasks)
+
+    match situation.step:
+        case PayOnce():
+            return _describe_payments(situation)
+        case Finale():
+            return _describe_finale(situation)
+    return _describe_pass(situation)
+
+
+def _describe_pass(situation: Situation) -> Banner:
+    status = situation.status
+    if status.state is not TaskState.PASSED:
+        return Banner(BannerKind.UNDECIDED, f"Task {status.task.number} is undecided", _count_passes(status))
+    all_pass = "" if status.following else situation.part.all_pass
+    return Banner(BannerKind.PASSED, all_pass or f"Task {status.task.number} passes", _count_passes(status))
+
+
+def _describe_progress(status: TaskStatus) -> str:
+    """Say how many of the page's own checks have run."""
+    ended = {result.name for result in status.findings.all_results}
+    count = sum(check.name in ended for check in status.own_checks)
+    if status.is_earlier or count == len(status.own_checks):
+        return "Checking the other tasks too"
+    return f"{count} of {len(status.own_checks)} checks have run"
+
+
+def _count_passes(status: TaskStatus) -> str:
+    return f"{len(status.passed_checks)} of {len(status.own_checks)} checks pass"
+
+
+def _kind_of_failure(report: Report) -> BannerKind:
+    if report.is_a_mistake or report.result.setback_in or report.result.is_emptied:
+        return BannerKind.MISTAKE
+    if report.status.is_to_write or report.check.verdict is Verdict.NOT_ATTEMPTED:
+        return BannerKind.TO_DO
+    return BannerKind.UNDECIDED
+
+
+def _describe_failure(report: Report, *, has_passed_earlier: bool) -> Banner:
+    status = report.status
+    check = report.check
+    kind = _kind_of_failure(report)
+    cause = "" if kind is BannerKind.TO_DO else report.cause
+
+    match status.state:
+        case TaskState.UNLOADABLE if kind is not BannerKind.TO_DO:
+            return Banner(kind, "Your file can't be checked", "", cause)
+        case TaskState.SETBACK:
+            return Banner(kind, f"Task {check.task} now fails", "It passed earlier.", cause, check.task)
+        case TaskState.BLOCKED:
+            detail = "It passed earlier." if has_passed_earlier else ""
+            return Banner(kind, f"Task {check.task} must pass first", detail, cause, check.task)
+
+    if kind is BannerKind.UNDECIDED:
+        title = f"Task {check.task} is undecided"
+    elif kind is BannerKind.MISTAKE:
+        title = f"Task {check.task} now fails" if has_passed_earlier else f"Task {check.task} fails"
+    elif check.verdict is Verdict.NOT_ATTEMPTED and check.line:
+        title = f"Next, write `{check.line.function}`"
+    else:
+        title = f"Task {check.task}: to do"
+    return Banner(kind, title, _count_passes(status), cause)
+
+
+def _describe_payments(situation: Situation) -> Banner:
+    playback = situation.playback
+    count = f"{playback.frame.held} of {len(pay_once.PARTS)} invoices paid once"
+    if playback.has_held:
+        return Banner(BannerKind.PASSED, "Pay once passes", count)
+    if not playback.is_over:
+        return Banner(
+            BannerKind.PLAYING, "Play to test your `pay`" if situation.has_written_pay else "Pay once", count
+        )
+
+    caption = playback.frame.caption
+    if caption.ending is Ending.UNFINISHED or not situation.has_written_pay:
+        return Banner(BannerKind.TO_DO, "Next, write `pay`", count)
+    return Banner(BannerKind.MISTAKE, "Pay once fails", count, f"{caption.headline} {caption.text}")
+
+
+def _describe_finale(situation: Situation) -> Banner:
+    playback = situation.playback
+    if playback.has_held:
+        return Banner(BannerKind.PASSED, "The day went well")
+    if playback.has_failed:
+        return Banner(BannerKind.MISTAKE, "The day went badly", cause=playback.frame.caption.headline)
+    return Banner(BannerKind.PLAYING, "A bad day")
