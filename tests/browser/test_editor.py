@@ -451,9 +451,10 @@ def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_breaks_it_in_free_pl
     tab.get_by_role("button", name="Add it to my file").click()
     expect(tab.locator("#stub")).to_have_count(0)
     assert answer.read_text(encoding="utf-8") == f"{after_task(8)}MINE = True\n\n\n{STUB}"
-    for button in "Freeze A", "Wake A":
+    for button in "Picture", "Freeze A", "Wake A":
         tab.get_by_role("button", name=button).click()
     expect(tab.locator("#statement")).to_contain_text("paid again")
+    expect(tab.locator("#verdict")).to_contain_text("Next, write pay")
     check_access(tab, ALL_LOOKS)
 
     tab.set_viewport_size(LAPTOP)

@@ -127,6 +127,14 @@ def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):
     shows(tab, "#step-1", "✓")
     assert downloaded(tab) == after_task(1)
 
+    course = tab.context.new_page()
+    for source, verdict, notes in (wrong, "Task 1 now fails", 1), (after_task(1), "Next task", 0):
+        run(tab, source)
+        shows(tab, "#verdict", verdict)
+        course.goto(build.replace("build.html", "course.html"))
+        shows(course, "a.item.done", "Task 1")
+        expect(course.locator(".passed-earlier")).to_have_count(notes)
+
 
 @pytest.mark.long
 def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_points(tab, top, tmp_path):  # noqa: F811

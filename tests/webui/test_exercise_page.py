@@ -375,3 +375,43 @@ def test_a_tasks_block_of_sql_stays_among_its_rules(tmp_path):
     exercise = replace(find("ex08"), folder=tmp_path)
     assert tasks.runnable_example(exercise, 1) == ""
     assert "SELECT a FROM b" in tasks.rules(exercise, 1)
+
+
+def ticks_on_the_tabs(page):
+    return re.findall(r'title="Task \d: [^"]*, (passes|passed)', page.html)
+
+
+def ticks_on_the_map(page):
+    items = re.findall(r'(?s)class="item done".*?</a>', page.client.get("/course").text)
+    return ["passed" if "passed earlier" in item else "passes" for item in items]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("known_passes")
+def test_the_tabs_and_the_map_tell_a_pass_from_an_earlier_one(work):
+    page = Page(work, "ex18", task=4)
+    late_expiry = after_task(4).replace("now >= job.lease_until", "now > job.lease_until")
+    for source, verdict, ticks in [
+        (late_expiry, "Task 2 must pass first", "passes"),
+        (after_task(4), "Task 4 passes", "passes passes passes passes"),
+        (late_expiry + "# again", "Task 2 now fails", "passes passed passed passed"),
+        ("def x(:", "Your file can't be checked", "passed passed passed passed"),
+        (
+            late_expiry,
+            "Task 2 must pass first It passed earlier",
+            "passes passed passed passed",
+        ),  # a kept version
+        (after_task(4), "Task 4 passes", "passes passes passes passes"),
+    ]:
+        assert verdict in page.run(source)
+        assert ticks_on_the_tabs(page) == ticks.split()
+        assert ticks_on_the_map(page) == ticks.split()
+
+
+@pytest.mark.slow
+def test_a_whole_exercise_keeps_its_pass_after_a_setback(work):
+    page = Page(work, "ex01")
+    page.run(right("ex01"))
+    assert ticks_on_the_map(page) == ["passes"]
+    page.run("def x(:")
+    assert ticks_on_the_map(page) == ["passed"]

@@ -467,7 +467,8 @@ def test_a_pay_that_part_one_got_later_serves_the_finale(tmp_path):
     assert is_ticked not in page.client.get("/course").text
 
     page.file.with_name("ex18_your_own_queue.py").write_text(right("ex18") + KEYED_PAY)
-    assert play_to_the_end(page).startswith("Your queue survived the day.")
+    assert "Your queue survived the day." in play_to_the_end(page)
+    assert "Finale: a bad day, done" in page.html
     assert is_ticked in page.client.get("/course").text
     assert "Or skip to “Your queue, for real”" in page.html
     assert "Your queue is fair and durable." in words(page.html)
