@@ -2,6 +2,7 @@
 
 # ruff: noqa: F811 - imported fixtures
 
+import json
 import os
 import re
 import runpy
@@ -18,6 +19,7 @@ import pytest
 from lesson.cell_errors import LessonError
 from lesson.props import l14_project
 
+from exercises.grader.progress.built import digest, rounds_won
 from exercises.grader.progress.progress_file import Progress, mark
 from tests.children import Child
 from tests.notebooks.for_real import EX19, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
@@ -119,6 +121,22 @@ def test_an_edited_file_stays_until_it_is_deleted(answer, name, digests):
     assert text_of(name) == "mine"
     (folder / name).unlink()
     assert text_of(name) != "mine"
+
+
+@pytest.mark.parametrize(
+    ("record", "rounds"),
+    [
+        ({"solved": digest("mine")}, 7),
+        ({"solved": digest("mine"), "solved_eight": digest("mine")}, 8),
+        ({"solved": digest("mine"), "solved_eight": digest("another")}, 7),
+        ({"solved": digest("another"), "solved_eight": digest("another")}, 0),
+        ([1], 0),
+    ],
+)
+def test_a_pass_claims_only_the_rounds_that_this_worker_played(tmp_path, record, rounds):
+    (tmp_path / "worker.py").write_text("mine")
+    (tmp_path / ".written.json").write_text(json.dumps(record))
+    assert rounds_won(tmp_path) == rounds
 
 
 def test_the_puzzles_cell_is_the_starter():

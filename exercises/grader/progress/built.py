@@ -17,7 +17,9 @@ WORKER = "worker.py"
 DIGESTS = ".written.json"
 """The file in lesson 14's project that has the digest of each file as the lesson last wrote it."""
 SOLVED = "solved"
-"""Among those digests, that of the worker which last passed all rounds."""
+"""Among those digests, that of the worker which last passed the first seven rounds."""
+SOLVED_EIGHT = "solved_eight"
+"""That of the worker which last passed all eight. Older copies of the lesson play only seven."""
 
 
 class Built(NamedTuple):
@@ -48,12 +50,20 @@ def digest(text: str) -> str:
 
 
 def has_solved_worker(project: Path) -> bool:
-    """Return whether the project's worker, as it is now, has passed every round of lesson 14's puzzle."""
+    """Return whether the project's worker, as it is now, has solved either version of lesson 14's puzzle."""
+    return rounds_won(project) > 0
+
+
+def rounds_won(project: Path) -> int:
+    """Return with how many rounds the project's worker, as it is now, has solved the puzzle: 8, 7 or 0."""
     try:
-        solved: str = json.loads((project / DIGESTS).read_bytes())[SOLVED]
-        return solved == digest((project / WORKER).read_text(encoding="utf-8"))
-    except (OSError, ValueError, KeyError, TypeError):
-        return False
+        digests = dict(json.loads((project / DIGESTS).read_bytes()))
+        worker = digest((project / WORKER).read_text(encoding="utf-8"))
+    except (OSError, ValueError, TypeError):
+        return 0
+    if digests.get(SOLVED_EIGHT) == worker:
+        return 8
+    return 7 if digests.get(SOLVED) == worker else 0
 
 
 def _begun_exercises(progress: Progress) -> Iterator[Exercise]:
