@@ -492,11 +492,22 @@ def doubles_two(source):
         ("return x * 2", "y = 3; x += y; return x * 2", [(3, (), False)]),
         ("y = 2; return x * y", "z = 3; return x * z", [(2, ("y = 2", "return x * y"), False)]),
         ("x += 1; pass; x += 1; return x", "x += 5; pass; x += 5; return x", []),
+        ("x *= 2; x; return x", "x; y = 0; return x; x *= 2", []),
+        ("x = len(y); return x", "with memoryview(b'abcd') as y:;     return x", [(2, ("x = len(y)",), True)]),
+        (
+            "return 4",
+            "x = 0; if not x:;   return 0; return 4",
+            [(3, (), False), (2, (), False), (4, (), False)],
+        ),
     ],
-    ids=["a block", "two lines", "beside a new branch", "new name", "two new lines", "rewritten", "two slips"],
 )
 def test_which_undoing_helps(before, after, undos):
     assert undos_of(before, after, doubles_two) == undos
+
+
+def test_undoing_that_runs_out_of_time_proves_nothing():
+    outcomes = iter([True, None])
+    assert undos_of("x = 1; x", "x = x.real; x; print(x)", lambda _: next(outcomes)) == [(2, ("x = 1",), False)]
 
 
 def test_undoing_is_bounded_and_then_proves_nothing():
