@@ -492,7 +492,7 @@ def doubles_two(source):
         ("return x * 2", "y = 3; x += y; return x * 2", [(3, (), False)]),
         ("y = 2; return x * y", "z = 3; return x * z", [(2, ("y = 2", "return x * y"), False)]),
         ("x += 1; pass; x += 1; return x", "x += 5; pass; x += 5; return x", []),
-        ("x *= 2; x; return x", "x; y = 0; return x; x *= 2", []),
+        ("x *= 2; x; return x", "x; return x; x *= 2; y = 0", []),
         ("x = len(y); return x", "with memoryview(b'abcd') as y:;     return x", [(2, ("x = len(y)",), True)]),
         (
             "return 4",
