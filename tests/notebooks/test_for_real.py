@@ -13,6 +13,7 @@ from pathlib import Path
 import lesson
 import pytest
 from lesson.props import l14_recording, l14_run
+from lesson.props.l14_relay import Relay
 from lesson.props.l14_run import Run
 from lesson.puzzles import l14_worker
 from lesson.puzzles.judging import ideas
@@ -302,16 +303,16 @@ def test_a_stalled_worker_is_replayed_and_then_undecided(monkeypatch):
 @pytest.mark.usefixtures("answer")
 def test_a_stall_of_the_run_isnt_blamed_on_a_heartbeat_thread(monkeypatch):
     """The worker keeps printing while its first heartbeat waits for the run."""
-    relay = Run._relay
+    pass_on = Relay._pass_on
     stalls = []
 
-    def relay_late(run, call, **options):
+    def relay_late(relay, call, **options):
         if call.method == "renew" and not stalls:
             stalls.append(call)
-            until(lambda: run._processes.output("A").count("page") > 12)
-        relay(run, call, **options)
+            until(lambda: relay._processes.output("A").count("page") > 12)
+        pass_on(relay, call, **options)
 
-    monkeypatch.setattr(Run, "_relay", relay_late)
+    monkeypatch.setattr(Relay, "_pass_on", relay_late)
     assert decided(project_with(WITH_A_THREAD), 2).faults == []
     assert stalls
 
@@ -384,7 +385,7 @@ def test_the_end_of_a_run_puts_no_error_into_a_workers_output(monkeypatch):
     note_the_end = Run._note_the_end
 
     def note_while_the_call_is_held(run):
-        assert run._held["A"].connection.fileno() >= 0
+        assert run._relay.held["A"].connection.fileno() >= 0
         note_the_end(run)
 
     monkeypatch.setattr(Run, "_note_the_end", note_while_the_call_is_held)

@@ -2,6 +2,7 @@
 
 import os
 import re
+import signal
 import subprocess
 import sys
 import tempfile
@@ -9,6 +10,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from jobqueue.installation import NO_COLORS
+from lesson.props.l14_trace import SERVERS, Note, RunEndedError, Trace, now
 
 # This shell leads the programs' process group, and kills the group when its input closes. That happens even if
 # the kernel is killed, and it reaches frozen programs too. Since the shell is a member, the group's id can't
@@ -30,7 +32,8 @@ class Processes:
         running: those that nobody has killed.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, trace: Trace) -> None:
+        self._trace = trace
         fits = len(tempfile.gettempdirb()) <= _LONGEST_TEMP_PATH
         self.folder = Path(tempfile.mkdtemp(prefix="jobkit-", dir=None if fits else "/tmp"))  # noqa: S108
         self.running: dict[str, subprocess.Popen[bytes]] = {}
@@ -60,6 +63,32 @@ class Processes:
         self._started.callback(process.kill)  # in case it has left the group
         return process.pid
 
+    def kill(self, name: str) -> None:
+        """Kill a program, and wait until it's gone."""
+        process = self.running.pop(name)
+        process.kill()
+        self._trace.notes.append(Note(now(), name, "kill"))
+        process.wait()
+
+    def freeze(self, name: str) -> None:
+        """Pause a program."""
+        self.running[name].send_signal(signal.SIGSTOP)
+        self._trace.notes.append(Note(now(), name, "freeze"))
+
+    def wake(self, name: str) -> None:
+        """Make a frozen program continue."""
+        self.running[name].send_signal(signal.SIGCONT)
+        self._trace.notes.append(Note(now(), name, "wake"))
+
+    def check(self, name: str) -> None:
+        """Raise `RunEndedError` if a program has ended by itself, or has printed too much."""
+        who = SERVERS.get(name, f"Worker {name}")
+        if self.running[name].poll() is not None:
+            self._trace.notes.append(Note(now(), name, "exit"))
+            raise RunEndedError(f"{who} {self._last_words(name)}")
+        if self._log(name).stat().st_size > MOST_OUTPUT_BYTES:
+            raise RunEndedError(f"{who} printed more than 1 MB, so it may be stuck in a loop.")
+
     def close(self) -> None:
         """Kill all programs, and delete the folder."""
         with self._started:
@@ -72,11 +101,7 @@ class Processes:
         with self._log(name).open("rb") as log:
             return log.read(MOST_OUTPUT_BYTES).decode("utf-8", "replace")
 
-    def has_flooded(self, name: str) -> bool:
-        """Return whether a program has printed more than `output` returns."""
-        return self._log(name).stat().st_size > MOST_OUTPUT_BYTES
-
-    def last_words(self, name: str) -> str:
+    def _last_words(self, name: str) -> str:
         """Return the rest of a sentence on how a program has ended, with the learner's line if it crashed."""
         lines = self.output(name).strip().splitlines()
         status = self.running[name].returncode

@@ -1,5 +1,6 @@
 """What happened in one run of lesson 14, and its picture: a lane for each invoice, and one for each process."""
 
+import time
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -20,6 +21,19 @@ _PHASES = {
 }
 """The look and the label of the bar that each of a process's events begins."""
 _FATES = {"freeze": "is frozen", "kill": "was killed", "exit": "didn't survive"}
+
+
+class RunEndedError(Exception):
+    """What the run waits for won't happen. The `with` block ends, and the picture says why."""
+
+
+class RunTimedOutError(RunEndedError):
+    """The run's patience has run out, which a busy computer can cause too."""
+
+
+def now() -> int:
+    """Return the time on the clock that the server's leases use."""
+    return time.time_ns() // 1_000_000
 
 
 @dataclass
