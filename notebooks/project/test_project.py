@@ -14,7 +14,7 @@ HERE = Path(__file__).resolve().parent
 
 class Crashes(unittest.TestCase):
     def setUp(self) -> None:
-        folder = self.enterContext(tempfile.TemporaryDirectory())
+        folder = self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
         self.enterContext(contextlib.chdir(folder))
 
     def start(self, program: str) -> subprocess.Popen[str]:

@@ -11,6 +11,7 @@ from dataclasses import asdict, astuple
 from pathlib import Path
 
 import lesson
+import psutil
 import pytest
 from lesson.props import l14_recording, l14_run
 from lesson.props.l14_relay import Relay
@@ -37,8 +38,6 @@ from tests.notebooks.for_real import (  # noqa: F401 - fixtures
     edited,
 )
 from tests.patience import PATIENCE, until
-
-pytestmark = pytest.mark.skipif(os.name != "posix", reason="the lesson needs Unix signals")
 
 KEY = 'key=invoice["name"]'
 PAY = f'bank.pay(invoice["name"], invoice["dollars"], {KEY})'
@@ -347,6 +346,7 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
 # -- processes ---------------------------------------------------------------------------------------------
 
 KERNEL = """
+import os
 import signal
 
 import lesson
@@ -355,28 +355,32 @@ signal.signal(signal.SIGINT, signal.default_int_handler)  # tests that run in th
 with lesson.Project().run() as run:
     run.start("server", "bank", "A")
     run.freeze("A")
-    print(run._processes.folder, *(note.value for note in run.trace.find("start")), flush=True)
+    print(run._processes.folder)
+    print(os.getpid(), *(note.value for note in run.trace.find("start")), flush=True)
     input()
 """
 
 
 def is_gone(process_id):
-    state = subprocess.run(["ps", "-o", "stat=", "-p", process_id], capture_output=True, text=True, check=False)
-    return state.stdout.strip()[:1] in {"", "Z"}
+    try:
+        return psutil.Process(process_id).status() == psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return True
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("ending", [signal.SIGINT, getattr(signal, "SIGKILL", None)])
+@pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGKILL] if os.name == "posix" else [signal.SIGTERM])
 def test_no_process_and_no_folder_outlives_the_kernel(answers, ending):
     long_path = answers / ("x" * 100)  # too long for a socket
     long_path.mkdir()
     environment = os.environ | {"PYTHONPATH": str(NOTEBOOKS), "TMPDIR": str(long_path)}
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
     with Child([sys.executable, "-c", KERNEL], env=environment, **pipes) as kernel:
-        folder, *process_ids = kernel.stdout.readline().split()
-        assert Path(folder).stat().st_mode & 0o077 == 0
+        folder = kernel.stdout.readline().strip()
+        kernel_id, *process_ids = map(int, kernel.stdout.readline().split())
+        assert Path(folder).stat().st_mode & 0o077 == 0 or os.name != "posix"
         assert [is_gone(process_id) for process_id in process_ids] == [False] * 3
-        kernel.send_signal(ending)
+        os.kill(kernel_id, ending)  # on Windows, `kernel` is only a launcher
         until(lambda: all(map(is_gone, process_ids)) and not Path(folder).exists())
 
 
@@ -420,3 +424,44 @@ def test_a_slip_in_an_experiment_is_explained(slip, words):
     assert words in run.text
     with pytest.raises(RuntimeError, match="only inside its block"):
         slip(run)
+
+
+@pytest.mark.usefixtures("answer")
+def test_one_wake_ends_two_freezes():
+    with lesson.Project().run() as run:
+        run.start("bank")
+        run.wake("bank")
+        run.freeze("bank")
+        run.freeze("bank")
+        run.wake("bank")
+        run._relay.hear_one()  # without any worker's socket
+        assert run._relay.ask("bank", "payments", []) == ("ok", [])
+    assert run.error is None
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("answer")
+def test_a_frozen_process_does_not_respond(monkeypatch):
+    with lesson.Project().run() as run:
+        run.start("server")
+        run.freeze("server")
+        monkeypatch.setattr("lesson.props.l14_relay.PATIENCE_MILLIS", 1000)
+        run.submit("Ann")
+    assert "waited 1 s for the server's submit to return" in run.text
+
+
+@pytest.mark.usefixtures("answer")
+def test_a_run_does_not_depend_on_a_servers_greeting():
+    project = lesson.Project()
+    serving = project.folder / "serving.py"
+    serving.write_text(edited(serving.read_text(), "is ready. Its process id", "ist bereit"))
+    with project.run() as run:
+        run.start("bank")
+    assert run.error is None
+
+
+@pytest.mark.parametrize(("pause_millis", "has_paused"), [(1, False), (10, True), (100, True)])
+def test_a_pause_is_recognized_on_a_clock_that_ticks_every_16_ms(pause_millis, has_paused):
+    instants = [number * pause_millis // 16 * 16 for number in range(25)]
+    calls = [l14_run.Note(at, "A", "poll", ended_at=at) for at in instants]
+    assert l14_worker._has_paused(calls) == has_paused

@@ -18,15 +18,15 @@ import lesson
 import pytest
 from lesson.cell_errors import LessonError
 from lesson.props import l14_project
+from lesson.puzzles import l14_worker
+from lesson.runner import Session
 
 from exercises.grader.progress.built import digest, rounds_won
 from exercises.grader.progress.progress_file import Progress, mark
 from tests.children import Child
-from tests.notebooks.for_real import EX19, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
+from tests.notebooks.for_real import CELLS, EX19, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
 from tests.patience import PATIENCE, until
 from webui.cli.pytest_setup import write_conftest
-
-pytestmark = pytest.mark.skipif(os.name != "posix", reason="the lesson needs Unix signals")
 
 BETTER = SOLUTION + "# better\n"
 
@@ -178,14 +178,20 @@ def test_a_fresh_copy_of_the_lesson_loses_no_earlier_worker():
     assert text_of("worker.backup-1.py") == SOLUTION
 
 
-@pytest.mark.parametrize(("place", "words"), [("browser", "jobkit lab"), ("Windows", "WSL")])
-def test_where_it_cant_run_it_says_what_it_needs(answers, place, words):
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(l14_project, "IN_BROWSER", place == "browser")
-        patch.setattr(l14_project, "os", type("os", (), {"name": "nt"}))
-        with pytest.raises(LessonError, match=f"needs processes and Unix signals.*{words}"):
-            lesson.Project()
-    assert list(answers.iterdir()) == []
+@pytest.mark.parametrize(("place", "words"), [("browser", "jobkit lab"), ("no folder", "can't be written")])
+def test_where_it_cant_run_it_says_so_once_and_no_cell_fails(answers, monkeypatch, place, words):
+    monkeypatch.setattr(l14_project, "IN_BROWSER", place == "browser")
+    if place == "no folder":
+        (answers / "my-queue").write_text("")
+    session = Session()
+    for cell, source in CELLS.items():
+        if cell != "worker":
+            session.run(f"real {cell}", source)  # under another id, or the recording would answer
+    assert session.failed == {}
+    assert [cell for cell in session.shown if words in session.text(cell)] == ["real new-project"]
+    assert "Your run" not in session.text("real restart-reveal")
+    assert l14_worker.worker("", STARTER).text.startswith("Skipped.")
+    assert not (answers / "my-queue").is_dir()
 
 
 @pytest.mark.slow

@@ -6,7 +6,6 @@ From Python 3.13 on, that process would color its traceback. So CI runs this fil
 # ruff: noqa: F811 - imported fixtures
 
 import json
-import os
 
 import pytest
 
@@ -42,7 +41,6 @@ def test_lesson_01b_names_a_typo_and_its_file(learner):
     assert "NameError: name 'misspelled' is not defined" in shown
 
 
-@pytest.mark.skipif(os.name != "posix", reason="the lesson needs Unix signals")
 def test_lesson_14_names_a_typo_in_the_worker(learner):
     cells = code_cells("14_your_queue_for_real")
     learner.run(cells["imports"], cells["new-project"])

@@ -72,8 +72,6 @@ WITH_A_WORKER = {
 
 @pytest.mark.parametrize(("release", "name"), WITH_A_WORKER)
 def test_a_copy_of_the_lesson_with_a_real_worker_runs_in_a_kernel(kernel, release, name):  # noqa: F811 - the fixture
-    if name.startswith("14") and os.name != "posix":
-        pytest.skip("the lesson needs Unix signals")
     said = "\n".join(kernel.run(cell) for cell in lessons(release)[name])
     assert WITH_A_WORKER[release, name] in said
     if release in {"232a99b3", "bb3a49b7", "be4e273b"}:  # later releases have a puzzle instead
@@ -297,7 +295,6 @@ def test_an_answer_opens_with_all_its_versions(release, tmp_path):
     assert answer.text == files["answers/.versions/ex18_your_own_queue/task-2.py"]
 
 
-@pytest.mark.skipif(os.name != "posix", reason="the lesson needs Unix signals")
 @pytest.mark.parametrize("release", releases_with("project.tar.gz"))
 def test_a_project_keeps_its_code_its_pass_and_its_jobs(release, tmp_path, monkeypatch):
     """The worker has won every round. Ann's invoice is paid, and Bob's is still in the queue."""

@@ -384,9 +384,8 @@ def test_the_python_of_browsers_runs_the_lessons(tmp_path: Path) -> None:
     done = subprocess.run([node, RUNNER, tmp_path / "site"], capture_output=True, text=True, check=True)
     failed: dict[str, Any] = json.loads(done.stdout)
     assert len(failed) == len(list(NOTEBOOKS.glob("*.ipynb")))
-    assert {name for name, errors in failed.items() if errors} == set(lite.NEEDS)
+    assert {name for name, errors in failed.items() if errors} == set(lite.NEEDS) - {"14_your_queue_for_real"}
     assert "which Python in a browser doesn't have" in failed["06_exactly_one_worker"][0]
-    assert "Install the kit, and open the lesson with `jobkit lab`" in failed["14_your_queue_for_real"][0]
 
 
 @pytest.mark.parametrize(("status", "cause"), [(None, "no answer within 0 seconds"), (1, "its last words")])

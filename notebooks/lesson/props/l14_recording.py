@@ -26,7 +26,7 @@ from lesson.questions import reveal
 RECORDED = Path(__file__).parents[2] / "recorded" / "14_cells.json"
 _NOTICE = (
     "**The results below are recorded runs** of real processes. To run your own queue and keep the project, "
-    "open the lesson in Jupyter on Linux, macOS or WSL. Besides your own code, the project has these files:"
+    "open the lesson in Jupyter on your computer. Besides your own code, the project has these files:"
 )
 
 

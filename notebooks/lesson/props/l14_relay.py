@@ -5,8 +5,10 @@ stop the worker at exactly that point. The project's files know nothing of this.
 """
 
 import json
+import runpy
 import selectors
 import socket
+import time
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple, cast
@@ -15,12 +17,23 @@ from exercises.playback.interfaces import PARAMETERS, named_arguments
 from lesson.props.l14_processes import Processes
 from lesson.props.l14_trace import Note, RunEndedError, RunTimedOutError, Trace, now
 
+GIVEN = Path(__file__).parents[2] / "project"
+"""The files that come with the project."""
 PATIENCE_MILLIS = 8000
 """How long a run waits for one thing, not counting its own stalls."""
 TURN_MILLIS = 20
 """The longest wait for a call, before the run checks its processes again."""
 SOCKETS = {"server": "queue.sock", "bank": "bank.sock"}
 _PARAMETERS = {**PARAMETERS, "pay": ("invoice", "dollars", "key"), "has_paid": ("invoice",)}
+
+
+class _Route(NamedTuple):
+    """Whose calls arrive at a socket, and where they go."""
+
+    worker: str
+    server: str
+    secret: bytes
+    is_listener: bool
 
 
 class _Call(NamedTuple):
@@ -46,14 +59,18 @@ class Relay:
         self._processes = processes
         self._trace = trace
         self._selector = selectors.DefaultSelector()
+        # The relay is a server and a client, so it borrows the project's code, which isn't on a kernel's path.
+        serving = runpy.run_path(str(GIVEN / "serving.py"))
+        self._listen = serving["listen"]
+        self._read_request = serving["read_request"]
+        self._exchange = runpy.run_path(str(GIVEN / "client.py"))["exchange"]
 
     def listen(self, worker: str, home: Path) -> None:
         """Put a socket for each server into a worker's folder."""
         for server, file_name in SOCKETS.items():
-            listener = socket.socket(socket.AF_UNIX)
-            self._selector.register(listener, selectors.EVENT_READ, (worker, server, "listener"))
-            listener.bind(str(home / file_name))
-            listener.listen()
+            listener, secret = self._listen(home / file_name)
+            route = _Route(worker, server, secret, is_listener=True)
+            self._selector.register(listener, selectors.EVENT_READ, route)
 
     def let_go(self, worker: str, *, respond: bool) -> None:
         """Pass on a worker's held call, if it has one."""
@@ -75,19 +92,23 @@ class Relay:
 
     def hear_one(self) -> None:
         """Accept one connection, or read one call, so that the run can stop right after any call."""
+        if not self._selector.get_map():  # on Windows, `select` needs at least one socket
+            time.sleep(TURN_MILLIS / 1000)
+            return
         events = self._selector.select(TURN_MILLIS / 1000)
         if not events:
             return
         key, _mask = events[0]
-        worker, server, role = key.data
+        worker, server, secret, is_listener = key.data
         connection = cast("socket.socket", key.fileobj)
-        if role == "listener":
-            self._selector.register(connection.accept()[0], selectors.EVENT_READ, (worker, server, "call"))
+        if is_listener:
+            with suppress(ConnectionError):  # the caller has already left
+                caller, _address = connection.accept()
+                self._selector.register(caller, selectors.EVENT_READ, key.data._replace(is_listener=False))
             return
 
         self._selector.unregister(connection)
-        with connection.makefile("rb") as file:
-            request = file.readline()
+        request = self._read_request(connection, secret, timeout_seconds=1)
         if not request or worker not in self._processes.running:  # a killed worker's last call can still arrive
             connection.close()
             return
@@ -119,17 +140,16 @@ class Relay:
 
     def ask(self, server: str, method: str, args: list[Any], options: object = None) -> tuple[str, Any]:
         """Call the server or the bank, and return the outcome and the value."""
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.settimeout(PATIENCE_MILLIS / 1000)
-            try:
-                connection.connect(str(self._processes.folder / SOCKETS[server]))
-                connection.sendall(json.dumps([method, args, options or {}]).encode() + b"\n")
-                with connection.makefile("rb") as file:
-                    outcome, value = json.loads(file.readline())
-            except TimeoutError:
-                self._processes.running.pop(server).kill()  # or each later call would wait as long
-                waited = f"The run waited {PATIENCE_MILLIS // 1000} s"
-                raise RunTimedOutError(f"{waited} for the {server}'s {method} to return.") from None
-            except (OSError, ValueError):
-                return "down", None
+        if server not in self._processes.running:  # Windows can take seconds to refuse a connection
+            return "down", None
+        socket_file = self._processes.folder / SOCKETS[server]
+        request = json.dumps([method, args, options or {}])
+        try:
+            outcome, value = json.loads(self._exchange(socket_file, request, PATIENCE_MILLIS / 1000))
+        except TimeoutError:
+            self._processes.running.pop(server).kill()  # or each later call would wait as long
+            waited = f"The run waited {PATIENCE_MILLIS // 1000} s"
+            raise RunTimedOutError(f"{waited} for the {server}'s {method} to return.") from None
+        except (OSError, ValueError):
+            return "down", None
         return outcome, value
