@@ -5,6 +5,7 @@ import re
 import pytest
 from lesson.props import l14_project
 from lesson.puzzles import l14_worker
+from lesson.puzzles.judging import ideas
 
 from exercises.grader.judging.catalogue import EXERCISES
 from tests.notebooks.conftest import code_cells, read
@@ -14,10 +15,11 @@ CELLS = code_cells(NAME)
 EX19 = EXERCISES / "ex19_your_queue_grows"
 QUEUE = (EX19 / "solution.py").read_text(encoding="utf-8")
 
-STARTER = CELLS["worker"].removeprefix("%%worker\n") + "\n"
+STARTER = CELLS["worker"].removeprefix("%%worker rounds=8\n") + "\n"
 HEAD = STARTER[: STARTER.index("while True")]
 (_FOLDED,) = [cell.source for cell in read(NAME).cells if cell.id == "solution"]
 SOLUTION = HEAD + re.search(r"(?s)```python\n(.*?)```", _FOLDED)[1]
+WINS_SEVEN = HEAD + ideas("worker")["Use the name as the key"] + "\n"
 
 
 @pytest.fixture

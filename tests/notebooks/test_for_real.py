@@ -22,6 +22,7 @@ from lesson.puzzles.l14_worker import ROUNDS, Played, play, play_round, verdict_
 from lesson.runner import Session, outputs_of
 from nbclient import NotebookClient
 
+from exercises.grader.progress.built import rounds_won
 from tests.cases import weekly
 from tests.children import Child
 from tests.notebooks.conftest import NOTEBOOKS, read
@@ -33,6 +34,7 @@ from tests.notebooks.for_real import (  # noqa: F401 - fixtures
     QUEUE,
     SOLUTION,
     STARTER,
+    WINS_SEVEN,
     answer,
     answers,
     edited,
@@ -43,6 +45,7 @@ KEY = 'key=invoice["name"]'
 PAY = f'bank.pay(invoice["name"], invoice["dollars"], {KEY})'
 RENEW = "queue.renew(lease.job_id, lease.token, 1000)"
 COMPLETE = "queue.complete(lease.job_id, lease.token)"
+FAIL = "queue.fail(lease.job_id, lease.token, repr(error))"
 FIVE_TRIES = f"""for _ in range(5):
                 try:
                     {PAY}
@@ -71,12 +74,16 @@ while True:
         continue
     stop = threading.Event()
     threading.Thread(target=beat, args=(lease, stop), daemon=True).start()
-    invoice = json.loads(lease.payload)
-    for page in range(invoice["pages"]):
-        print_page(invoice, page)
-    again(bank.pay, invoice["name"], invoice["dollars"], key=lease.job_id)
     try:
-        again(queue.complete, job_id=lease.job_id, token=lease.token)
+        try:
+            invoice = json.loads(lease.payload)
+            for page in range(invoice["pages"]):
+                print_page(invoice, page)
+            again(bank.pay, invoice["name"], invoice["dollars"], key=lease.job_id)
+        except Exception as error:
+            again(queue.fail, job_id=lease.job_id, token=lease.token, error=str(error))
+        else:
+            again(queue.complete, job_id=lease.job_id, token=lease.token)
     except IllegalStateError:
         pass
     stop.set()
@@ -100,7 +107,8 @@ DECIDING_ROUNDS = {
     "Leave it as it is": ([2], "printed 22 pages, which takes 2.2 s, without extending its lease of 1 s"),
     "Use the token as the key": ([3], "so the bank saw two different payments. A token changes with each"),
     "Ignore the bank's error": ([6], "`ConnectionError`, but your worker called `complete` anyway"),
-    "Use the name as the key": (ROUNDS, ""),
+    "Use the name as the key": (ROUNDS, "crashed in worker.py, at “invoice = json.loads(lease.payload)”"),
+    "Fail the job after any error": (ROUNDS, ""),
     "Check before paying": ([7], "the invoice was still unpaid, but B paid it before A did"),
 }
 WALK = {
@@ -140,7 +148,7 @@ def test_the_walk_shows_what_its_text_and_its_recording_say(rewrite):
         run = until(lambda cell=cell: run_without_a_stall(cell))  # the simple worker crashes at any stall
         if rewrite:
             record(cell, [["run", as_recorded(run.trace)]])
-        (recorded,) = l14_recording.recorded_outputs(cell)
+        (recorded,) = l14_recording.recorded_outputs(cell, CELLS[cell])
         assert [phrase for phrase in phrases if phrase not in run.text or phrase not in recorded.text] == []
     if rewrite:
         record("restart-reveal", [["reveal", ["14/restart", len(run.paid)]]])
@@ -182,7 +190,7 @@ def test_run_all_works_in_a_kernel_without_an_answer(answers, tmp_path):
         ).execute()
     (verdict,) = next(cell.outputs for cell in notebook.cells if cell.id == "worker")
     assert "uses a stand-in" in verdict.data["text/plain"]
-    assert "Round 1 of 7" in verdict.data["text/plain"]
+    assert "Round 1 of 8" in verdict.data["text/plain"]
     assert "Solved!" not in verdict.data["text/plain"]
     assert (answers / "my-queue" / "worker.py").read_text(encoding="utf-8") == STARTER
 
@@ -196,6 +204,15 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
     assert f"{HEAD}{workers[0][1]}\n" == STARTER
     assert "recorded runs" in outputs["new-project"][0][1]
     assert list(answers.iterdir()) == []
+
+
+def test_the_page_of_an_older_copy_shows_seven_rounds():
+    session = Session()
+    session.run("worker", CELLS["worker"].replace(" rounds=8", ""))
+    verdicts = {label: html for label, _code, html in session.shown["worker"][0]}
+    assert "Round 7 of 7" in verdicts["Use the name as the key"]
+    assert "Solved!" in verdicts["Use the name as the key"]
+    assert not l14_recording.is_recorded("worker", "%%worker\npass")
 
 
 # -- verdicts ----------------------------------------------------------------------------------------------
@@ -239,7 +256,7 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
     ],
 )
 def test_a_wrong_worker_is_told_its_mistake(number, edits, words):
-    assert words in " ".join(decided(project_with(edited(SOLUTION, *edits)), number).faults)
+    assert words in " ".join(decided(project_with(edited(WINS_SEVEN, *edits)), number).faults)
 
 
 @pytest.mark.slow
@@ -279,6 +296,23 @@ def test_a_worker_with_a_heartbeat_thread_passes_on_other_queues(answer, queue):
     project = project_with(WITH_A_THREAD)
     rounds = [decided(project, number) for number in ROUNDS]
     assert [played.faults for played in rounds] == [[]] * len(ROUNDS)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("answer")
+@pytest.mark.parametrize(
+    ("edits", "words"),
+    [
+        ([FAIL, "pass"], "didn't report the error in Bo's broken invoice"),
+        ([FAIL, COMPLETE], "completed Bo's job, although the invoice is broken"),
+        (["except Exception", "except ValueError"], "with KeyError: 'pages'"),
+        weekly([FAIL, f"{FAIL}\n            if 'Cy' in lease.payload: break"], "quit with exit code 0"),
+        weekly(["repr(error)", "error"], "is not JSON serializable"),
+        weekly([FAIL, f"time.sleep(1); {FAIL}"], "to report each broken invoice before its lease expires"),
+    ],
+)
+def test_only_a_worker_that_fails_broken_jobs_wins_the_last_round(edits, words):
+    assert words in " ".join(decided(project_with(edited(SOLUTION, *edits)), 8).faults)
 
 
 def test_a_thread_that_died_is_mentioned():
@@ -327,7 +361,7 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
     project = project_with(SOLUTION)
     assert [played.number for played in play(project)] == [1, 2, 3, 4]
     failing = {2}
-    assert [played.number for played in play(project)] == [4, 5, 6, 7, 1, 2]
+    assert [played.number for played in play(project)] == [4, 5, 6, 7, 8, 1, 2]
     assert "hasn't passed every round" in project.summary().text
     (project.folder / "shop.py").write_text("")
     text = l14_worker.worker("", SOLUTION).text
@@ -338,9 +372,48 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
     assert [line[:9] for line in text.splitlines() if "Round" in line][:2] == ["✓ Round 1", "✓ Round 2"]
     assert text.count("Round") == 7
     assert "Solved!" in text
-    assert "has passed every round" in project.summary().text
+    assert "has passed rounds 1 to 7" in project.summary().text
     project.save_worker(STARTER)
     assert "hasn't passed every round" in project.summary().text
+
+
+def win(_project, number):
+    return Played(number, l14_run.Trace(), [])
+
+
+@pytest.mark.usefixtures("answer")
+def test_a_bare_magic_plays_seven_rounds_and_takes_no_win_away(monkeypatch):
+    monkeypatch.setattr(l14_worker, "play_round", win)
+    for line, played, won in [("", 7, 7), ("rounds=8", 8, 8), ("", 7, 8)]:
+        assert f"Round {played} of {played}" in l14_worker.worker(line, SOLUTION).text
+        assert f"has passed rounds 1 to {won}" in lesson.Project().summary().text
+
+
+@pytest.mark.usefixtures("answer")
+@pytest.mark.parametrize("change", ["saved", "saved and undone", "deleted"])
+def test_a_worker_that_changes_during_a_round_does_not_pass(monkeypatch, change):
+    def change_and_win(project, number):
+        worker = project.folder / "worker.py"
+        worker.unlink()
+        if change != "deleted":
+            worker.write_text(STARTER if change == "saved" else SOLUTION)
+            os.utime(worker, (1e9, 1e9))  # a file's clock may not have ticked yet
+        return win(project, number)
+
+    monkeypatch.setattr(l14_worker, "play_round", change_and_win)
+    assert "Undecided: worker.py was saved or deleted" in l14_worker.worker("rounds=8", SOLUTION).text
+    assert rounds_won(lesson.Project().folder) == 0
+
+
+@pytest.mark.usefixtures("answer")
+def test_a_worker_from_another_notebook_does_not_inherit_the_pass(monkeypatch):
+    monkeypatch.setattr(l14_worker, "play_round", win)
+    project = project_with(SOLUTION)
+    for played in play(project):
+        if played.number == ROUNDS[-1]:
+            project_with(WINS_SEVEN)
+    assert rounds_won(project.folder) == 0
+    assert rounds_won(project_with(SOLUTION).folder) == 8
 
 
 # -- processes ---------------------------------------------------------------------------------------------

@@ -308,7 +308,7 @@ def test_a_project_keeps_its_code_its_pass_and_its_jobs(release, tmp_path, monke
     monkeypatch.chdir(tmp_path)
     project = Project()  # brings the given files up to date
     assert project.edited == []
-    assert "It has passed" in project.summary().text
+    assert "It has passed rounds 1 to 7" in project.summary().text
     for name in "my_queue.py", "worker.py":
         assert (folder / name).read_bytes() == files[name]
 

@@ -6,7 +6,7 @@ The recording has each cell's `source` and its `outputs`, by the cell's id. An o
     "file"      the name of a file that the cell showed
     "run"       the fields of a `Trace`
     "reveal"    the arguments of `lesson.reveal`
-    "ideas"     by each prepared worker's label, its `Played` rounds: the one that failed, or else all
+    "ideas"     by each prepared worker's label, its `Played` rounds: all if it won seven, else the failed one
 
 `tests/notebooks/test_for_real.py` compares it with fresh runs, and can rewrite it.
 """
@@ -20,7 +20,7 @@ from typing import Any
 from lesson.props.l14_project import given_files, listing, overview
 from lesson.props.l14_trace import Note, Trace, story
 from lesson.puzzles.judging import ideas
-from lesson.puzzles.l14_worker import Played, verdict_on
+from lesson.puzzles.l14_worker import Played, rounds_for, verdict_on
 from lesson.questions import reveal
 
 RECORDED = Path(__file__).parents[2] / "recorded" / "14_cells.json"
@@ -35,11 +35,12 @@ class RecordedIdeas(list[tuple[str, str, str]]):
 
 
 def is_recorded(cell_id: str, source: str) -> bool:
-    """Return whether the recording has a cell with this id and exactly this source."""
+    """Return whether the recording has a cell with this id and this source."""
+    source = source.replace("%%worker\n", "%%worker rounds=8\n")  # an older copy shows a part of the same runs
     return bool(_cells().get(cell_id, {}).get("source") == source)
 
 
-def recorded_outputs(cell_id: str) -> Iterator[object]:
+def recorded_outputs(cell_id: str, source: str) -> Iterator[object]:
     """Yield a cell's recorded outputs."""
     for kind, content in _cells()[cell_id]["outputs"]:
         if kind == "project":
@@ -51,13 +52,15 @@ def recorded_outputs(cell_id: str) -> Iterator[object]:
         elif kind == "reveal":
             yield reveal(*content)
         else:
+            numbers = rounds_for(source.splitlines()[0])
             yield RecordedIdeas(
-                (label, code, _verdict(content[label])) for label, code in ideas("worker").items()
+                (label, code, _verdict(content[label], numbers)) for label, code in ideas("worker").items()
             )
 
 
-def _verdict(rounds: list[Any]) -> str:
-    return verdict_on([Played(number, _trace(trace), faults) for number, trace, faults in rounds]).html
+def _verdict(rounds: list[Any], numbers: range) -> str:
+    played = [Played(number, _trace(trace), faults) for number, trace, faults in rounds if number in numbers]
+    return verdict_on(played, len(numbers)).html
 
 
 def _trace(fields: dict[str, Any]) -> Trace:

@@ -75,6 +75,7 @@ class Trace:
 
     Attributes:
         invoices: by job id.
+        broken: the name of each job whose payload is no valid invoice, by job id.
         statuses: what the queue's `view` said of each job at the end.
         paid: the invoice's name for each of the bank's payments.
         printed: each process's output.
@@ -83,12 +84,18 @@ class Trace:
 
     notes: list[Note] = field(default_factory=list)
     invoices: dict[str, dict[str, Any]] = field(default_factory=dict)
+    broken: dict[str, str] = field(default_factory=dict)
     statuses: dict[str, str] = field(default_factory=dict)
     paid: list[str] = field(default_factory=list)
     printed: dict[str, str] = field(default_factory=dict)
     problem: str = ""
     began_at: int = 0
     ended_at: int = 0
+
+    @property
+    def job_ids(self) -> list[str]:
+        """The ids of all jobs, broken or not."""
+        return [*self.invoices, *self.broken]
 
     def find(self, what: str = "", outcome: str = "") -> list[Note]:
         """Return the notes of one method, or with one outcome, or both."""
@@ -97,6 +104,10 @@ class Trace:
     def is_done(self, job_id: str) -> bool:
         """Return whether the queue has accepted a `complete` for this job."""
         return any(note.job_id == job_id for note in self.find("complete", "ok"))
+
+    def has_failed(self, job_id: str) -> bool:
+        """Return whether the queue has accepted a `fail` for this job."""
+        return any(note.job_id == job_id for note in self.find("fail", "ok"))
 
     def since_start(self, instant: int) -> int:
         """Return an instant's place on the picture's axis, to 10 ms."""
@@ -113,6 +124,7 @@ def story(trace: Trace) -> Shown:
 def picture(trace: Trace) -> Shown:
     """Draw a run from its first submit to its end, with what its processes printed folded below."""
     lanes = [_invoice_lane(trace, job_id) for job_id in trace.invoices]
+    lanes += [_broken_lane(trace, job_id) for job_id in trace.broken]
     for name in dict.fromkeys(note.who for note in trace.find("start")):
         notes = [note for note in trace.notes if note.who == name]
         if name != "bank" or len(notes) > 1:  # a bank that just runs needs no lane
@@ -130,7 +142,7 @@ def _last_lines(text: str) -> str:
     return "\n".join(line[:200] for line in text.splitlines()[-_MOST_LINES:])
 
 
-def _invoice_lane(trace: Trace, job_id: str) -> Lane:
+def _lease_bars(trace: Trace, job_id: str) -> list[Bar]:
     bars: list[Bar] = []
     for note in trace.find(outcome="ok"):
         if note.job_id != job_id:
@@ -143,11 +155,23 @@ def _invoice_lane(trace: Trace, job_id: str) -> Lane:
         elif bars and note.what in {"complete", "fail"}:
             verb = "works" if note.what == "complete" else "fails"
             bars[-1] = bars[-1]._replace(end=at, words=f"{note.who} {verb}")
+    return bars
 
+
+def _broken_lane(trace: Trace, job_id: str) -> Lane:
+    status = trace.statuses.get(job_id, "unknown")
+    lane = Lane(
+        "invoice", trace.broken[job_id], f"{job_id}, {status}", _lease_bars(trace, job_id), EndLabel("run")
+    )
+    is_reported = trace.has_failed(job_id)
+    return with_outcome(lane, "reported" if is_reported else "not reported", "as broken", is_right=is_reported)
+
+
+def _invoice_lane(trace: Trace, job_id: str) -> Lane:
     name = trace.invoices[job_id]["name"]
     status = trace.statuses.get(job_id, "unknown")
     ending = EndLabel("ok", "✓ done") if trace.is_done(job_id) else EndLabel("run")
-    lane = Lane("invoice", name, f"{job_id}, {status}", bars, ending)
+    lane = Lane("invoice", name, f"{job_id}, {status}", _lease_bars(trace, job_id), ending)
     payments = trace.paid.count(name)
     if payments == 1 and not trace.is_done(job_id):
         return with_outcome(lane, "paid once", "but the job isn't done", is_right=False)

@@ -116,12 +116,31 @@ def worker_faults(trace: Trace) -> Iterator[str]:
             yield f"Your worker completed {name}'s job without printing {len(unprinted)} of its pages."
 
 
+def mishandled_broken_job(trace: Trace) -> str:
+    """Return a sentence if the worker has completed a broken job, or has abandoned one without a report."""
+    for job_id, name in trace.broken.items():
+        if trace.is_done(job_id):
+            return (
+                f"Your worker completed {name}'s job, although the invoice is broken. "
+                "The job now counts as a success, so nobody can find it among the dead letters and redrive it."
+            )
+        calls = [note for note in trace.notes if note.job_id == job_id]
+        has_come_back = sum(call.is_delivery for call in calls) > 1
+        has_lost_lease = any(call.outcome == "rejected" for call in calls)  # a stall can cause that
+        if has_come_back and not has_lost_lease and not trace.has_failed(job_id):
+            return (
+                f"Your worker didn't report the error in {name}'s broken invoice before the lease expired. "
+                "The queue recorded only “lease expired”, so nobody can see what's wrong with the job."
+            )
+    return ""
+
+
 def with_blame(trace: Trace) -> str:
     """Return why a run ended early. If a call raised an error, say whether its arguments were right."""
     for note in trace.find(outcome="error"):
         millis = note.arguments.get("lease_millis", 1)
         are_strings = all(isinstance(note.arguments.get(name, ""), str) for name in ("worker_id", "token"))
-        is_known_job = "job_id" not in note.arguments or note.job_id in trace.invoices
+        is_known_job = "job_id" not in note.arguments or note.job_id in trace.job_ids
         is_well_formed = type(millis) is int and millis > 0 and are_strings and is_known_job
         if is_well_formed and "my_queue.py" in trace.printed["server"]:  # that's in the traceback
             return f"Your queue raised an error. {trace.problem}"
