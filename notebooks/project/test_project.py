@@ -4,6 +4,7 @@ import contextlib
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
 from pathlib import Path
 
@@ -21,8 +22,12 @@ class Crashes(unittest.TestCase):
         """Start a server, and wait until it says that it's ready. It's killed after the test."""
         process = subprocess.Popen([sys.executable, HERE / program], stdout=subprocess.PIPE, text=True)
         self.enterContext(process)
-        self.addCleanup(process.kill)
         self.assertTrue(any("is ready. Its process id" in line for line in process.stdout or []))
+        # Keep reading, because a server whose pipe is full would hang in its next print.
+        reader = threading.Thread(target=list, args=[process.stdout])
+        reader.start()
+        self.addCleanup(reader.join)
+        self.addCleanup(process.kill)  # clean-ups run in reverse order
         return process
 
     def test_a_killed_server_keeps_the_job_its_lease_and_its_request_key(self) -> None:

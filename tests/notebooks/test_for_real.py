@@ -277,6 +277,7 @@ def test_a_wrong_worker_is_told_its_mistake(number, edits, words):
             ["max(job.lease_until, now", "min(job.lease_until, now"],
             "`renew` gave a shorter lease than the 1 s",
         ),
+        (1, ["return Lease(job.id, job.token,", "return (job.id, job.token,"], "which isn't a Lease"),
         (5, ["self.store[job.id] = job", "pass"], "lost J1 when the server restarted"),
         weekly(1, ["now >= job.lease_until", "False"], "`poll` didn't expire the lease on J1"),
     ],
@@ -527,7 +528,7 @@ def test_a_frozen_process_does_not_respond(monkeypatch):
 def test_a_run_does_not_depend_on_a_servers_greeting():
     project = lesson.Project()
     serving = project.folder / "serving.py"
-    serving.write_text(edited(serving.read_text(), "is ready. Its process id", "ist bereit"))
+    serving.write_text(edited(serving.read_text(), "is ready. Its process id", "is up, as process"))
     with project.run() as run:
         run.start("bank")
     assert run.error is None

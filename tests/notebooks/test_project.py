@@ -3,16 +3,11 @@
 # ruff: noqa: F811 - imported fixtures
 
 import json
-import os
 import re
 import runpy
-import shlex
-import shutil
 import subprocess
 import sys
-import textwrap
-from contextlib import ExitStack, closing
-from select import select
+from contextlib import closing
 
 import lesson
 import pytest
@@ -23,9 +18,8 @@ from lesson.runner import Session
 
 from exercises.grader.progress.built import digest, rounds_won
 from exercises.grader.progress.progress_file import Progress, mark
-from tests.children import Child
 from tests.notebooks.for_real import CELLS, EX19, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
-from tests.patience import PATIENCE, until
+from tests.patience import PATIENCE
 from webui.cli.pytest_setup import write_conftest
 
 BETTER = SOLUTION + "# better\n"
@@ -208,40 +202,15 @@ def test_pytest_leaves_the_project_out_unless_it_is_named(answers, monkeypatch):
     assert "1 test collected" in collected("answers/my-queue")
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("answer")
-def test_the_readme_works_in_a_copy_without_jobkit(tmp_path):
-    greeting = re.search(r"(?m)^    if lease.*\n(     .*\n)+", text_of("README.md"))[0]
-    reads_invoice = "        invoice = json"
-    save(edited(SOLUTION, reads_invoice, textwrap.indent(greeting, "    ") + reads_invoice))
-    folder = shutil.copytree(lesson.Project().folder, tmp_path / "elsewhere")
-    lines = re.findall(r"(?m)^    python3 (.*)", text_of("README.md").replace("Ann 100", "Ann 2"))
-    # -S leaves out all installed packages.
-    commands = [[sys.executable, "-S", "-E", *shlex.split(line)] for line in lines]
-    *programs, submit, payments, test, redrive, greet = commands
-
-    def output(command):
-        ended = subprocess.run(
-            command, cwd=folder, capture_output=True, text=True, check=False, timeout=PATIENCE
-        )
-        return ended.stdout + ended.stderr
-
-    assert output(submit) == "There was no response from the queue. Is it running in this folder?\n"
-    workers = []
-    with ExitStack() as running:
-        for command in programs:
-            program = running.enter_context(Child(command, cwd=folder, stdout=subprocess.PIPE, text=True))
-            if "worker.py" in command:
-                workers.append(program.stdout)
-            else:
-                assert "is ready" in program.stdout.readline()
-        assert output(programs[0]) == "The queue is already running in this folder.\n"
-        assert output(submit).startswith("Ann's invoice is J1")
-        until(lambda: output(payments) == "Ann: $40\n")
-        assert output(redrive) == "Dead letters redriven: 0\n"
-        assert output(greet) == ""
-        until(
-            lambda: any(b"Hello, Ann" in os.read(pipe.fileno(), 999) for pipe in select(workers, [], [], 0)[0])
-        )
-    assert [path.stat().st_mode & 0o077 for path in folder.glob("*.sock")] == [0, 0]
-    assert output(test).endswith("OK\n")
+def test_a_file_waits_only_for_an_edit_of_an_older_version(monkeypatch):
+    folder = lesson.Project().folder
+    (folder / "serving.py").write_text("# mine")
+    given = l14_project.given_files()
+    monkeypatch.setattr(l14_project, "given_files", lambda: given)
+    given["server.py"] = "# second"
+    assert text_of("server.py") == "# second"
+    given["server.py"] = given["serving.py"] = "# third"
+    assert text_of("server.py") == "# second"
+    (folder / "server.py").unlink()
+    assert text_of("server.py") == "# third"

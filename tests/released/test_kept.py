@@ -15,6 +15,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from lesson.props.l14_project import given_files
 
 from exercises.grader.classroom.grading.record import Record
 from exercises.grader.judging import runner
@@ -296,18 +297,35 @@ def test_an_answer_opens_with_all_its_versions(release, tmp_path):
 
 
 @pytest.mark.parametrize("release", releases_with("project.tar.gz"))
-def test_a_project_keeps_its_code_its_pass_and_its_jobs(release, tmp_path, monkeypatch):
+@pytest.mark.parametrize(
+    ("edited", "held_back"),
+    [
+        ([], []),
+        (["serving.py"], ["server.py"]),
+        (["client.py", "store.py"], []),
+        (["server.py", "shop.py"], ["README.md"]),
+        (["run-all.py"], ["README.md"]),  # the learner's own, from before the project had one
+    ],
+)
+def test_a_project_keeps_its_code_its_pass_and_its_jobs(release, edited, held_back, tmp_path, monkeypatch):
     """The worker has won every round. Ann's invoice is paid, and Bob's is still in the queue."""
+    if os.name != "posix" and {"serving.py", "client.py"} & set(edited):
+        pytest.skip("the released versions of these files need Unix")
     folder = tmp_path / "answers" / "my-queue"
     folder.mkdir(parents=True)
     with tarfile.open(KEPT / release / "project.tar.gz") as archive:
         files = {Path(file.name).name: archive.extractfile(file).read() for file in archive if file.isfile()}
+    for name in edited:
+        files[name] = files.get(name, b"") + b"# mine\n"
     for name, content in files.items():
         (folder / name).write_bytes(content)
 
     monkeypatch.chdir(tmp_path)
     project = Project()  # brings the given files up to date
-    assert project.edited == []
+    assert project.edited == edited
+    for name, text in given_files().items():
+        assert (folder / name).read_bytes() == (files[name] if name in edited + held_back else text.encode())
+        assert (f"`{name}` wasn't updated" in project.text) == (name in held_back)
     assert "It has passed rounds 1 to 7" in project.summary().text
     for name in "my_queue.py", "worker.py":
         assert (folder / name).read_bytes() == files[name]
