@@ -21,7 +21,7 @@ WAY = (
     "00 01 ex18:1 02 ex18:2 03 ex18:3 ex18:pay 04 ex18:4 05 ex18:5 ex18:6 ex18:7 06 ex18:8 ex18:end "
     "02b ex19:1 07 ex19:2 ex19:3 ex19:4 08 ex19:5 ex19:6 ex19:day "
     "08b ex14:1 ex14:2 ex14:3 ex15:1 ex15:2 ex15:3 ex15:4 ex16:1 ex16:2 ex16:3 08c "
-    "09 ex11:1 ex11:2 ex11:3 ex11:4 10 11 14"
+    "09 10 11 14"
 )
 
 
@@ -89,7 +89,7 @@ def test_the_main_button_leads_to_the_end_and_submit_is_written_once(new_context
                     assert KEYED in copy.read_text(encoding="utf-8")
                 paste(page, source)
         press_on(page)
-        assert page.locator("#built li").count() == 6
+        assert page.locator("#built li").count() == 5
         page.close()
 
 

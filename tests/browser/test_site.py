@@ -249,6 +249,7 @@ def test_the_sites_last_screen_lists_what_has_passed_in_this_browser(new_context
     page.evaluate(note, [STEPS["14"].key])
     built = ["Build your own queue8 of 8 tasks", "Your queue grows5 of 6 tasks", "Tokens and zombies"]
     expect(page.locator("#built li:visible")).to_have_text(built)
+    expect(page.locator("[data-feat]:visible").last).to_have_text("✓ a lost reply")
     expect(page.locator(".continue .primary:visible, #nothing-built")).to_have_count(0)
     check_access(page)
 

@@ -11,7 +11,7 @@ import pytest
 
 from exercises.course import IDEAS, OWN_QUEUE_ID
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress.built import DIGESTS, SOLVED, digest
+from exercises.grader.progress.built import DIGESTS, SOLVED, SOLVED_EIGHT, digest
 from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
 from tests.released.sources import KEPT
@@ -65,14 +65,17 @@ def test_the_board_chooses_the_next_step_of_the_table(case):
     assert (ahead.step.key if ahead.step else "", ahead.is_done) == (case.expected_key, case.is_done)
 
 
-def test_lesson_09_offers_its_exercise_and_a_way_past_it(own):
-    save("..09")
-    assert continues_with(own) == "/build?exercise=ex11"
-    assert "Skip to “Capacity and overload”" in own.get("/course").text
-    assert "Continue with the exercise “SKIP LOCKED”" in jobkit("progress")
-    assert "Or skip to lesson 10" in jobkit("progress")
-    save("..09 14")  # by the finale's shortcut
-    assert continues_with(own) == "/build?exercise=ex11"
+def test_lesson_09_leads_to_lesson_10_and_offers_its_exercise_beside_that(own, monkeypatch):
+    monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
+    offer = "Optional: the exercise “SKIP LOCKED”"
+    save("..08c")
+    assert offer not in own.get("/course").text
+    assert re.search(r"Optional practice: .*ex11.*\nNext: Lesson 10", lesson.finish("09").text)
+    assert continues_with(own) == "/lessons/10_capacity_and_overload"
+    assert offer in own.get("/course").text
+    assert offer in jobkit("progress")
+    build_up_to(None, "ex11")
+    assert offer not in own.get("/course").text
     save("..09", path="interview")
     assert continues_with(own) == "/lessons/10_capacity_and_overload"
 
@@ -179,7 +182,7 @@ def test_each_list_of_lessons_has_the_same_parts_and_order(own):
 
 
 def test_each_list_of_exercises_has_the_same_parts_and_order(own):
-    expected = [PARTS[0], "ex18", PARTS[1], "ex19", PARTS[2], "ex14", "ex15", "ex16", PARTS[3], "ex11"]
+    expected = [PARTS[0], "ex18", PARTS[1], "ex19", PARTS[2], "ex14", "ex15", "ex16"]
     lists = [
         own.get("/exercises").text,
         jobkit("list"),
@@ -188,7 +191,7 @@ def test_each_list_of_exercises_has_the_same_parts_and_order(own):
     ]
     for text in lists:
         found = re.findall("|".join([*PARTS, "Optional practice", r"ex\d\d(?=[ <])"]), text)
-        assert found[:12] == [*expected, "Optional practice", "ex01"]
+        assert found[:10] == [*expected, "Optional practice", "ex01"]
 
 
 @pytest.mark.parametrize(
@@ -243,7 +246,7 @@ def last_screens(own, monkeypatch):
 
 
 def test_the_last_screen_lists_only_what_has_passed_and_where_it_is(own, monkeypatch, tmp_path):
-    save("..14 -ex19:5 -ex19:6 -ex15 -ex16 -ex11")
+    save("..14 -ex19:5 -ex19:6 -ex15 -ex16")
     build_up_to(1, "ex15")
     Path(f"answers/{OWN_QUEUE_ID}.py").touch()
     Path("answers/my-queue").mkdir()
@@ -266,7 +269,38 @@ def test_the_last_screen_says_whether_the_worker_as_it_is_has_passed(worker, has
     if worker:
         (project / "worker.py").write_text(worker, encoding="utf-8")
     said = jobkit("progress")
-    assert ("has passed every round" in said, "hasn't passed yet" in said) == (has_passed, not has_passed)
+    assert ("has passed 7 rounds" in said, "hasn't passed yet" in said) == (has_passed, not has_passed)
+
+
+def test_the_last_screen_sums_up_only_what_has_passed(own, monkeypatch):
+    save("..14 -ex19:5 -ex19:6 -ex15")
+    for screen in last_screens(own, monkeypatch):
+        assert "a lock, heartbeats, fair shares, tenants and jitter." in screen
+        assert "You wrote a payment and a data sync that passed the crash test." in screen
+        assert "a herd of retries" in screen
+        assert not re.search("a lost reply|a power cut|You wrote a worker|README", screen)
+    assert continues_with(own) == "/lessons/14_your_queue_for_real"
+
+
+@pytest.mark.parametrize(("record", "rounds"), [(SOLVED, 7), (SOLVED_EIGHT, 8)])
+def test_the_last_screen_leads_to_the_learners_own_readme(own, monkeypatch, record, rounds):
+    save("..14")
+    project = Path("answers/my-queue")
+    project.mkdir()
+    (project / DIGESTS).write_text(json.dumps({record: digest("solved")}), encoding="utf-8")
+    (project / "worker.py").write_text("solved", encoding="utf-8")
+    (project / "README.md").write_bytes(b"# Mine\n\n<script>\xe9")
+    for screen in last_screens(own, monkeypatch):
+        assert "a payment, an import and a data sync" in screen
+        assert f"a worker that won {rounds} rounds" in screen
+        assert "README" in screen
+    assert continues_with(own) == "#readme"
+    assert re.search(r'(?s)id="readme".*<h2>Mine</h2>\s*<p>&lt;script&gt;', own.get("/course").text)
+    assert 'href="answers/my-queue/README.md"' in lesson.finish("14").html
+
+    save("..ex19:6")  # by the finale's shortcut
+    assert "README" in lesson.finish("14").text
+    assert "README" not in lesson.finish("08").text
 
 
 def test_the_last_screen_of_a_reader_claims_no_work(own, monkeypatch):

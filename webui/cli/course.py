@@ -24,7 +24,16 @@ from exercises.grader.judging.catalogue import load_working
 from exercises.grader.lines import Line
 from exercises.grader.progress import portable
 from exercises.grader.progress.built import built_in_words
-from exercises.grader.progress.outlook import Outlook, exercise_groups, in_a_terminal, outlook, work_shown
+from exercises.grader.progress.ending import find_readme, summarize
+from exercises.grader.progress.outlook import (
+    Outlook,
+    exercise_groups,
+    in_a_terminal,
+    offered_beside,
+    outlook,
+    titled,
+    work_shown,
+)
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.progress_table import progress_table
 from jobqueue.installation import jobkit
@@ -136,9 +145,12 @@ def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
     if ahead.is_done:
         yield from _path_done(ahead)
     if ahead.ends_course:
+        yield from map(Line, summarize(saved))
         heading, built = built_in_words(saved)
         yield Line(heading, "strong")
         yield from (Line(f"  - {work}") for work in built)
+        if readme := find_readme(saved):
+            yield Line(f"To start your project, read {readme.resolve()}", "strong")
 
     if ahead.ends_course and ahead.lesson:
         yield Line(
@@ -146,9 +158,10 @@ def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
         )
     elif ahead.step:
         yield Line(in_a_terminal(ahead.work or [ahead.step]), "strong")
-        can_be_skipped = ahead.step.task == PAY_ONCE or ahead.step.is_offered  # not everybody can run those
-        if can_be_skipped and ahead.lesson:
+        if ahead.step.task == PAY_ONCE and ahead.lesson:  # not everybody can run that step
             yield Line(f"Or skip to lesson {ahead.lesson.number}, {ahead.lesson.title}: {jobkit()} lab")
+        if offer := offered_beside(saved, ahead.step):
+            yield Line(f"Optional: {titled(offer)}. To try it: {jobkit()} start {offer.exercise}")
     elif ahead.then:
         yield Line(f"Take “{PATHS[ahead.then].title}” next: {jobkit()} progress --path {ahead.then}", "strong")
 

@@ -12,6 +12,7 @@ from werkzeug.wrappers import Response as BaseResponse
 
 from exercises.course import (
     FEW_GUESSES,
+    FOR_REAL,
     IDEAS,
     OWN_QUEUE,
     PATHS,
@@ -26,8 +27,9 @@ from exercises.course import (
 from exercises.course.pace import path_duration
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.progress import ending
 from exercises.grader.progress.built import built_by
-from exercises.grader.progress.outlook import exercise_groups, outlook, titled
+from exercises.grader.progress.outlook import exercise_groups, offered_beside, outlook, titled
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
@@ -135,6 +137,7 @@ def render_map(progress: Progress) -> str:
     standing = progress.course
     rows = parts(progress)
     ahead = outlook(progress, sees_answers=not learner.is_shared())
+    knows_the_work = ahead.ends_course and not learner.is_shared()
     return render_template(
         "course/home.html",
         standing=standing,
@@ -144,7 +147,13 @@ def render_map(progress: Progress) -> str:
         beyond=beyond_path(list(chain(*rows.values())), progress),
         ahead=ahead,
         following=step_item(ahead.step, progress) if ahead.step else None,
-        built=built_by(progress) if ahead.ends_course and not learner.is_shared() else [],
+        offer=offered_beside(progress, ahead.step),
+        built=built_by(progress) if knows_the_work else [],
+        summary=ending.describe_work(progress) if knows_the_work else [],
+        feats=ending.list_feats(progress),
+        all_feats=ending.FEATS,
+        readme=_render_readme(progress) if knows_the_work else "",
+        last_lesson=IDEAS[FOR_REAL],
         answers=progress.path.parent.resolve(),
         missed=len(missed_questions(standing)),
         few=FEW_GUESSES,
@@ -152,6 +161,17 @@ def render_map(progress: Progress) -> str:
         stories=len(SCENARIOS),
         missions=len(MISSIONS),
     )
+
+
+def _render_readme(progress: Progress) -> str:
+    """Return the README of the learner's project as HTML; empty if they have none."""
+    readme = ending.find_readme(progress)
+    if readme is None:
+        return ""
+    try:
+        return prose(readme.read_text(encoding="utf-8-sig", errors="replace"))
+    except OSError as error:
+        return f"{readme.name} can't be read: {error.strerror}."
 
 
 class Entry(NamedTuple):

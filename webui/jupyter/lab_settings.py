@@ -28,8 +28,12 @@ DEFAULTS = {
 }
 """The defaults that `jobkit lab` and the static site share."""
 
-# The column fits about 100 characters, and some starters have longer lines.
-_LAB_DEFAULTS = DEFAULTS | {_NOTEBOOK: {"codeCellConfig": {"lineNumbers": True, "lineWrap": True}}}
+_LAB_DEFAULTS = DEFAULTS | {
+    # The column fits about 100 characters, and some starters have longer lines.
+    _NOTEBOOK: {"codeCellConfig": {"lineNumbers": True, "lineWrap": True}},
+    # The tasks and the project's README are for reading.
+    "@jupyterlab/docmanager-extension:plugin": {"defaultViewers": {"markdown": "Markdown Preview"}},
+}
 
 
 def settings(folder: Path, work: Path, board_url: str = "", lessons_path: str = "") -> dict[str, str]:

@@ -6,6 +6,7 @@ mission_wins.py       the missions won
 standing.py           the chosen path, lessons, stories and missed guesses
 outlook.py            what comes next: a lesson, a task, a path's closing exercise, or another path
 built.py              what the learner has built, for the course's last screen
+ending.py             that screen's summary
 challenge.py          the clock of a timed challenge
 portable.py           export and import
 """

@@ -38,8 +38,8 @@ def built_by(progress: Progress) -> list[Built]:
         if title:
             built.append(Built(title, _name_if_present(answers / f"{exercise.id}.py")))
     if (answers / PROJECT).is_dir():
-        has_passed = has_solved_worker(answers / PROJECT)
-        worker = "your worker, which has passed every round" if has_passed else "its worker hasn't passed yet"
+        rounds = rounds_won(answers / PROJECT)
+        worker = f"your worker, which has passed {rounds} rounds" if rounds else "its worker hasn't passed yet"
         built.append(Built(f"The last lesson's project: {worker}", f"{PROJECT}/"))
     return built
 

@@ -136,6 +136,7 @@ function showBuilt(section, { steps }) {
     row.hidden = !passed && isOpen({ key: `exercises/${row.dataset.work}` });
     if (passed) row.append(`${passed} of ${tasks.length} tasks`);
   }
+  for (const feat of section.querySelectorAll("[data-feat]")) feat.hidden = isOpen({ key: feat.dataset.feat });
   if (rows.length) find(rows.every(({ hidden }) => hidden) ? "#kept-here" : "#nothing-built").remove();
 }
 

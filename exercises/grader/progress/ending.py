@@ -1,0 +1,85 @@
+"""Sums up a learner's course for its last screen. It claims only what their progress shows."""
+
+from pathlib import Path
+from typing import NamedTuple
+
+from exercises.course import OWN_QUEUE, PART_TWO, CourseStep, idea_for_task
+from exercises.grader.judging.answers import PROJECT
+from exercises.grader.progress.built import rounds_won
+from exercises.grader.progress.progress_file import Progress
+
+
+class Feat(NamedTuple):
+    """What a task adds to the learner's queue, and the trouble that its checks put the queue through."""
+
+    exercise: str
+    task: int
+    feature: str
+    trouble: str
+
+    @property
+    def step(self) -> CourseStep:
+        """The task as a step of the course."""
+        return CourseStep(idea_for_task(self.task, self.exercise), self.exercise, self.task)
+
+
+FEATS = (
+    Feat(OWN_QUEUE, 2, "leases", "a crashed worker"),
+    Feat(OWN_QUEUE, 3, "tokens", "a zombie"),
+    Feat(OWN_QUEUE, 4, "backoff", "an outage"),
+    Feat(OWN_QUEUE, 5, "dead letters", "a job that always fails"),
+    Feat(OWN_QUEUE, 8, "a lock", "racing threads"),
+    Feat(PART_TWO, 1, "heartbeats", "a slow job"),
+    Feat(PART_TWO, 2, "fair shares", "a flood of urgent jobs"),
+    Feat(PART_TWO, 3, "tenants", "one tenant's backlog"),
+    Feat(PART_TWO, 4, "jitter", "a herd of retries"),
+    Feat(PART_TWO, 5, "request keys", "a lost reply"),
+    Feat(PART_TWO, 6, "a store", "a power cut"),
+)
+SAFE_JOBS = {
+    "ex14_charge_and_receipt": "a payment",
+    "ex15_resumable_import": "an import",
+    "ex16_newest_wins": "a data sync",
+}
+
+
+def list_feats(progress: Progress) -> list[Feat]:
+    """Return the feats whose tasks have passed."""
+    return [feat for feat in FEATS if progress.has_done(feat.step)]
+
+
+def describe_work(progress: Progress) -> list[str]:
+    """Return a sentence each about the learner's queue, jobs and worker, as far as those have passed."""
+    sentences = []
+    if progress.has_built(1) or progress.has_built(1, PART_TWO):
+        features = [feat.feature for feat in list_feats(progress)]
+        sentences.append(
+            f"You built a job queue with {_join(features)}." if features else "You built a job queue."
+        )
+
+    jobs = [job for exercise, job in SAFE_JOBS.items() if progress.has_passed(exercise)]
+    if jobs:
+        sentences.append(f"You wrote {_join(jobs)} that passed the crash test.")
+
+    if rounds := rounds_won(progress.path.parent / PROJECT):
+        sentences.append(f"You wrote a worker that won {rounds} rounds as a real process.")
+    return sentences
+
+
+def summarize(progress: Progress) -> list[str]:
+    """Return the sentences about the work, and one about what the queue has survived."""
+    sentences = describe_work(progress)
+    if troubles := [feat.trouble for feat in list_feats(progress)]:
+        sentences.append(f"In its checks, your queue has survived {_join(troubles)}.")
+    return sentences
+
+
+def find_readme(progress: Progress) -> Path | None:
+    """Return the README of lesson 14's project; None if there is none."""
+    readme = progress.path.parent / PROJECT / "README.md"
+    return readme if readme.is_file() else None
+
+
+def _join(words: list[str]) -> str:
+    *first, last = words
+    return f"{', '.join(first)} and {last}" if first else last
