@@ -18,6 +18,7 @@ from exercises.grader.judging.stubs import first_method
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from tests.cases import weekly_except
+from tests.exercises import grown_queue_stages
 from tests.exercises.graded_answers import need_server_for
 from tests.exercises.own_queue_stages import after_task
 from tests.patience import PATIENCE, until
@@ -415,3 +416,24 @@ def test_a_whole_exercise_keeps_its_pass_after_a_setback(work):
     assert ticks_on_the_map(page) == ["passes"]
     page.run("def x(:")
     assert ticks_on_the_map(page) == ["passed"]
+
+
+@pytest.mark.slow
+def test_a_line_is_highlighted_for_its_harm_but_not_for_a_crash_before_it(work):
+    page = Page(work, "ex14")
+    page.run("def charge_order(order, bank, db, mail):\n    bank.charge(order.customer, order.cents)\n")
+    assert 'class="blamed"' in page.html
+    too_early = next(mistake for mistake in page.exercise.misconceptions if "done too early" in mistake.title)
+    assert "crashes before bank.charge" in page.run(too_early.applied_to(right("ex14")))
+    assert 'class="blamed"' not in page.html
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("known_passes")
+def test_a_slip_in_part_twos_first_task_is_compared_with_part_one(work):
+    Page(work, "ex18").run(right("ex18"))
+    page = Page(work, "ex19", task=1)
+    source = grown_queue_stages.after_task(1)
+    result = page.run(re.sub(r".*job.attempts = 0\n", "", source))
+    assert re.search("A line is missing from retry_dead.*job.attempts = 0.*Hint for part one", result)
+    assert "Hint for part one" not in page.run(source.replace("max(job.lease_until", "min(job.lease_until"))

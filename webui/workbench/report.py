@@ -4,7 +4,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
-from exercises.grader.judging.records import SEEN_AT_THE_END, CheckResult, Result, SourceLine, Verdict
+from exercises.grader.judging.acts import ActKind, act_of
+from exercises.grader.judging.records import SEEN_AT_THE_END, CheckResult, How, Result, SourceLine, Verdict
 from exercises.grader.judging.runner import REFUTING
 from exercises.grader.reports.explanation import Explanation, explain, setback_hint
 from jobqueue.installation import with_programs
@@ -191,6 +192,12 @@ class Report:
         return None if self.explanation.has_proof else self.check.blamed_line
 
     @property
+    def highlights_line(self) -> bool:
+        """Whether the editor marks `line`. A crash that the check itself causes there is no evidence."""
+        faults = [index for index, step in enumerate(self.check.trace) if act_of(step).kind == ActKind.FAULT]
+        return self.check.here not in faults or self.check.how == How.CRASHED
+
+    @property
     def shows_values(self) -> bool:
         """Whether to print the expected and the actual value, because no headline has them."""
         if not self.check.expected:
@@ -242,6 +249,8 @@ class Report:
         texts = tuple(map(with_programs, self.explanation.hints))
         if not self._gives_hints or result.is_unloadable:
             return []
+        if not texts and self.explanation.undos:  # part two's first task has broken part one
+            return [Hint("Hint for part one", self.check.note or self.check.promise)]
         if not texts or self.status.is_to_write:
             return [
                 Hint(
