@@ -628,3 +628,10 @@ def test_of_two_equal_lines_the_one_in_the_new_block_is_new():
 @pytest.mark.slow
 def test_other_quotes_are_no_change():
     assert edit_between("a = 'x'\nb = 1", 'a = "x"\nb = 2', {1, 2}).changed[0].text == "b = 2"
+
+
+@pytest.mark.slow
+def test_a_line_that_went_into_a_new_helper_with_a_typo_leads_to_that_helper():
+    helper = "self._note(job, error)\n\n    def _note(self, job, error):\n        job.error = error"
+    report = check(after_task(3), changed(after_task(3), ("job.last_error = error", helper)))
+    assert "fix `_note` instead" in " ".join(report.split())

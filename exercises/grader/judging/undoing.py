@@ -55,7 +55,8 @@ def helpful_undos(
             continue
         outcomes = [passes(source) for source in _without(change, after)]
         if any(outcomes) and not change.adds_work:
-            return (replace(_undo_of(change), is_cause=True),)
+            helper = _find_new_helper(change, old_code, new_code)
+            return (replace(_undo_of(change), is_cause=True, helper=helper),)
         if any(outcomes):
             helpful.append(change)
         if None in outcomes:
@@ -66,6 +67,19 @@ def helpful_undos(
         return (replace(_undo_of(helpful[0]), is_cause=True),)
     helpful.sort(key=lambda change: not change.place.text.startswith("if "))  # a condition decides the rest
     return tuple(map(_undo_of, helpful[:MOST_SUSPECTS]))
+
+
+def _find_new_helper(change: _Change, old_code: list[Code], new_code: list[Code]) -> str:
+    """Return a new function that is called where lines were deleted, and so may be meant to do their work."""
+    if change.new:
+        return ""
+    helpers = {line.function_name for line in new_code} - {line.function_name for line in old_code}
+    position = new_code.index(change.place)
+    for line in reversed(new_code[position : position + 2]):
+        call = re.match(r"(?:\w+\.)?(\w+)\(", line.text)  # for its effect, unlike `job = self._find(...)`
+        if call and call[1] in helpers:
+            return call[1]
+    return ""
 
 
 def _stands_alone(change: _Change, old_code: list[Code], new_code: list[Code], edit: Edit) -> bool:

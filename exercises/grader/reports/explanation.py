@@ -286,6 +286,11 @@ def _describe_cause(undo: Undo) -> str:
         return f"You added line {number} to {owner}. The check passes without it."
     if undo.lines:
         return f"You changed {owner} at line {number}. The check passes with your earlier code there."
+    if undo.helper:
+        return (
+            f"Code is missing from {owner}. The check passes if you put it back after line {number}. "
+            f"If your new `{undo.helper}` is meant to replace that code, fix `{undo.helper}` instead."
+        )
     if len(undo.earlier) == 1:
         return f"A line is missing from {owner}. The check passes if you put it back after line {number}."
     return f"Some lines are missing from {owner}. The check passes if you put them back after line {number}."
