@@ -133,7 +133,7 @@ def type_until_offered(tab, text, names):
     expect(tab.locator(".cm-completionLabel")).to_have_text(names.split())
 
 
-def test_a_list_that_opens_by_itself_takes_only_tab(tab, run):
+def test_a_list_that_opens_by_itself_takes_enter_only_after_down(tab, run):
     type_until_offered(tab, "JobSt", "JobStatus")
     press(tab, "Tab")
     type_until_offered(tab, ".R", "RUNNING")
@@ -142,7 +142,7 @@ def test_a_list_that_opens_by_itself_takes_only_tab(tab, run):
     press(tab, "Enter", "x", "ArrowUp", "End")
     type_until_offered(tab, "p", "pay")
     press(tab, "ArrowDown", "Enter")
-    assert run() == f"{STARTER}JobStatus.RUNNING\nbank.p\n    x\n"
+    assert run() == f"{STARTER}JobStatus.RUNNING\nbank.pay\n    x"
 
 
 @pytest.mark.weekly

@@ -63,8 +63,11 @@ def test_the_picture_the_task_and_the_cause_each_show_when_they_are_needed(tab):
     expect(tab.locator(".cm-content")).to_be_focused()
     tab.keyboard.type("#")
     expect_in_view(tab, "#stale", "#failure", ".hint")
+    tab.locator("#task-rules").evaluate("rules => rules.scrollTo(0, 60)")
     tab.keyboard.press("F2")
     expect_in_view(tab, "#short-cause", "#task-rules li:last-child")
+    tab.keyboard.press("F2")
+    expect(tab.locator("#task-rules")).to_have_js_property("scrollTop", 60)
 
     run(tab, after_task(2))
     expect_in_view(tab, "#banner.ok", "#scene")

@@ -1,6 +1,6 @@
 // The editor's list of suggestions, and the strip that shows a call's parameters. names.js finds what they show.
 //
-// A list that opens by itself takes only Tab. The arrow keys and Enter work in it once the learner presses Ctrl+Space.
+// A list that opens by itself takes only Tab. Enter works in it once the learner presses Down or Ctrl+Space.
 
 import * as cm from "../../vendor/codemirror.min.js";
 import { Names, endsInProse } from "./names.js";
@@ -58,6 +58,7 @@ function close(view) {
   return cm.closeCompletion(view);
 }
 
+const moveDown = (view) => cm.moveCompletionSelection(true)(view) && open(view);
 const ifAsked = (command) => (view) => view.state.field(hasAsked) && command(view);
 const keys = cm.keymap.of([
   { key: "Ctrl-Space", run: open },
@@ -65,7 +66,7 @@ const keys = cm.keymap.of([
   { key: "Escape", run: close },
   { key: "Tab", run: cm.acceptCompletion },
   { key: "Enter", run: ifAsked(cm.acceptCompletion) },
-  { key: "ArrowDown", run: ifAsked(cm.moveCompletionSelection(true)) },
+  { key: "ArrowDown", run: moveDown },
   { key: "ArrowUp", run: ifAsked(cm.moveCompletionSelection(false)) },
 ]);
 
@@ -102,7 +103,7 @@ const theme = cm.EditorView.theme({
   ".cm-tooltip.cm-tooltip-autocomplete > ul > li": { padding: "3px 8px" },
   ".cm-tooltip-autocomplete ul li[aria-selected]": { background: "var(--ready-bg)", color: "inherit" },
   "&.asked .cm-tooltip li[aria-selected]": { background: "var(--accent)", color: "var(--on-accent)" },
-  ".cm-tooltip::after": { content: '"Accept: Tab. Choose: Ctrl+Space."', padding: "0 8px", fontSize: "12px" },
+  ".cm-tooltip::after": { content: '"Accept: Tab. Choose: ↓."', padding: "0 8px", fontSize: "12px" },
   "&.asked .cm-tooltip::after": { content: '"Accept: Enter or Tab. Choose: ↑ ↓."' },
   "@media (pointer: coarse)": { ".cm-tooltip::after": { display: "none" } },
   ".cm-completionDetail": { fontStyle: "normal", opacity: 0.75 },
