@@ -19,7 +19,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any, NamedTuple, Protocol, TypedDict
 from urllib.parse import parse_qsl, urlsplit
 
-from exercises.course import IDEAS, OWN_QUEUE, PATHS, CourseStep
+from exercises.course import IDEAS, OWN_QUEUE, PATHS, PAY_ONCE, CourseStep
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import save
@@ -282,6 +282,8 @@ class Board:
         ]
         if held_up:
             held_up.append(key)
+        if state.has_broken_pay:
+            held_up.append(f"{key}#task-{PAY_ONCE}")
         undecided = [f"{key}#task-{task}" for task in state.undecided_tasks]
         opened, _status = reply_to(bench, "open", {})
         return {

@@ -2,6 +2,7 @@
 
 import os
 import threading
+from dataclasses import replace
 from pathlib import Path
 
 from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
@@ -167,15 +168,16 @@ class Workbench:
         reached = [str(task.number) for task in self.exercise.tasks if task.number <= furthest]
         return reached[-1] if reached else next(iter(self.steps))
 
-    def note_played(self, revision: Revision, frame: Frame) -> None:
-        """Record "Pay once" if the learner has played it to a good end, on a queue that has tokens."""
-        open_tasks = revision.findings().open_tasks
-        if not frame.has_paid_once or any(task <= PAY_ONCE_FOLLOWS for task in open_tasks):
+    def note_payments(self, revision: Revision, last_frame: Frame) -> None:
+        """Record how the scene of "Pay once" has ended, if it ran on a queue that has tokens."""
+        if not revision.findings().passes_now(PAY_ONCE_FOLLOWS):
             return
         progress = self.progress()
         state = progress.of(self.exercise.id)
-        if not state.has_paid_once:
-            state.has_paid_once = True
+        before = replace(state)
+        state.has_paid_once = state.has_paid_once or last_frame.has_paid_once
+        state.has_broken_pay = state.has_paid_once and not last_frame.has_paid_once
+        if state != before:
             self._save(progress)
 
     def note_finale(self) -> None:

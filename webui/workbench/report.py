@@ -58,10 +58,10 @@ class Report:
 
     @property
     def why_another_check(self) -> str:
-        """Why the report isn't about the check that the tab has shown first. A broken file fails any check."""
+        """Why the report isn't about the check that the tab has shown first."""
         tasks = {check.name: check.task for check in self.status.findings.exercise.checks}
-        is_about_the_file = self.status.state is TaskState.UNLOADABLE
-        if self.first_shown == self.check.name or self.first_shown not in tasks or is_about_the_file:
+        banner_says_why = self.status.state in {TaskState.UNLOADABLE, TaskState.SETBACK}
+        if self.first_shown == self.check.name or self.first_shown not in tasks or banner_says_why:
             return ""
         if self.check.task < tasks[self.first_shown]:
             earlier = f"Task {self.check.task} doesn't pass either, so fix that task first."
