@@ -13,7 +13,7 @@ from typing import Any
 
 assert sys.platform == "win32"  # noqa: S101 - on other systems, mypy skips the rest
 
-import psutil  # noqa: E402
+import psutil  # type: ignore[import-untyped]  # noqa: E402
 
 # These describe JOBOBJECT_EXTENDED_LIMIT_INFORMATION, of which only one flag is needed.
 _EXTENDED_LIMITS = 9
@@ -66,8 +66,9 @@ class ProcessGroup:
             creationflags=subprocess.DETACHED_PROCESS,
             **options,
         )
+        handle = ctypes.c_void_p(process._handle)  # type: ignore[attr-defined]  # noqa: SLF001
         try:
-            _call_windows("AssignProcessToJobObject", self._job, ctypes.c_void_p(process._handle))  # noqa: SLF001
+            _call_windows("AssignProcessToJobObject", self._job, handle)
         except OSError:
             if process.poll() is None:  # otherwise it has already crashed, which the run reports
                 process.kill()
