@@ -437,3 +437,15 @@ def test_a_slip_in_part_twos_first_task_is_compared_with_part_one(work):
     result = page.run(re.sub(r".*job.attempts = 0\n", "", source))
     assert re.search("A line is missing from retry_dead.*job.attempts = 0.*Hint for part one", result)
     assert "Hint for part one" not in page.run(source.replace("max(job.lease_until", "min(job.lease_until"))
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("known_passes")
+def test_after_a_repair_the_next_task_is_red_only_if_it_has_code(work):
+    page = Page(work, "ex18", task=4)
+    setback = after_task(3).replace("now >= job.lease_until", "now > job.lease_until")
+    assert "Task 4: to do" in page.run(after_task(3))
+    assert "Task 2 now fails" in page.run(setback)
+    assert "Task 4: to do" in page.run(after_task(3))
+    assert "Task 2 now fails" in page.run(setback)
+    assert "Task 4 fails" in page.run(after_task(4).replace("(job.attempts - 1)", "job.attempts"))

@@ -39,7 +39,7 @@ class Banner(NamedTuple):
     Attributes:
         detail: A few words below the title.
         cause: What stays in view of a failure while its report is folded.
-        failing_task: An earlier task to link to; 0 for none.
+        failing_task: Another task to link to; 0 for none.
     """
 
     kind: BannerKind
@@ -86,6 +86,9 @@ def _describe_pass(situation: Situation) -> Banner:
     status = situation.status
     if status.state is not TaskState.PASSED:
         return Banner(BannerKind.UNDECIDED, f"Task {status.task.number} is undecided", _count_passes(status))
+    if broken := status.findings.broken_task:
+        title = f"Task {status.task.number} passes"
+        return Banner(BannerKind.PASSED, title, f"But task {broken} now fails.", failing_task=broken)
     all_pass = "" if status.following else situation.part.all_pass
     return Banner(BannerKind.PASSED, all_pass or f"Task {status.task.number} passes", _count_passes(status))
 

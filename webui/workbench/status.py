@@ -66,6 +66,12 @@ class Findings:
         """What went wrong with saving the result."""
         return self.checked.warnings if self.checked else []
 
+    @property
+    def broken_task(self) -> int:
+        """The task that an edit has broken; 0 without a setback."""
+        result = self.checked.result if self.checked else None
+        return result.open_task if result and result.setback_in else 0
+
     def passes_now(self, task: int) -> bool:
         """Return whether a task's checks pass, and the earlier tasks' too if the tasks come one by one."""
         if self.exercise.task_by_task:

@@ -218,10 +218,10 @@ class Finale(Step):
 
     def result_templates(self, situation: Situation) -> list[str]:
         templates = []
-        if isinstance(situation.playback.frame, GrownFrame):  # the day has been recorded
-            templates.append("workbench/part_two/outcomes.html")
         if not situation.status.passes:
             templates.append("workbench/checks.html")
+        if isinstance(situation.playback.frame, GrownFrame):  # the day has been recorded
+            templates.append("workbench/part_two/outcomes.html")
         return templates
 
 
