@@ -104,7 +104,7 @@ def test_run_is_the_filled_button_until_there_is_a_way_on(new_context, tmp_path)
 
     with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
         page.goto(f"{board}/build?exercise=ex01#key=k")
-        page.wait_for_selector("#headline")
+        page.wait_for_selector("#banner[data-kind=to-do]")
         assert filled() == ["run"]
         paste(page, answer_for("ex01", "1"))
         page.wait_for_selector("#next-step")

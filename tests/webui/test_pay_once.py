@@ -324,6 +324,7 @@ def test_the_step_is_remembered_and_leads_back_to_an_open_task(tmp_path):
     tab.wait_for("Pay once, passed in an earlier version")
     assert has_paid_once(tmp_path)
     assert "Pay once, passed in an earlier version" in tab.client.get("/build?task=4").text
+    assert "Pay once fails" in tab.html
     assert "Pay once passed earlier" in words(tab.client.get("/course").text)
 
     tab.save(with_pay(KEYED, after_task(3)))
