@@ -6,7 +6,6 @@ import subprocess
 import sys
 import threading
 import time
-from contextlib import suppress
 from pathlib import Path
 
 if sys.version_info < (3, 11):  # noqa: UP036 - macOS comes with Python 3.9
@@ -21,6 +20,8 @@ is_stopping = threading.Event()
 
 def start(name: str, file: str) -> subprocess.Popen[str]:
     """Start a program, and a thread that prints its output."""
+    # On Linux and macOS, the program inherits this, so that Ctrl+C doesn't make it print a traceback.
+    handler = signal.signal(signal.SIGINT, signal.SIG_IGN)
     program = subprocess.Popen(
         [sys.executable, "-u", "-X", "utf8", file, name],
         stdout=subprocess.PIPE,
@@ -29,6 +30,7 @@ def start(name: str, file: str) -> subprocess.Popen[str]:
         errors="replace",
     )
     programs.append(program)
+    signal.signal(signal.SIGINT, handler)
     printer = threading.Thread(target=print_output, args=[name, program])
     printer.start()
     printers.append(printer)
@@ -39,12 +41,12 @@ def print_output(name: str, program: subprocess.Popen[str]) -> None:
     """Print a program's lines until it ends."""
     for line in program.stdout or []:
         say(name, line.rstrip())
-    say(name, f"Ended with exit code {program.wait()}.")
+    say(name, f"Ended with exit code {program.wait()}. To start it again, restart run-all.py.")
 
 
 def say(name: str, line: str) -> None:
     """Print a line behind a program's name, in a single write, so that two threads' lines don't mix."""
-    if not is_stopping.is_set():  # Ctrl+C makes each worker print a traceback
+    if not is_stopping.is_set():  # on Windows, Ctrl+C makes each worker print a traceback
         sys.stdout.buffer.write(f"{name:7} | {line}\n".encode())
         sys.stdout.buffer.flush()
 
@@ -82,8 +84,9 @@ if __name__ == "__main__":
     os.chdir(Path(__file__).parent)
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # `kill` then works like Ctrl+C
     try:
-        with suppress(KeyboardInterrupt):
-            run_all()
+        run_all()
+    except KeyboardInterrupt:
+        say("run-all", "Stopped. Your jobs stay on disk.")
     finally:
         is_stopping.set()
         for program in programs:

@@ -7,6 +7,7 @@ import re
 import runpy
 import shlex
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -257,3 +258,16 @@ def test_the_readme_works_in_a_copy_without_jobkit(project, worker, tmp_path, mo
         until(lambda: "Hello, ANN" in output() and "J2 is completed." in output())
         assert output_of(*list_all) == "Ann: $40\n"
     assert output_of(*test).endswith("OK\n")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(os.name != "posix", reason="a test has no console in which to press Ctrl+C")
+@pytest.mark.usefixtures("project")
+def test_ctrl_c_that_reaches_the_programs_first_prints_no_traceback():
+    with running("run-all.py", ready="Ctrl+C") as output:
+        for process_id in re.findall(r"process id is (\d+)", output()):
+            os.kill(int(process_id), signal.SIGINT)
+        assert "Ann's invoice is J1" in output_of("shop.py", "Ann", "1")
+        until(lambda: "J1 is completed." in output())
+    assert "Traceback" not in output()
+    assert "Stopped. Your jobs stay on disk." in output()

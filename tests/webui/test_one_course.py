@@ -278,7 +278,7 @@ def test_the_last_screen_sums_up_only_what_has_passed(own, monkeypatch):
         assert "a lock, heartbeats, fair shares, tenants and jitter." in screen
         assert "You wrote a payment and a data sync that passed the crash test." in screen
         assert "a herd of retries" in screen
-        assert not re.search("a lost reply|a power cut|You wrote a worker|README", screen)
+        assert not re.search("a lost reply|a power cut|rounds|README", screen)
     assert continues_with(own) == "/lessons/14_your_queue_for_real"
 
 
@@ -292,11 +292,13 @@ def test_the_last_screen_leads_to_the_learners_own_readme(own, monkeypatch, reco
     (project / "README.md").write_bytes(b"# Mine\n\n<script>\xe9")
     for screen in last_screens(own, monkeypatch):
         assert "a payment, an import and a data sync" in screen
-        assert f"a worker that won {rounds} rounds" in screen
+        assert f"a worker that passed {rounds} rounds" in screen
         assert "README" in screen
     assert continues_with(own) == "#readme"
     assert re.search(r'(?s)id="readme".*<h2>Mine</h2>\s*<p>&lt;script&gt;', own.get("/course").text)
     assert 'href="answers/my-queue/README.md"' in lesson.finish("14").html
+    (project / "worker.py").write_text("edited", encoding="utf-8")
+    assert f"An earlier version of your worker passed {rounds} rounds" in jobkit("progress")
 
     save("..ex19:6")  # by the finale's shortcut
     assert "README" in lesson.finish("14").text

@@ -39,7 +39,11 @@ def built_by(progress: Progress) -> list[Built]:
             built.append(Built(title, _name_if_present(answers / f"{exercise.id}.py")))
     if (answers / PROJECT).is_dir():
         rounds = rounds_won(answers / PROJECT)
-        worker = f"your worker, which has passed {rounds} rounds" if rounds else "its worker hasn't passed yet"
+        worker = (
+            f"your worker, which has passed {rounds} rounds"
+            if rounds
+            else "its current worker hasn't passed yet"
+        )
         built.append(Built(f"The last lesson's project: {worker}", f"{PROJECT}/"))
     return built
 
@@ -56,14 +60,29 @@ def has_solved_worker(project: Path) -> bool:
 
 def rounds_won(project: Path) -> int:
     """Return with how many rounds the project's worker, as it is now, has solved the puzzle: 8, 7 or 0."""
+    digests = _read_digests(project)
     try:
-        digests = dict(json.loads((project / DIGESTS).read_bytes()))
         worker = digest((project / WORKER).read_text(encoding="utf-8"))
-    except (OSError, ValueError, TypeError):
+    except (OSError, ValueError):
         return 0
     if digests.get(SOLVED_EIGHT) == worker:
         return 8
     return 7 if digests.get(SOLVED) == worker else 0
+
+
+def most_rounds_won(project: Path) -> int:
+    """Like `rounds_won`, but for the best version of the worker so far."""
+    digests = _read_digests(project)
+    if SOLVED_EIGHT in digests:
+        return 8
+    return 7 if SOLVED in digests else 0
+
+
+def _read_digests(project: Path) -> dict[str, str]:
+    try:
+        return dict(json.loads((project / DIGESTS).read_bytes()))
+    except (OSError, ValueError, TypeError):
+        return {}
 
 
 def _begun_exercises(progress: Progress) -> Iterator[Exercise]:

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from exercises.course import OWN_QUEUE, PART_TWO, CourseStep, idea_for_task
 from exercises.grader.judging.answers import PROJECT
-from exercises.grader.progress.built import rounds_won
+from exercises.grader.progress.built import most_rounds_won, rounds_won
 from exercises.grader.progress.progress_file import Progress
 
 
@@ -61,8 +61,11 @@ def describe_work(progress: Progress) -> list[str]:
     if jobs:
         sentences.append(f"You wrote {_join(jobs)} that passed the crash test.")
 
-    if rounds := rounds_won(progress.path.parent / PROJECT):
-        sentences.append(f"You wrote a worker that won {rounds} rounds as a real process.")
+    project = progress.path.parent / PROJECT
+    if rounds := rounds_won(project):
+        sentences.append(f"You wrote a worker that passed {rounds} rounds with real processes.")
+    elif rounds := most_rounds_won(project):
+        sentences.append(f"An earlier version of your worker passed {rounds} rounds with real processes.")
     return sentences
 
 
