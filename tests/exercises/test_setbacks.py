@@ -635,3 +635,15 @@ def test_a_line_that_went_into_a_new_helper_with_a_typo_leads_to_that_helper():
     helper = "self._note(job, error)\n\n    def _note(self, job, error):\n        job.error = error"
     report = check(after_task(3), changed(after_task(3), ("job.last_error = error", helper)))
     assert "fix `_note` instead" in " ".join(report.split())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("body", "lead"), [("job.attempts = 1", "in your new `_count`"), ("job.attempt += 1", "job.attempt += 1")]
+)
+def test_the_call_of_a_new_helper_is_not_blamed_for_that_helpers_bug(body, lead):
+    helper = f"    def _count(self, job):\n        {body}\n\n    def complete("
+    source = changed(after_task(3), ("job.attempts += 1", "self._count(job)"), ("    def complete(", helper))
+    report = " ".join(check(after_task(3), source).split())
+    assert lead in report
+    assert "You changed `poll`" not in report

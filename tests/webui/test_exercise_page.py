@@ -435,8 +435,11 @@ def test_a_slip_in_part_twos_first_task_is_compared_with_part_one(work):
     page = Page(work, "ex19", task=1)
     source = grown_queue_stages.after_task(1)
     result = page.run(re.sub(r".*job.attempts = 0\n", "", source))
-    assert re.search("A line is missing from retry_dead.*job.attempts = 0.*Hint for part one", result)
-    assert "Hint for part one" not in page.run(source.replace("max(job.lease_until", "min(job.lease_until"))
+    assert re.search("A line is missing from retry_dead.*job.attempts = 0.*Hint: the broken rule", result)
+    assert "You changed _expire_due" in page.run(
+        source.replace("now >= job.lease_until", "now > job.lease_until")
+    )
+    assert "Hint: the broken rule" not in page.run(source.replace("max(job.lease_until", "min(job.lease_until"))
 
 
 @pytest.mark.slow

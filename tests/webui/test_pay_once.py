@@ -331,6 +331,12 @@ def test_the_step_is_remembered_and_leads_back_to_an_open_task(tmp_path):
     tab.wait_for("Pay once, done")
     assert "passed earlier" not in tab.client.get("/course").text
 
+    tab = Tab(tmp_path, "/build?task=4")  # no scene of "Pay once" runs here
+    tab.save(after_task(3))
+    tab.wait_for("Pay once, passed in an earlier version")
+    tab.save(with_pay(KEYED, after_task(3)))
+    tab.wait_for("Pay once, done")
+
 
 @pytest.mark.slow
 def test_a_queue_that_fails_task_3_does_not_finish_the_step(tmp_path):

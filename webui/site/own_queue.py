@@ -282,7 +282,7 @@ class Board:
         ]
         if held_up:
             held_up.append(key)
-        if state.has_broken_pay:
+        if state.is_pay_outdated:
             held_up.append(f"{key}#task-{PAY_ONCE}")
         undecided = [f"{key}#task-{task}" for task in state.undecided_tasks]
         opened, _status = reply_to(bench, "open", {})

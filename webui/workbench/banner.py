@@ -76,19 +76,20 @@ def choose_banner(situation: Situation, report: Report | None, earned_tasks: set
 
     match situation.step:
         case PayOnce():
-            return _describe_payments(situation)
+            banner = _describe_payments(situation)
         case Finale():
-            return _describe_finale(situation)
-    return _describe_pass(situation)
+            banner = _describe_finale(situation)
+        case _:
+            banner = _describe_pass(situation)
+    if broken := status.findings.broken_task:
+        return banner._replace(detail=f"Task {broken} now fails.", failing_task=broken)
+    return banner
 
 
 def _describe_pass(situation: Situation) -> Banner:
     status = situation.status
     if status.state is not TaskState.PASSED:
         return Banner(BannerKind.UNDECIDED, f"Task {status.task.number} is undecided", _count_passes(status))
-    if broken := status.findings.broken_task:
-        title = f"Task {status.task.number} passes"
-        return Banner(BannerKind.PASSED, title, f"But task {broken} now fails.", failing_task=broken)
     all_pass = "" if status.following else situation.part.all_pass
     return Banner(BannerKind.PASSED, all_pass or f"Task {status.task.number} passes", _count_passes(status))
 

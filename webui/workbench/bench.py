@@ -6,7 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
-from exercises.grader.checking import Original, is_rehearsed, save
+from exercises.grader.checking import Original, hash_pay, is_rehearsed, save
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
@@ -175,8 +175,10 @@ class Workbench:
         progress = self.progress()
         state = progress.of(self.exercise.id)
         before = replace(state)
-        state.has_paid_once = state.has_paid_once or last_frame.has_paid_once
-        state.has_broken_pay = state.has_paid_once and not last_frame.has_paid_once
+        if last_frame.has_paid_once and revision.answer:
+            state.has_paid_once = True
+            state.passed_pay = hash_pay(revision.answer.source)
+        state.is_pay_outdated = state.has_paid_once and not last_frame.has_paid_once
         if state != before:
             self._save(progress)
 

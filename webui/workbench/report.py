@@ -250,7 +250,7 @@ class Report:
         if not self._gives_hints or result.is_unloadable:
             return []
         if not texts and self.explanation.undos:  # part two's first task has broken part one
-            return [Hint("Hint for part one", self.check.note or self.check.promise)]
+            return [Hint("Hint: the broken rule", self.check.note or self.check.promise)]
         if not texts or self.status.is_to_write:
             return [
                 Hint(

@@ -300,7 +300,7 @@ class Undo:
         earlier: What stood there before; empty if the change only adds a line.
         place: The first of `lines`, or else the line after which `earlier` was put back.
         is_cause: False if the change can be right, and only bring out a mistake in other code.
-        helper: A new function that is called where `earlier` was deleted, if any.
+        helper: A new function that is called at this change, if any.
     """
 
     lines: tuple[SourceLine, ...]

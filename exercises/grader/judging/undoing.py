@@ -66,16 +66,17 @@ def helpful_undos(
     if has_tried_all and len(helpful) == 1 and _stands_alone(helpful[0], old_code, new_code, edit):
         return (replace(_undo_of(helpful[0]), is_cause=True),)
     helpful.sort(key=lambda change: not change.place.text.startswith("if "))  # a condition decides the rest
-    return tuple(map(_undo_of, helpful[:MOST_SUSPECTS]))
+    return tuple(
+        replace(_undo_of(change), helper=_find_new_helper(change, old_code, new_code))
+        for change in helpful[:MOST_SUSPECTS]
+    )
 
 
 def _find_new_helper(change: _Change, old_code: list[Code], new_code: list[Code]) -> str:
-    """Return a new function that is called where lines were deleted, and so may be meant to do their work."""
-    if change.new:
-        return ""
+    """Return a new function that is called at a change, and so may be meant to do the old lines' work."""
     helpers = {line.function_name for line in new_code} - {line.function_name for line in old_code}
     position = new_code.index(change.place)
-    for line in reversed(new_code[position : position + 2]):
+    for line in change.new or reversed(new_code[position : position + 2]):
         call = re.match(r"(?:\w+\.)?(\w+)\(", line.text)  # for its effect, unlike `job = self._find(...)`
         if call and call[1] in helpers:
             return call[1]
@@ -87,6 +88,8 @@ def _stands_alone(change: _Change, old_code: list[Code], new_code: list[Code], e
     if not change.old:  # a new line can be right, and only bring out a fault elsewhere
         return len(edit.changed) == 1
     new_names = _variables([line for line in new_code if line != change.place]) - _variables(old_code)
+    new_methods = {line.function_name for line in new_code} - {line.function_name for line in old_code}
+    new_names.update(f".{name}" for name in new_methods)
     return len(change.new) == 1 and new_names.isdisjoint(_variables(change.new))
 
 

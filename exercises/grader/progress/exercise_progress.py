@@ -46,7 +46,8 @@ class ExerciseProgress:
         way_on: What to try after that check, if no hint helps.
         has_paid_once: Whether the learner's own queue has passed the step "Pay once".
         undecided_tasks: The tasks that lacked only races which a browser couldn't decide, until they pass.
-        has_broken_pay: Whether "Pay once" has passed before, but has failed when it was last played.
+        is_pay_outdated: Whether `pay` has changed or failed since "Pay once" last passed.
+        passed_pay: A hash of the `pay` that passed then.
     """
 
     points: int = 0
@@ -71,7 +72,8 @@ class ExerciseProgress:
     way_on: list[str] = field(default_factory=list)
     has_paid_once: bool = False
     undecided_tasks: list[int] = field(default_factory=list)
-    has_broken_pay: bool = False
+    is_pay_outdated: bool = False
+    passed_pay: str = ""
 
     def __post_init__(self) -> None:
         """Derive `has_passed` from the scores, since older progress files lack it."""
@@ -175,7 +177,8 @@ IS_VALID: dict[str, Callable[[object], bool]] = {
     "open_task": _is_points,
     "way_on": _is_finding,
     "has_paid_once": lambda saved: isinstance(saved, bool),
-    "has_broken_pay": lambda saved: isinstance(saved, bool),
+    "passed_pay": _is_text,
+    "is_pay_outdated": lambda saved: isinstance(saved, bool),
     "undecided_tasks": lambda saved: isinstance(saved, list) and all(map(_is_points, saved)),
 }
 # Older files lack these, so their absence is no damage.
@@ -192,7 +195,8 @@ OPTIONAL_FIELDS = {
     "way_on",
     "has_paid_once",
     "undecided_tasks",
-    "has_broken_pay",
+    "is_pay_outdated",
+    "passed_pay",
 }
 SCORE_FIELDS = ("points", "best", "possible", "passed")
 ALL_FIELDS = tuple(declared.name for declared in fields(ExerciseProgress))

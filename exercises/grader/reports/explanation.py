@@ -271,7 +271,9 @@ def _with_closer_look(explanation: Explanation, look: CloserLook, check: CheckRe
         return replace(explanation, lead=_describe_cause(look.undos[0]), undos=look.undos)
     if look.undos and not check.cause:  # an exception's own line is the better lead
         changes = "this change" if len(look.undos) == 1 else "any one of these changes"
-        suspicion = f"The check passes if you undo {changes}. Start looking there."
+        helper = look.undos[0].helper
+        where = f"there, and in your new `{helper}`" if helper else "there"
+        suspicion = f"The check passes if you undo {changes}. Start looking {where}."
         explanation = replace(explanation, undos=look.undos, suspicion=suspicion)
     if not look.edit.lists:
         return explanation
