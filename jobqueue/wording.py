@@ -1,6 +1,11 @@
-"""Helpers for the kit's messages: plurals, and hiding passwords, even in a malformed URL."""
+"""Helpers for the kit's messages: shared phrases, plurals, and hiding passwords, even in a malformed URL."""
 
 import re
+
+# Other modules recognize a message by these words, and so do saved tests and learners' copies of the lessons.
+IT_IS_NEXT = "it is next"  # what `why_not` returns when nothing holds a job back
+DUE_IN = "due in "  # how `why_not` starts for a job whose run_at is in the future
+WORKS_ON = "works on "  # how the line starts that `jobkit worker` prints when it's ready
 
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+]*:/*")  # such as "postgresql://" or "memory:"
 _BEFORE_HOST = re.compile(

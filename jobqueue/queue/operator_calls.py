@@ -34,6 +34,7 @@ from jobqueue.store import (
     Access,
     Search,
 )
+from jobqueue.wording import DUE_IN, IT_IS_NEXT
 
 
 class OperatorCalls(CoreQueue):
@@ -149,12 +150,12 @@ class OperatorCalls(CoreQueue):
             if job.status is not PENDING:
                 return f"it is {job.status}: {_state_in_words(job)}"
             if job.run_at > now:
-                return f"due in {job.run_at - now} ms"
+                return f"{DUE_IN}{job.run_at - now} ms"
             maximum = self.max_attempts
             if job.attempts >= maximum:
                 attempts = f"{job.attempts} of {maximum} attempts"
                 return f"it has had {attempts}, and will die instead of being handed out"
-            return self._store.why_not(job, now, maximum) or "it is next"
+            return self._store.why_not(job, now, maximum) or IT_IS_NEXT
 
     def _limits_reached(self) -> list[str]:
         """Return the limits that hold ready jobs back, in the words of `why_not`, for the live overview."""

@@ -3,12 +3,14 @@
 import re
 from collections.abc import Callable
 
+from jobqueue.wording import DUE_IN
+
 # Each pattern has two groups: the words that announce a time in the queue's messages, and its milliseconds.
 # For example "held by B until " and "61000". If the queue rewords such a message, the pattern must follow.
 _BARE_INSTANT = re.compile(
     r"\b(held by .+? until |(?:done|cancelled|given up|expired) at |its deadline |is not after )(-?\d+)\b"
 )
-_BARE_DURATION = re.compile(r"\b(due in )(\d+) ms\b")
+_BARE_DURATION = re.compile(rf"\b({DUE_IN})(\d+) ms\b")
 
 
 def seconds(millis: int) -> str:

@@ -10,6 +10,7 @@ from flask import Response, render_template, request, url_for
 
 from jobqueue import JobStatus, JobView
 from jobqueue.ids import id_of, number_of
+from jobqueue.wording import IT_IS_NEXT
 from webui.api.calls import service
 from webui.live.access import live, operator
 from webui.live.forms import dead_filters_of, filters_of, place_of
@@ -141,7 +142,7 @@ def _why_it_waits(view: JobView) -> str:
     reason = with_dates(service().queue.why_not(view.id))
     if view.type in service().snapshots.current().untaken:
         return f"{reason}, but no worker has taken type {view.type} in the last minute"
-    if reason == "it is next":  # the exact words of `why_not`, which doesn't know which types workers take
+    if reason == IT_IS_NEXT:  # `why_not` doesn't know which types workers take
         return f"{reason} for a worker that takes type {view.type}"
     return reason
 

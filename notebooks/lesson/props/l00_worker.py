@@ -25,6 +25,7 @@ from exercises.grader.judging.answers import FOLDER
 from exercises.process_groups import own_group
 from jobqueue import JobQueue
 from jobqueue.installation import NO_COLORS
+from jobqueue.wording import WORKS_ON
 from lesson.cell_errors import LessonError
 from lesson.display import Shown, card, rich
 from lesson.kernel import has_reader, not_in_browser, shell, status_line
@@ -152,7 +153,7 @@ class _Output:
         with stdout:
             for line in stdout:
                 self.lines.append(_TIME_AND_NAME.sub("", line.rstrip()))
-                if self.lines[-1].startswith("works on "):  # `jobkit worker` prints this when it has started
+                if self.lines[-1].startswith(WORKS_ON):  # `jobkit worker` prints this when it has started
                     self.is_ready_or_ended.set()
         self.has_ended.set()
         self.is_ready_or_ended.set()
