@@ -30,10 +30,9 @@ from exercises.process_groups import own_console
 from jobqueue.installation import install_command, module_command
 
 NAMED = "JOBKIT_PG_DSN"  # the environment variable that names a server
-INSTALL = (
-    f"This exercise needs PostgreSQL: {install_command('postgres')}, or set JOBKIT_PG_DSN to a server's URL."
-)
-NOT_STARTED = "This exercise needs PostgreSQL, and the server did not start"
+NEEDS_SERVER = "This exercise needs PostgreSQL"  # how the message of each `NoServerError` begins
+INSTALL = f"{NEEDS_SERVER}: {install_command('postgres')}, or set JOBKIT_PG_DSN to a server's URL."
+NOT_STARTED = f"{NEEDS_SERVER}, and the server did not start"
 QUICK = ("fsync = off", "full_page_writes = off", "synchronous_commit = off")  # its data is temporary
 ENDING_SECONDS = 30.0  # how long to wait at exit for the server to stop
 WINDOWS_VERSION = "16"  # in the Windows wheels, 18 needs libwinpthread-1.dll, which they don't ship
@@ -85,7 +84,7 @@ def _url(named_url: str | None) -> str:
             connection = psycopg.connect(server_url, autocommit=True, connect_timeout=timeout)
     except psycopg.Error as problem:
         reason = str(problem).partition("\n")[0]
-        raise NoServerError(f"This exercise needs PostgreSQL, and it cannot be reached: {reason}") from None
+        raise NoServerError(f"{NEEDS_SERVER}, and it cannot be reached: {reason}") from None
 
     with connection:
         if not named_url:  # only a server of our own may be reconfigured

@@ -22,6 +22,7 @@ from typing import Any
 
 STATUSES = frozenset({"PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"})
 LONGEST_TEXT = 10_000
+NEVER_RELEASED = "was never given back"  # ends the message about a lock that an earlier call still holds
 LONGEST_NAME = 100
 MOST_ITEMS = 1_000
 DEEPEST = 6

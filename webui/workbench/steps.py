@@ -13,6 +13,7 @@ from exercises.grader.judging.stubs import first_method
 from exercises.grader.progress.outlook import after_pass, steps_after
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.tasks import runnable_example
+from exercises.postgres_server import NEEDS_SERVER
 from webui.reading.prose import coloured
 from webui.workbench import texts
 from webui.workbench.given_types import types_of
@@ -27,8 +28,6 @@ from webui.workbench.scenes.paying import PayingWorld
 from webui.workbench.scenes.race import RaceFrame, record_race
 from webui.workbench.scenes.world import Caption, Frame
 from webui.workbench.status import TaskState, TaskStatus
-
-_NEEDS_SERVER = "This exercise needs PostgreSQL"  # how each reason in exercises/postgres_server.py begins
 
 
 class TaskStep(Step):
@@ -247,7 +246,7 @@ def list_steps(part: Part) -> dict[str, Step]:
 def _past_a_missing_server(situation: Situation) -> Link | None:
     """Return a link past an exercise that can't run without PostgreSQL; None if that isn't the problem."""
     checked = situation.status.findings.checked
-    if checked is None or not checked.result.checks[0].reason.startswith(_NEEDS_SERVER):
+    if checked is None or not checked.result.checks[0].reason.startswith(NEEDS_SERVER):
         return None
     later_steps = steps_after(situation.progress, checked.exercise.short)
     lesson = next((step.idea for step in later_steps if not step.exercise), None)

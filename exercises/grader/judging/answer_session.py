@@ -20,7 +20,7 @@ from typing import Any
 from exercises.grader import IN_BROWSER
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.endings import Hole, Stop, Undecided
-from exercises.grader.judging.records import How, SourceLine, Verdict
+from exercises.grader.judging.records import UNREADABLE, How, SourceLine, Verdict
 from exercises.grader.judging.replies import Reply, problem_of, source_line
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.answer_process import NoAnswer, OutOfMemory, Serve, Starved, Stopped
@@ -253,10 +253,8 @@ def _raise_unless_loaded(reply: Reply, source: str) -> None:
             raise Unloadable(Verdict.FAIL, NEEDS_A_DEFAULT, field_line)
         # For a null byte, Debian 12's Python 3.11.2 raises a ValueError instead.
         is_unreadable = "SyntaxError" in reply["ancestors"] or "\0" in source
-        verb = "read" if is_unreadable else "import"
-        raise Unloadable(
-            Verdict.FAIL, f"Python cannot {verb} the file: {reply['error']}: {reply['message']}{caller}", line
-        )
+        finding = UNREADABLE if is_unreadable else "Python cannot import the file"
+        raise Unloadable(Verdict.FAIL, f"{finding}: {reply['error']}: {reply['message']}{caller}", line)
 
 
 def _field_without_default(reply: Reply, line: SourceLine | None, source: str) -> SourceLine | None:

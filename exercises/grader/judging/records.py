@@ -21,6 +21,12 @@ CLASS_FOR_OBJECT = re.compile(
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
 CHANGES_A_GIVEN = "Your code changes what it was given: "  # how a cause begins that leaves nothing to guess
 TOO_BUSY = "The machine was too busy to run your code"  # how the reason begins at the wall-clock limit
+UNREADABLE = "Python cannot read the file"  # how the reason begins for a syntax error or a wrong encoding
+# Results of a trace's steps.
+NO_REPLY = "no answer"  # while the call runs
+RAISED = "raised"  # followed by an error that the check didn't ask for
+REJECTED = "refused"  # followed by the message of an error that the check asked for
+TIME_PASSES = "time passes"  # the step in which a check moves the clock
 SEEN_AT_THE_END = "The check sees this only when the job ends, not at one of its calls."
 
 
@@ -225,7 +231,7 @@ class CheckResult:
         if self.verdict is not Verdict.FAIL or not is_plain_script:
             return False
         _, arrow, outcome = self.trace[-1].rpartition(" -> ")
-        return bool(arrow) and not outcome.startswith(("raised", "refused", "no answer"))
+        return bool(arrow) and not outcome.startswith((RAISED, REJECTED, NO_REPLY))
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,16 +19,18 @@ from exercises.grader.judging.endings import Hole, Stop, Stub
 from exercises.grader.judging.records import How, SourceLine
 from exercises.grader.judging.shown_lines import shown_line, statement_text
 from exercises.grader.process.answer_process import TOO_MUCH_MEMORY
+from exercises.grader.wire import NEVER_RELEASED
 
 Reply = dict[str, Any]
 
 MOST_PRESENT_NAMES = 6
+MISSING_NAME = "There is no {name} in the file yet."
 # Errors that no answer raises on purpose, so they count as a crash. An error like KeyError can be meant as a
 # refusal, so it counts as a crash only in a call that should have worked.
 SLIPS = {"AttributeError", "ImportError", "NameError", "RecursionError", "TypeError"}
 SLIPS_WHERE_ALL_IS_WELL = SLIPS | {"ArithmeticError", "LookupError"}
 # In the message of `WaitsForEver`, which races/patched_locks.py raises in place of a hang.
-LOCK_NEVER_RELEASED = re.compile(r"taken in line (\d{1,7}) was never given back")
+LOCK_NEVER_RELEASED = re.compile(rf"taken in line (\d{{1,7}}) {NEVER_RELEASED}")
 
 
 def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
@@ -38,7 +40,7 @@ def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
     if reply["kind"] == "missing":
         present = reply["present"][:MOST_PRESENT_NAMES]
         instead = f" There is {', '.join(present)}." if present else ""
-        return Hole(f"There is no {reply['name']} in the file yet.{instead}")
+        return Hole(MISSING_NAME.format(name=reply["name"]) + instead)
     ancestors = reply.get("ancestors", [])
     if "NotImplementedError" in ancestors:
         return Stub(f"Still to write: {reply['message'] or 'a part that raises NotImplementedError'}", line)
@@ -47,6 +49,16 @@ def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
     if "SystemExit" in ancestors:
         return Stop("Your code asked Python to exit, with sys.exit or the like.", line)
     return None
+
+
+def missing_name(reason: str) -> str:
+    """Return the name that the answer lacks, if that is the reason from `problem_of`; otherwise "".
+
+    >>> missing_name(problem_of({"kind": "missing", "name": "JobQueue.renew", "present": []}, None).reason)
+    'JobQueue.renew'
+    """
+    match = re.match(MISSING_NAME.format(name=r"([\w.]+)"), reason)
+    return match[1] if match else ""
 
 
 def line_that_took_the_lock(message: str) -> int | None:

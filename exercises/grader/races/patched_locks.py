@@ -18,6 +18,7 @@ from types import FrameType
 from typing import NoReturn, Protocol
 
 from exercises.grader.races.threads import get_ident
+from exercises.grader.wire import NEVER_RELEASED
 
 NO_LIMIT = -1.0  # `threading`'s timeout for waiting forever
 # The modules that take locks on behalf of their caller. A report names the caller's line.
@@ -173,7 +174,7 @@ class Lock:
         while frame is not None and frame is not self._taking_frame:
             frame = frame.f_back
         if frame is None:
-            raise WaitsForEver(f"a lock that was taken{where_taken} was never given back")
+            raise WaitsForEver(f"a lock that was taken{where_taken} {NEVER_RELEASED}")
         raise WaitsForItself(
             f"it asks for a lock{where_asked}, and the same call has taken this lock already{where_taken}"
         )

@@ -23,7 +23,16 @@ from typing import NamedTuple
 
 from exercises.grader.judging.acts import Act
 from exercises.grader.judging.catalogue import option_for
-from exercises.grader.judging.records import JOB_ID, NEW_OBJECT, CheckResult, Result, RowKind, SourceLine
+from exercises.grader.judging.records import (
+    JOB_ID,
+    NEW_OBJECT,
+    REJECTED,
+    TIME_PASSES,
+    CheckResult,
+    Result,
+    RowKind,
+    SourceLine,
+)
 from exercises.grader.judging.shown_lines import LONGEST_TEXT, clipped
 from exercises.grader.lines import WIDTH, Line, wrapped
 from jobqueue.installation import jobkit
@@ -40,7 +49,6 @@ STEPS_OF_A_JOB = 3  # and the latest calls for each job that the failure names
 MOST_JOBS = 2
 READING_METHODS = {"view", "dead_letters", "history", "notes", "counts", "waiting", "balance"}
 
-TIME_PASSES = "time passes"  # from `Driver.at`
 # From the crash test, the database drivers and the shop.
 FAULT = re.compile(
     r"crashes before|freezes;|raises; no effect|the reply is lost|the power (fails|will fail)|is restarted"
@@ -187,7 +195,7 @@ def _job_of(act: Act) -> str:
 
 
 def _is_refused(act: Act) -> bool:
-    return act.result.startswith("refused")
+    return act.result.startswith(REJECTED)
 
 
 def _call_words(act: Act, job_ids: list[str]) -> str:

@@ -13,7 +13,7 @@ from typing import Any
 from exercises import postgres_server
 from exercises.grader.judging.acts import Act, with_act
 from exercises.grader.judging.case import Broken, Case, Hole
-from exercises.grader.judging.records import SourceLine
+from exercises.grader.judging.records import TIME_PASSES, SourceLine
 from exercises.harness.databases import database_driver
 from exercises.harness.databases.database_driver import LOCKED, LOST, DatabaseDriver, closed_after_errors
 from exercises.harness.databases.database_steps import Action, time_words
@@ -40,7 +40,7 @@ class ServerDriver(DatabaseDriver):
 
     def at(self, instant: int) -> None:
         """Let time pass until `instant`."""
-        self._call_database("time passes", "let_pass", instant - self.now)
+        self._call_database(TIME_PASSES, "let_pass", instant - self.now)
         self._set_time(instant)
 
     def submit(

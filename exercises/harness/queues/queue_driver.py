@@ -25,7 +25,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
-from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.case import IT_RETURNED, Broken, Case
 from exercises.grader.judging.records import How
 from exercises.grader.wire import Record
 from exercises.harness.driver import (
@@ -245,7 +245,7 @@ class QueueDriver(Driver):
         try:
             self.refuses(words, "renew", job_id, token, lease_millis, error=self.declared.error, effect=effect)
         except Broken as broken:
-            if broken.how == How.NO_ERROR and "(it returned" in broken.got:  # the words of `Case.refuses`
+            if broken.how == How.NO_ERROR and IT_RETURNED in broken.got:
                 broken.how = A_NEW_END
             raise
 

@@ -145,7 +145,7 @@ def _raised(calls: Sequence[Played]) -> Wrong | None:
             is_programming_error = SLIPS_WHERE_ALL_IS_WELL & set(got.ancestors)  # such as a NameError
             how = How.CRASHED if is_programming_error else How.RAISED
             found = f"{got.error}: {got.message}".rstrip(": ")
-            return Wrong(f"{call.words}: no error", found, how, calls=(place,))
+            return Wrong(f"{call.words}: {How.NO_ERROR}", found, how, calls=(place,))
     return None
 
 

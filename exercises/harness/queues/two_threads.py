@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.race_checks import holds
-from exercises.grader.judging.records import BY_A_GAP, How
+from exercises.grader.judging.records import BY_A_GAP, REJECTED, How
 from exercises.grader.races.play import AFTER, BEFORE
 from exercises.grader.races.race_test import Call, Got, Judge, Library, RaceTest, Seen, Take, Wrong
 from exercises.grader.wire import Record
@@ -154,7 +154,7 @@ def crash(seen: Seen, label: str) -> Wrong | None:
             if got.kind == "raised" and set(REFUSALS).isdisjoint(got.ancestors):
                 found = f"{thread}: {got.error}: {got.message}"
                 how = label if seen.switches else How.RAISED
-                return Wrong(f"{thread}: no error", found, how, calls=((thread, index),))
+                return Wrong(f"{thread}: {How.NO_ERROR}", found, how, calls=((thread, index),))
     return None
 
 
@@ -167,6 +167,11 @@ def _circumstance(seen: Seen) -> str:
     if any(got.field("last_error") == "lease expired" for got in seen.of(AFTER)):
         return ", after a sweep"
     return BY_A_GAP if len(seen.switches) > 1 else ""
+
+
+def rejected_with(error: str) -> str:
+    """Return the result of a call that the queue rejects with this error, as `describe` writes it."""
+    return f"{REJECTED} with {error}"
 
 
 def describer(queue: AnswerClass) -> Callable[[Got], str]:
@@ -184,7 +189,7 @@ def describe(got: Got, refusals: Sequence[str] = REFUSALS) -> str:
     """
     if got.kind == "raised":
         error = next((name for name in got.ancestors if name in refusals), None)  # a subclass will do
-        return f"refused with {error}" if error else f"raised {got.error}"
+        return rejected_with(error) if error else f"raised {got.error}"
     if got.kind != "value":
         return got.kind
     if isinstance(got.value, Record) and "token" in got.value.fields:  # a lease

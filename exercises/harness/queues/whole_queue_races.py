@@ -34,6 +34,7 @@ from exercises.harness.queues.two_threads import (
     either_way,
     on_job,
     poll,
+    rejected_with,
     report,
     require,
     require_results,
@@ -46,7 +47,7 @@ J1_DEAD = (*J1_RUNNING, FAIL)  # a setup for a queue that allows one attempt
 # Results, as `describe` writes them.
 GETS_J1 = "J1, attempt 1"
 GETS_J2 = "J2, attempt 1"
-ILLEGAL = "refused with IllegalStateError"
+ILLEGAL = rejected_with("IllegalStateError")
 
 
 @RACES.check(
@@ -114,7 +115,7 @@ def one_job_two_workers(case: Case, queue: AnswerClass) -> None:
 def one_report(case: Case, queue: AnswerClass) -> None:
     """One thread calls complete() while another calls fail() with the same token. One call must be rejected."""
     race = Race(before=J1_RUNNING, a=(COMPLETE,), b=(FAIL,))
-    allowed = either_way(NOTHING, f"refused with {queue.error}")
+    allowed = either_way(NOTHING, rejected_with(queue.error))
     require_results(case, queue, race, allowed, label="both accepted")
 
 
@@ -237,7 +238,7 @@ def own_lease(case: Case, queue: AnswerClass) -> None:
     race = Race(before=J1_RUNNING, a=(RENEW,), b=(FAIL, poll("B")))
     allowed = [
         Results(a="J1, attempt 1", b="J1, attempt 2"),
-        Results(a=f"refused with {queue.error}", b="J1, attempt 2"),
+        Results(a=rejected_with(queue.error), b="J1, attempt 2"),
     ]
     require_results(case, queue, race, allowed, label="another's lease")
 

@@ -1,13 +1,13 @@
 """Reads from a grader's result why an answer couldn't run, so that such an answer isn't simply given 0 points.
 
 single.py uses these texts to decide on a second try, and as flags for the teacher. Each function returns "" if
-its cause doesn't apply. They go by the words in the checks' results, which judging/ writes.
+its cause doesn't apply.
 """
 
 import re
 import sys
 
-from exercises.grader.judging.records import Result, Verdict
+from exercises.grader.judging.records import UNREADABLE, Result, Verdict
 
 NOT_THERE = re.compile(r"(ModuleNotFoundError|ImportError|FileNotFoundError): .*|AttributeError: module .*")
 
@@ -31,7 +31,7 @@ def missing_import_or_file(result: Result) -> str:
 def why_it_never_ran(result: Result) -> str:
     """Return a flag for a result of 0 points if no check could run the learner's code; otherwise ""."""
     if why := load_failure(result):
-        if why.startswith("Python cannot read"):  # how the grader words a syntax error
+        if why.startswith(UNREADABLE):
             version = f"{sys.version_info.major}.{sys.version_info.minor}"
             why += f" It was read by Python {version}; a newer one may accept it."
         return f"It never ran, so 0 isn't its grade. {why}"
