@@ -197,7 +197,7 @@ class Shares:
 @pytest.mark.weekly
 def test_the_manuals_story_checks_floats_lists_and_exceptions_without_known_mistakes(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    manual = (Path(__file__).parents[2] / "docs/for-teachers.md").read_text(encoding="utf-8")
+    manual = (Path(__file__).parents[2] / "docs/own-exercises.md").read_text(encoding="utf-8")
     jobkit("new-exercise", "shares", "--exercises", "own")
     folder = Path("own/ex51_shares")
     settings = (folder / "exercise.toml").read_text(encoding="utf-8").partition("[1.happy_path]")[0]
