@@ -81,9 +81,14 @@ def got_nothing(outcome: Outcome) -> bool:
     return all(result.value == "None" for result in chain.from_iterable(results_of(outcome).values()))
 
 
+def is_undecided(outcome: Outcome) -> bool:
+    """Return whether the run says nothing about races, for example because the code started its own threads."""
+    return outcome.end is not None and outcome.end.get("kind") == "undecided"
+
+
 def describe_results(outcome: Outcome) -> str:
     """Return what the threads got, such as "A gets J1, B gets nothing"."""
-    if outcome.end and outcome.end["kind"] == "undecided":
+    if outcome.end and is_undecided(outcome):
         return f"No verdict: {outcome.end['why']}"
     if outcome.end:
         return "a thread waits forever"

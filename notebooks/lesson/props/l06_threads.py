@@ -14,7 +14,7 @@ from exercises.grader.races.schedules import Step as ThreadStep
 from exercises.grader.races.search import Exploration
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, card, message_card
-from lesson.props.l06_calls import ThreadCalls, describe_results, got_nothing, is_plainly_wrong
+from lesson.props.l06_calls import ThreadCalls, describe_results, got_nothing, is_plainly_wrong, is_undecided
 from lesson.props.l06_trace import show_trace
 from lesson.scene_parts import setup
 
@@ -28,12 +28,14 @@ class Race:
         self._calls = ThreadCalls(kind, call, threads)
         self._failing: Outcome | None = None
         self.found = ""
+        self.is_undecided = False  # if the search can't judge the class, `found` says why
         with patched():
             outcomes, self.tried = _try_all_schedules(self._calls)
             self.got_nothing = all(map(got_nothing, outcomes))
             if wrong := _first_wrong(outcomes):
                 self._failing = self._calls.runner.run(wrong.schedule, watch=True)  # again, to note its lines
                 self.found = describe_results(wrong)
+                self.is_undecided = is_undecided(wrong)
 
     def shown(self) -> Shown:
         """Show the shortest failing interleaving with a column per thread, or else how many were tried."""

@@ -12,7 +12,7 @@ def play(kind: Any) -> Iterator[Round]:
     """Poll without threads, where a typo gets its line. Then search for a race."""
     times_locked = _poll_alone(kind)
     race = Race(kind, "poll", "AB")
-    if race.found.startswith("No verdict"):
+    if race.is_undecided:
         raise Stop(f"{race.found.rstrip('.')}. Use self.lock, the lock that __init__() creates.")
     if race.got_nothing:
         raise Stop(
