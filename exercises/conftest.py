@@ -22,7 +22,7 @@ def pytest_collection(session: pytest.Session) -> None:
         path = (config.invocation_params.dir / argument.partition("::")[0]).resolve()
         if (exercise := _exercise_at(path)) is not None:
             raise pytest.UsageError(
-                "The tests run on your own answer, in answers/. Begin with:\n\n"
+                "These tests run on your own code, in answers/. To get started, run:\n\n"
                 f"    {jobkit()} start {exercise.partition('_')[0]}\n"
                 f"    {program('pytest')} answers/{exercise}.py"
             )

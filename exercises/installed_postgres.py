@@ -92,7 +92,7 @@ class InstalledServer:
         is_new = not (self._folder / "PG_VERSION").exists()
         if is_new and any(self._folder.iterdir()):
             self._start_failed = True
-            raise OSError("it is not empty, and has no data of PostgreSQL; name an empty folder, or a new one")
+            raise OSError("it isn't empty and contains no PostgreSQL data; choose an empty or new folder")
         _give_to_server_user(self._folder)
         if is_new:
             self._run("initdb", "--auth=trust", "--encoding=UTF8", "--username=postgres")

@@ -43,7 +43,7 @@ def read_reply(line: bytes) -> dict[str, Any]:
     try:
         reply = json.loads(line)
         if not _is_valid(reply):
-            raise ValueError("a reply lacks something or holds something strange")
+            raise ValueError("a reply has a missing or invalid field")
         unpack(reply.get("value"))  # only to raise now if it can't be unpacked
     except (LookupError, TypeError, AttributeError, RecursionError) as problem:
         raise ValueError(f"a reply cannot be read: {problem}") from problem

@@ -20,9 +20,9 @@ from enum import Enum
 from types import AsyncGeneratorType, CoroutineType, GeneratorType
 from typing import Any
 
+NEVER_RELEASED = "was never released"  # ends the message about a lock that an earlier call still holds
 STATUSES = frozenset({"PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"})
 LONGEST_TEXT = 10_000
-NEVER_RELEASED = "was never given back"  # ends the message about a lock that an earlier call still holds
 LONGEST_NAME = 100
 MOST_ITEMS = 1_000
 DEEPEST = 6
@@ -30,9 +30,9 @@ WIDEST_INTEGER_BITS = 4_096
 SIZE_LIMIT = 100_000  # the size limit of a reply: each value counts 1, and a text 1 more per character
 
 NEVER_RUN: dict[type, str] = {
-    GeneratorType: "a generator (with a yield in it, a function runs only when somebody asks for its values)",
-    CoroutineType: "a coroutine (an async function runs only when somebody awaits it)",
-    AsyncGeneratorType: "an async generator (it runs only when somebody asks for its values)",
+    GeneratorType: "a generator (a function that contains yield runs only when its result is iterated)",
+    CoroutineType: "a coroutine (an async function runs only when it's awaited)",
+    AsyncGeneratorType: "an async generator (it runs only when it's iterated)",
 }
 """Descriptions of the types that a generator or async function returns without running its body."""
 
@@ -159,7 +159,7 @@ class _Packer:
     def _text(self, value: str) -> Any:
         text = str.__str__(value)  # a plain str, whatever a subclass overrides
         if len(text) > LONGEST_TEXT:
-            return _opaque(f"a text of {len(text)} characters")
+            return _opaque(f"a string of {len(text)} characters")
         self._count_size(len(text))
         return text
 

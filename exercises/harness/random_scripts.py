@@ -102,8 +102,13 @@ def tell_drawn(
         broken = _failure_of(case, script, tell)
         if broken is not None:
             kept, broken, trace = shortest(case, script, tell, broken, timed)
-            enough = "this 1 is" if len(kept) == 1 else f"these {len(kept)} are"
-            case.retell((f"(drawn with seed {seed}; of its {len(script)} steps {enough} enough)", *trace))
+            enough = "this one is" if len(kept) == 1 else f"these {len(kept)} are"
+            case.retell(
+                (
+                    f"(random script with seed {seed}; of its {len(script)} steps, {enough} enough to fail)",
+                    *trace,
+                )
+            )
             raise broken
 
 

@@ -77,7 +77,7 @@ class AnswerQueue:
         job_id = self._remote.value_of(self._call("submit", type_, payload, *extra_args.values()))
         expected_id = f"J{len(self._jobs) + 1}"
         if not isinstance(job_id, str) or job_id != expected_id:
-            raise AnswerEndedError(f"submit returned {job_id!r}, and the job should be {expected_id}.")
+            raise AnswerEndedError(f"submit returned {job_id!r}, but the job's id should be {expected_id}.")
         self._jobs[job_id] = _SubmittedJob(type_, payload)
         self._writer.submitted(self.clock.now(), job_id, type_, payload, **extra_args)
         return job_id
@@ -92,7 +92,7 @@ class AnswerQueue:
         until = number_field(result, "lease_until")
         attempt = number_field(result, "attempt")
         if job_id not in self._jobs:
-            raise AnswerEndedError(f"poll handed out {job_id}, and no such job was submitted.")
+            raise AnswerEndedError(f"poll returned {job_id}, but no such job was submitted.")
         now = self.clock.now()
         generation = self._writer.leased(now, job_id, worker_id, token, until=until, attempt=attempt)
         return Lease(
@@ -153,7 +153,7 @@ class AnswerQueue:
             status = text_field(shown, "status")
             if status not in _STATES:
                 raise AnswerEndedError(
-                    f"view shows {job_id} as {status!r}; the states are {', '.join(_STATES)}."
+                    f"view shows {job_id} as {status!r}, but the status must be one of {', '.join(_STATES)}."
                 )
             self._writer.viewed(self.clock.now(), job_id, status, shown.fields)
             self._views[job_id] = self._view_of(job_id, JobStatus(status), shown)
@@ -197,7 +197,7 @@ class AnswerQueue:
         reply = self._call(method, job_id, token, *extra_args)
         if has_raised(reply, self.interface.token_error):
             self._writer.refused(self.clock.now(), method, job_id, token, reply["message"])
-            raise StaleTokenError(reply["message"] or "refused", job_id=job_id, operation=method, token=token)
+            raise StaleTokenError(reply["message"] or "rejected", job_id=job_id, operation=method, token=token)
         return self._remote.value_of(reply)
 
     def _call_as_operator(self, method: str, job_id: str, *extra_args: str) -> None:
@@ -205,7 +205,7 @@ class AnswerQueue:
         reply = self._call(method, job_id, *extra_args)
         if has_raised(reply, self.interface.state_error):
             self._writer.refused(self.clock.now(), method, job_id, None, reply["message"])
-            raise IllegalStateError(reply["message"] or "refused", job_id=job_id, operation=method)
+            raise IllegalStateError(reply["message"] or "rejected", job_id=job_id, operation=method)
         self._remote.value_of(reply)
 
     def _call(self, method: str, *args: object) -> Reply:

@@ -33,7 +33,7 @@ def record_story(
         recorder.frame(world.now(), words="", statuses=statuses)
         if not world.step():
             return ""
-    return f"The story is longer than {MOST_FRAMES} steps; the rest is not shown."
+    return f"The story is longer than {MOST_FRAMES} steps, so the rest isn't shown."
 
 
 def _copy_entries(world: World, recorder: Recorder) -> None:

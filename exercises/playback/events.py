@@ -187,7 +187,7 @@ class EventWriter:
             "operation": operation,
             "token": token,
             # Where there's no token, the narration can quote the part after the first colon.
-            "message": message if token is not None else f"refused: {message}",
+            "message": message if token is not None else f"rejected: {message}",
             "status": "RUNNING" if job.is_open else "not RUNNING",
             "reason": "wrong_state",
         }

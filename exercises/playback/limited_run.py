@@ -68,5 +68,5 @@ class _TimeBudget:
         used = self._process.used_seconds + time.thread_time() - self._began
         left = self._limits.total_seconds - used
         if left <= 0:
-            raise Stopped("The time for the whole playback is used up.")
+            raise Stopped("The playback reached its time limit.")
         return self._process.ask(command, min(left, self._limits.call_seconds), serve)

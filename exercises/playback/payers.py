@@ -22,7 +22,7 @@ from exercises.grader.process.stand_ins import REAL_SETTRACE, Replacement, repla
 
 MOST_CALLS = 200  # to the bank, in one attempt; enough for a retry loop that gives up after a while
 LONGEST_KEY = 200  # characters; a longer one ends in its digest
-_LET_IT_FAIL = "If the bank is down, let the error through: your queue retries the job."
+_LET_IT_FAIL = "If the bank is down, don't catch the error, because your queue will retry the job."
 _SLIPS = (AttributeError, NameError, TypeError)  # nobody raises these to have an attempt retried
 
 
@@ -105,7 +105,7 @@ class Bank:
         if self._has_crashed:
             self._crash()
         if lease is not self._lease:
-            raise TypeError(f"bank.{method} takes the lease first, not {lease!r}")
+            raise TypeError(f"bank.{method} takes the lease as its first argument, not {lease!r}")
         if len(self._calls) == MOST_CALLS:
             _end_callers(
                 TooManyCalls(f"It called the bank more than {MOST_CALLS} times in one attempt. {_LET_IT_FAIL}")

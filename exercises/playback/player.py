@@ -70,7 +70,7 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
         case = _recording_case(source, ask, listener)
         ending = _run_check(check, case, listener)
         if case.is_cut:
-            about = "The check's script, cut down to the steps that show the failure."
+            about = "These are the steps of the check that lead to the failure."
         return ending
 
     ending, printed = run_with_answer(exercise, source, play)

@@ -25,7 +25,7 @@ from jobqueue import Event, RetryPolicy
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker
 from jobqueue.simulation.scenario import Promises
 
-UNSEEN = "failed, and not looked at since"  # shown as a job's state
+UNSEEN = "failed, and not viewed since"  # shown as a job's state
 _WORKER_CALLS = ("complete", "fail", "renew")  # these take a token
 _OPERATOR_CALLS = ("retry_dead", "redrive", "cancel")
 

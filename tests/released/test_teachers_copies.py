@@ -105,3 +105,21 @@ def test_a_copy_with_other_words_in_its_reports_tells_a_mistake_from_one_that_fa
 
     (copy.folder / "solution.py").write_text("# Withheld.", encoding="utf-8")
     assert diagnosis_of("0") is None
+
+
+@pytest.mark.parametrize(("release", "name"), [("36bba253", "ex05_dead_letters_and_redrive")])
+def test_a_copy_without_its_solution_names_a_mistake_that_it_recorded_in_earlier_words(copy):
+    """Without the solution, the mistake can't run again, so only the recorded report can confirm it."""
+    mistake = next(
+        mistake
+        for mistake in copy.misconceptions
+        if "refused with NotDeadError; got accepted" in mistake.forms[0].written.report
+    )
+    answer = mistake.applied_to(copy.text("solution.py"))
+    (copy.folder / "solution.py").write_text("# Withheld.", encoding="utf-8")
+
+    result = runner.run(load(copy.folder), answer.encode(), PurePath("answer.py"), copies=False)
+
+    assert result.reported_check.expected == "NotDeadError"
+    assert result.diagnosis.misconception == mistake.id
+    assert result.diagnosis.exact

@@ -137,7 +137,7 @@ class CheckItem(pytest.Item):
         reported = answer.checked.result.reported_check
         would_stop = result.verdict is not Verdict.PASS and self.config.getoption("maxfail") == 1
         if would_stop and reported and reported.name in answer.chosen_failures - {self.name}:
-            return f"It fails too. Start with {reported.name}."
+            return f"This check fails too. Fix {reported.name} first."
         return ""
 
     def runtest(self) -> None:
@@ -150,14 +150,14 @@ class CheckItem(pytest.Item):
         lines = []
         if result.verdict is Verdict.SKIPPED:
             result = self.parent.awaited_by(result)
-            lines += [Line(f"{self.name} can't be judged until the check {result.name} passes."), Line()]
+            lines += [Line(f"{self.name} can't run until the check {result.name} passes."), Line()]
         has_passed = result.verdict is Verdict.PASS
         if not has_passed:
             lines += failure_report(self.parent.checked, result)
         if wants_debugger(self.config, has_passed=has_passed):
             debug(self, self.parent.checked, result, lines)
         elif can_step_through(self.parent.exercise, result):
-            lines.append(Line("To step through it, run pytest again with --pdb."))
+            lines.append(Line("To step through the check, run pytest again with --pdb."))
         if not has_passed:
             self.parent.has_failed_check = True
             raise _CheckFailedError("\n".join(line.text for line in lines))

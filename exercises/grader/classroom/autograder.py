@@ -62,7 +62,9 @@ def write_autograder(exercises: Sequence[Exercise], path: Path, *, replace: bool
         with path.open("wb" if replace else "xb") as file:
             file.write(_zipped(files))
     except FileExistsError:
-        raise ExerciseError(f"{path} already exists. Choose another with --out, or use --replace.") from None
+        raise ExerciseError(
+            f"{path} already exists. Choose a different path with --out, or use --replace."
+        ) from None
 
 
 def _wheel() -> dict[str, bytes]:

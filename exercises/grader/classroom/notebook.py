@@ -26,9 +26,9 @@ from exercises.grader.reports import report
 HOLE = re.compile(r"^([ \t]*)raise NotImplementedError\(.*\)$", re.MULTILINE)
 PATIENCE = 4  # the time limit is this many times that of `jobkit check`, since nbgrader never tries again
 HOW = """\
-Write your whole answer into the next cell, imports too, and run it; then run the one after it, which checks
-the cell's text in a fresh process. It needs jobkit where this notebook's kernel runs. Cells of your own are
-good for trying things out; they are not graded. Where the text says `jobkit check`, run the last cell."""
+Write all of your code in the next cell, including the imports, and run that cell. Then run the last cell, which
+checks your code in a new process. jobkit must be installed where this notebook's kernel runs. You can add cells
+to try things out, but they aren't graded. Wherever a task says `jobkit check`, run the last cell instead."""
 
 TEST = """\
 try:
@@ -81,14 +81,16 @@ def write_notebook(exercise: Exercise, path: Path, *, source: bool = False, repl
         OSError: The file can't be written.
     """
     if path.is_dir():
-        raise ExerciseError(f"{path} is a folder. Name a file in it, like {path / exercise.short}.ipynb.")
+        raise ExerciseError(
+            f"{path} is a folder. Give a file name instead, such as {path / exercise.short}.ipynb."
+        )
     path.parent.mkdir(parents=True, exist_ok=True)
     text = json.dumps(notebook(exercise, source=source), indent=1, ensure_ascii=False) + "\n"
     try:
         with path.open("w" if replace else "x", encoding="utf-8", newline="\n") as file:
             file.write(text)
     except FileExistsError:
-        raise ExerciseError(f"{path} already exists. Choose another name, or use --replace.") from None
+        raise ExerciseError(f"{path} already exists. Choose a different name, or use --replace.") from None
 
 
 def _cell(

@@ -88,8 +88,11 @@ def _step_for(command: Message, trace: tuple[str, ...]) -> Step:
 
 
 def _why_not_with_threads(exercise: Exercise, result: CheckResult) -> str:
-    advice = "Add print(...) to your code: a report shows what was printed."
+    advice = "Add print(...) to your code instead, and the report will show the output."
     if result.schedule:
         schedule = f"{result.name}/{result.schedule}"
         advice += f" To see the run line by line: {jobkit()} check {exercise.as_argument} --replay {schedule}"
-    return f"The check {result.name} steers threads, so a debugger can't stop it. {advice}"
+    return (
+        f"The check {result.name} controls the order in which threads run, so a debugger can't stop it. "
+        f"{advice}"
+    )

@@ -59,7 +59,7 @@ class Session:
                     if plan.stop_at is None:  # it stops at a breakpoint
                         return plan
         raise CannotDebugError(
-            "No check fails, and none that can run under a debugger reaches your breakpoint."
+            "No check fails, and your breakpoint isn't reached by any check that can run in a debugger."
         )
 
     def plan(self, check: CheckResult) -> Plan:
@@ -98,8 +98,8 @@ class Session:
             )
         if check.hidden:
             raise CannotDebugError(
-                f"The check {check.name} draws hidden inputs, which a debugger would show. "
-                "Write a test of your own about its promise, in answers/test_mine.py, and debug that."
+                f"The check {check.name} uses hidden inputs, which a debugger would reveal. Write your own "
+                "test for the same rule in answers/test_mine.py, and debug that test."
             )
         if not check.trace and _fails(check) and not check.expected:
             raise CannotDebugError(f"No check can run yet. {check.reason}")
@@ -109,7 +109,7 @@ def _plan_from_steps(check: CheckResult, steps: list[Step]) -> Plan:
     """Choose the script to debug, and the step in it to stop at."""
     calls = [index for index, step in enumerate(steps) if step.is_call]
     if not calls:
-        raise CannotDebugError(f"The check never gets to call your code. {check.reason}".strip())
+        raise CannotDebugError(f"The check ends before it calls your code. {check.reason}".strip())
 
     breakpoints = [index for index, step in enumerate(steps) if step.has_breakpoint]
     calls_of_the_answer = [index for index in calls if not steps[index].is_kits_own] or calls

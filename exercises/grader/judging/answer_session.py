@@ -36,7 +36,7 @@ MAX_START_SECONDS = math.inf if sys.platform == "linux" else 0.1
 SHORTEST_LIMIT_SECONDS = 0.05  # for one command, however little of the total is left
 NEEDS_A_DEFAULT = (
     "Python cannot import the file: this field needs a default, because a field above it has one. "
-    "Write a value behind its type, such as `= 0` or `= None`."
+    "Add a default after its type, such as `= 0` or `= None`."
 )
 _REFUSED_FIELD = re.compile(r"non-default argument '(\w+)' follows default argument")
 
@@ -238,7 +238,10 @@ def how_stopped(stop: Stop | Stopped) -> str:
 
 def needs_the_kit(what: str, feature: str) -> str:
     """Return the sentences that say why something can't run in a browser."""
-    return f"{what} needs {feature}, which Python in a browser doesn't have. To run it, install the kit."
+    return (
+        f"{what} needs {feature}, which Python in a browser doesn't have. To run it, install jobkit on your "
+        "computer."
+    )
 
 
 def _raise_unless_loaded(reply: Reply, source: str) -> None:
@@ -275,6 +278,6 @@ def _about_the_caller(reply: Reply, line: SourceLine | None, source: str) -> str
     if line is None or caller is None or caller.text == line.text or caller.text.startswith(("class ", "@")):
         return ""
     return (
-        f" (Line {caller.number} calls this on import: `{caller.text}`. If that only tries your code, "
-        'remove it, or indent it under `if __name__ == "__main__":`.)'
+        f" (Line {caller.number} calls this code when the file is imported: `{caller.text}`. If that line is "
+        'only for trying out your code, remove it, or indent it under `if __name__ == "__main__":`.)'
     )

@@ -14,7 +14,7 @@ from exercises.grader.judging.syntax import FUNCTIONS, last_name, spans, stateme
 
 # By a part of the database's message: what the function did. The rule that the check tests says nothing here.
 SQL_CAUSES = {
-    'OperationalError: near "FOR"': "uses FOR UPDATE, which SQLite lacks. BEGIN IMMEDIATE takes its lock.",
+    'OperationalError: near "FOR"': "uses FOR UPDATE, which SQLite lacks. Use BEGIN IMMEDIATE instead.",
     "cannot start a transaction within a transaction": (
         "begins a transaction while one is still open. Look for a return or a raise before COMMIT, "
         "or for a BEGIN inside another one."
@@ -54,10 +54,13 @@ def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> s
 
 def _changed_frozen_record(name: str, line_text: str) -> str:
     if _SETS_THE_POLICY.match(line_text):
-        return f"{CHANGES_A_GIVEN}{name} assigns to the policy. All jobs share it, so only read it."
+        return (
+            f"{CHANGES_A_GIVEN}{name} assigns to the policy. All jobs share the policy, so your code must "
+            "only read it."
+        )
     return (
-        f"{name} changes a frozen record. Make a changed copy with dataclasses.replace, "
-        "or keep what changes in a class of your own, and make the record from that."
+        f"{name} changes a frozen record. Use dataclasses.replace to make a changed copy. Or keep the "
+        "changing values in your own class, and use them to build the record."
     )
 
 
@@ -71,7 +74,9 @@ def _forgotten_return(lines: Sequence[str], name: str) -> str:
         last_statement = functions[decorator].body[-1] if decorator in functions else None
         match last_statement:
             case ast.Return(value=ast.Name(id=wrapper)) if never_returns(lines, wrapper):
-                return f"{wrapper}, in the decorator of {name}, never returns a value. So the call gives None."
+                return (
+                    f"{wrapper}, in the decorator of {name}, never returns a value. So the call returns None."
+                )
     return ""
 
 

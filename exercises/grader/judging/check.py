@@ -61,9 +61,11 @@ def check(
         ValueError: The promise is empty or longer than `LONGEST_PROMISE`, or `points` is less than 1.
     """
     if not promise or len(promise) > LONGEST_PROMISE:
-        raise ValueError(f"a promise has 1 to {LONGEST_PROMISE} characters, not {len(promise)}: {promise!r}")
+        raise ValueError(
+            f"a promise must have 1 to {LONGEST_PROMISE} characters, not {len(promise)}: {promise!r}"
+        )
     if points < 1:
-        raise ValueError(f"a check is worth at least one point, not {points}")
+        raise ValueError(f"a check must be worth at least one point, not {points}")
 
     def make(function: Story) -> Check:
         about = (inspect.getdoc(function) or "").partition("\n")[0]

@@ -111,7 +111,7 @@ class LearnersTests:
     def calls_until_difference(self, test: str, make: Maker) -> tuple[Asked, ...] | None:
         """Return a sound test's calls up to the first that this queue answers wrongly; None if none is."""
         if self._case.seconds_left() <= 0:
-            raise Undecided(f"The time was used up before {test} could be tried on this queue.")
+            raise Undecided(f"The time limit was reached before {test} could run on this queue.")
         return self._recording(test).difference(make)
 
     def _recording(self, test: str) -> RemoteObjects:

@@ -72,11 +72,11 @@ class Trials:
             if calls:
                 self._case.line = self._tests.first_line(test)
                 self._case.retell(_trace_of(test, calls))
-                got = f"another answer than from the correct queue, but {test} passes anyway"
+                got = f"a different result than the correct queue gives, but {test} passes anyway"
                 self._case.broken(expected, got, NOT_NOTICED)
         self._case.retell(tuple(self._which_tests_count()))
         self._case.line = None
-        got = "this queue answers every call of your tests just as the correct one does"
+        got = "for every call in your tests, this queue gives the same result as the correct queue"
         self._case.broken(expected, got, NOT_MET)
 
     def demand_tried(self) -> None:
@@ -84,7 +84,10 @@ class Trials:
         tried = len(self._tests.on_correct_queues())
         written = len(self._tests.first_lines)
         if tried < written:
-            raise Undecided(f"Only {tried} of your {written} tests were tried: they used up half of the time.")
+            raise Undecided(
+                f"Only {tried} of your {written} tests were run, because they had already used half of the "
+                "time limit."
+            )
 
     def catches(self, flaw: Flaw) -> bool:
         """Return whether a sound test fails repeatably on the queue with this flaw."""
@@ -114,7 +117,9 @@ class Trials:
     def _require_no_stub(self, task: int | None = None) -> None:
         """End the check as not attempted if there is no test, or a stub is left in this task or else in any."""
         for stub in self._outcomes({End.HOLE}):
-            if task is None or f"task {task}:" in stub.message:  # as in "Still to write: ex13, task 2: ..."
+            if (
+                task is None or f"task {task}:" in stub.message
+            ):  # as in "Not implemented yet: ex13, task 2: ..."
                 raise Hole(stub.message, stub.line)
         if not self._tests.on_correct_queues():
             raise Hole("There's no test in the file yet. A test is a function whose name starts with test_.")
@@ -129,7 +134,7 @@ class Trials:
         self._case.here = len(self._case.trace) - 1  # the test has raised at its line, and not returned
         others = sorted({outcome.test for outcome in not_passed} - {shown.test})
         also = f"; so does {', '.join(others)}" if others else ""
-        expected = f"{shown.test} passes, because this queue keeps every rule"
+        expected = f"{shown.test} passes, because this queue follows every rule"
         self._case.broken(expected, shown.message + also, shown.how)
 
     def _which_tests_count(self) -> Iterator[str]:

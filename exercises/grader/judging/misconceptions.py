@@ -51,7 +51,7 @@ def read_verdicts(folder: Path) -> dict[str, list[Written]]:
     except (ValueError, TypeError, AttributeError) as problem:
         is_bad_toml = isinstance(problem, ValueError)
         cause = problem if is_bad_toml else "each entry must be a [[table]] with only `fails` and `report`"
-        advice = "Repair it, or delete it and add `--write` to the command with which you verify this exercise."
+        advice = "Fix the file, or delete it and verify this exercise again with `--write`."
         raise BadExerciseError(f"{folder.name}: {FILE} can't be read: {cause}. {advice}") from problem
 
 
@@ -77,7 +77,7 @@ def edited(text: str, edits: Sequence[tuple[str, str]], name: str) -> str:
     """
     for old, new in edits:
         if (count := text.count(old)) != 1:
-            raise BadExerciseError(f"its old text is {count} times in {name}, not once")
+            raise BadExerciseError(f"its old text occurs {count} times in {name}, but must occur once")
         text = text.replace(old, new)
     return text
 
@@ -229,11 +229,11 @@ def contradictions(known: Sequence[Misconception], checks: Sequence[str]) -> Ite
     for mistake in known:
         for form in mistake.forms:
             if form.killed_by not in checks:
-                yield f"{mistake.id}: killed_by names {form.killed_by!r}, which is no check"
+                yield f"{mistake.id}: killed_by names {form.killed_by!r}, which isn't a check"
     for mistake in known:
         if len(mistake.hints) != HINTS:
-            yield f"{mistake.id}: needs {HINTS} hints, has {len(mistake.hints)}"
+            yield f"{mistake.id}: needs {HINTS} hints, but has {len(mistake.hints)}"
     ids = [mistake.id for mistake in known]
     for name in sorted(set(ids)):
         if ids.count(name) > 1:
-            yield f"{name}: two misconceptions of this id"
+            yield f"{name}: two misconceptions have this id"

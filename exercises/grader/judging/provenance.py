@@ -62,7 +62,8 @@ def objection(exercise: Exercise, source: str, *, copies: bool = True) -> Object
     kits_answers = [exercise.folder / "solution.py", *exercise.alternatives()]
     if copies and is_copy(source, (path.read_text(encoding="utf-8") for path in kits_answers)):
         return Objection(
-            "This is the kit's own solution, perhaps with other names. Write your own; the hints help."
+            "This is jobkit's own solution, perhaps with different names. Write your own code, and use the "
+            "hints if you get stuck."
         )
     return None
 
@@ -71,14 +72,20 @@ def _why_forbidden(found: _Import, allowed_names: set[str]) -> str | None:
     package = _package_of(found.module)
     if EXAMPLES in {found.module, f"{found.module}.{found.name}"}:
         return (
-            f"{EXAMPLES} is for trying your code, and a check can't import it. Remove that line and the code "
-            'that needs it, or indent both under if __name__ == "__main__":'
+            f"{EXAMPLES} is only for trying out your code, so it can't be imported during a check. Remove the "
+            'import and the code that uses it, or indent both under if __name__ == "__main__":'
         )
     if package == KIT:
-        return "The answer opens the exercise's own files. Write your own; the hints help."
+        return (
+            "Your code opens the exercise's own files, which isn't allowed. Write your own code, and use the "
+            "hints if you get stuck."
+        )
     is_allowed = found.module in {LIBRARY, f"{LIBRARY}.clock"} and found.name in allowed_names
     if package == LIBRARY and not is_allowed:
-        return f"Build it yourself: from {LIBRARY} you can import only {', '.join(sorted(allowed_names))}."
+        return (
+            f"You must write this code yourself. From {LIBRARY}, you can import only "
+            f"{', '.join(sorted(allowed_names))}."
+        )
     return None
 
 

@@ -64,9 +64,9 @@ def none_waits(case: Case, stories: Mapping[str, RaceTest]) -> None:
     undecided = _search_each(same_method, DEADLOCK_BOUNDS, MOST_UNDECIDED)
     if undecided or any(search.has_nested_locks for search in same_method):
         undecided += _search_each(different_methods, DEADLOCK_BOUNDS, MOST_UNDECIDED - len(undecided))
-        which = "interrupted where one lock is held and another is wanted"
+        which = "each interrupts a thread that holds one lock and needs another"
     else:
-        which = "no call wants a second lock"
+        which = "no call needs a second lock"
     case.note = f"tried {sum(search.tried.all for search in searches)} interleavings: {which}"
     if undecided:
         raise undecided[0]
@@ -117,7 +117,7 @@ def _replay_one_of(searches: Sequence[RaceSearch], full_id: str) -> None:
         if search.name == name:
             search.replay(schedule_id)
             return
-    raise Undecided(f"The schedule {full_id[:LONGEST_SHOWN_ID]} names no two calls of this check.")
+    raise Undecided(f"The schedule {full_id[:LONGEST_SHOWN_ID]} doesn't match any pair of calls in this check.")
 
 
 def pairs_of(

@@ -13,7 +13,7 @@ from exercises.grader.races.play import AFTER, BEFORE
 from exercises.grader.races.race_test import RaceTest, Seen, Wrong
 from exercises.grader.races.schedule_ids import read_id
 
-PHASE_NAMES = {BEFORE: "the preparation", AFTER: "the next caller"}
+PHASE_NAMES = {BEFORE: "the setup", AFTER: "the next caller"}
 
 
 def deadlock_failure(waits: list[Wait]) -> Wrong:
@@ -22,7 +22,7 @@ def deadlock_failure(waits: list[Wait]) -> Wrong:
     for wait in waits:
         who = PHASE_NAMES.get(wait["thread"], wait["thread"])
         sentences.append(f"{who} waits {describe_wait(wait)}")
-    return Wrong("every call comes back", "; ".join(sentences), _kind_of_deadlock(waits))
+    return Wrong("every call returns", "; ".join(sentences), _kind_of_deadlock(waits))
 
 
 def _kind_of_deadlock(waits: list[Wait]) -> How:

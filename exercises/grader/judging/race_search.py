@@ -13,7 +13,7 @@ from dataclasses import asdict
 from platform import python_version
 from typing import Any
 
-from exercises.grader.judging.case import Case
+from exercises.grader.judging.case import NO_REPLY, Case
 from exercises.grader.judging.endings import Stop, Undecided
 from exercises.grader.judging.race_failures import (
     deadlock_failure,
@@ -29,10 +29,11 @@ from exercises.grader.races.two_column_trace import printed, race_rows
 
 BATCH_SECONDS = 0.25  # how long the answer's process searches before it reports back
 LONGEST_SHOWN_ID = 60
-GIVES_UP = "your code waits only so long, and goes wrong if that is too short"
+GIVES_UP = "your code waits with a timeout, and gives a wrong result if the timeout expires"
 BLIND = "on Python {python} the race finder can't see {access}. Use an older Python, or a newer jobkit"
 SPOILED = (
-    "What came back about your threads cannot be read: your code broke a part of Python that the grader needs."
+    "The grader can't read the results of your threads, because your code broke a part of Python that the "
+    "grader needs."
 )
 
 
@@ -65,7 +66,7 @@ class RaceSearch:
                 is_finished = bool(reply["finished"])
                 self.tried = Tried(**{str(kind): int(number) for kind, number in reply["tried"].items()})
                 self.has_nested_locks = reply["nested"] is True
-                self._case.note = f"up to here {describe_tried(self.tried)}"
+                self._case.note = f"so far, {describe_tried(self.tried)}"
                 for outcome in reply["outcomes"]:
                     self._fail_if_wrong(Seen.read(outcome))
 
@@ -84,14 +85,14 @@ class RaceSearch:
                 shown_id = schedule_id[:LONGEST_SHOWN_ID]
                 location = str(reply["place"])[:LONGEST_SHOWN_ID]
                 self._case.misfit = (
-                    f"The schedule {shown_id} does not fit this file: no thread comes to {location}."
+                    f"The schedule {shown_id} does not fit this file: no thread reaches {location}."
                 )
                 return
             self._report(reply)
 
     def _begin(self, bounds: Mapping[str, int]) -> None:
         """Set the race test up in the answer's process."""
-        self._case.retell((f"{' and '.join(self.test.threads)} at the same time -> no answer",))
+        self._case.retell((f"{' and '.join(self.test.threads)} at the same time -> {NO_REPLY}",))
         test = self.test
         reply = self._case.meet("begin", test.kind, test.made_with, test.packed(), bounds, test.packed_options)
         if reply.get("blind"):  # a race that is found still counts
@@ -156,7 +157,7 @@ class RaceSearch:
     def _raise_unless_ordinary(self, got: Got) -> None:
         """End the check if a call hit unwritten code, exited or broke a limit: none of these is a race."""
         if got.kind == "too large":
-            raise Stop("What your code answered is too large to be looked at.", None)
+            raise Stop("Your code returned a value that is too large to check.", None)
         reply = {"kind": got.kind, "ancestors": got.ancestors, "message": got.message}
         problem = problem_of(reply, source_line(got.line, self._case.source))
         if problem is not None:
@@ -165,7 +166,7 @@ class RaceSearch:
     def _raise_if_in_doubt(self) -> None:
         if self._doubts:
             doubt = self._doubts[0]
-            raise Undecided(f"It cannot be decided: {doubt}{'' if doubt.endswith('?') else '.'}")
+            raise Undecided(f"This check can't be decided: {doubt}{'' if doubt.endswith('?') else '.'}")
 
 
 @contextmanager

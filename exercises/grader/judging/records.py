@@ -19,15 +19,17 @@ CLASS_FOR_OBJECT = re.compile(
     re.VERBOSE,
 )
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
-CHANGES_A_GIVEN = "Your code changes what it was given: "  # how a cause begins that leaves nothing to guess
+CHANGES_A_GIVEN = (
+    "Your code changes an object that it was given: "  # how a cause begins that leaves nothing to guess
+)
 TOO_BUSY = "The machine was too busy to run your code"  # how the reason begins at the wall-clock limit
 UNREADABLE = "Python cannot read the file"  # how the reason begins for a syntax error or a wrong encoding
 # Results of a trace's steps.
-NO_REPLY = "no answer"  # while the call runs
+NO_REPLY = "didn't return"  # while the call runs
 RAISED = "raised"  # followed by an error that the check didn't ask for
-REJECTED = "refused"  # followed by the message of an error that the check asked for
+REJECTED = "rejected"  # followed by the message of an error that the check asked for
 TIME_PASSES = "time passes"  # the step in which a check moves the clock
-SEEN_AT_THE_END = "The check sees this only when the job ends, not at one of its calls."
+SEEN_AT_THE_END = "The check detects this problem only when the job ends, so it can't point to a single call."
 
 
 class Verdict(StrEnum):
@@ -194,9 +196,12 @@ class CheckResult:
     def purpose(self) -> str:
         """What a failed check is about. A script can fail before it gets to that, or for another reason."""
         if any(step.startswith(NEW_OBJECT) for step in self.trace[1:]):
-            return f"{self.about} That's how it starts; it fails later, after creating another object."
+            return (
+                f"{self.about} That describes how the check starts, but it fails later, after it has created "
+                "another object."
+            )
         if self.here is None and self.trace and not self.schedule:
-            return f"{self.about} But a slip in any of its calls can fail it too."
+            return f"{self.about} But a bug in any method that the check calls can also make it fail."
         return self.about
 
     @property

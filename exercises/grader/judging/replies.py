@@ -36,18 +36,24 @@ LOCK_NEVER_RELEASED = re.compile(rf"taken in line (\d{{1,7}}) {NEVER_RELEASED}")
 def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
     """Return the `Hole` or `Stop` that a reply calls for; None for a value or an ordinary error."""
     if reply.get("peeked"):
-        return Hole("The answer opens the exercise's own files, or uses the kit's queue. Write your own.", line)
+        return Hole(
+            "Your code opens the exercise's own files or uses jobkit's queue, which isn't allowed. Write "
+            "your own code.",
+            line,
+        )
     if reply["kind"] == "missing":
         present = reply["present"][:MOST_PRESENT_NAMES]
-        instead = f" There is {', '.join(present)}." if present else ""
+        instead = f" The grader found these names: {', '.join(present)}." if present else ""
         return Hole(MISSING_NAME.format(name=reply["name"]) + instead)
     ancestors = reply.get("ancestors", [])
     if "NotImplementedError" in ancestors:
-        return Stub(f"Still to write: {reply['message'] or 'a part that raises NotImplementedError'}", line)
+        return Stub(
+            f"Not implemented yet: {reply['message'] or 'a part that raises NotImplementedError'}", line
+        )
     if "MemoryError" in ancestors:
         return Stop(TOO_MUCH_MEMORY, line, How.OUT_OF_MEMORY)
     if "SystemExit" in ancestors:
-        return Stop("Your code asked Python to exit, with sys.exit or the like.", line)
+        return Stop("Your code tried to exit Python, for example by calling sys.exit.", line)
     return None
 
 
@@ -64,7 +70,7 @@ def missing_name(reason: str) -> str:
 def line_that_took_the_lock(message: str) -> int | None:
     """Return the line that a `WaitsForEver` error blames, if it names one.
 
-    >>> line_that_took_the_lock("a lock that was taken in line 12 was never given back")
+    >>> line_that_took_the_lock("a lock that was taken in line 12 was never released")
     12
     """
     match = LOCK_NEVER_RELEASED.search(message)

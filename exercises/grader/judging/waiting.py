@@ -74,7 +74,12 @@ def with_passes(
         if check.name in passed_later:
             merged.append(passed_later[check.name])
         elif passed_later.keys() & check.needs:
-            merged.append(replace(result, reason=f"It waits for {', '.join(awaited[check.name])}."))
+            merged.append(
+                replace(
+                    result,
+                    reason=f"Skipped until you pass {', '.join(awaited[check.name])}.",
+                )
+            )
         else:
             merged.append(result)
     return tuple(merged)

@@ -41,9 +41,9 @@ ENDING_SECONDS = 5.0  # the longest wait for a stack dump, or for a killed proce
 MEMORY_DUMP_SECONDS = 0.3  # the wait for a stack dump while the answer may still be taking more memory
 SPARE_CPU_SECONDS = 10  # the system's limit is only a last resort, well above what the `Stopwatch` enforces
 KILLED = -9  # the exit code after SIGKILL, as a number because Windows has no such signal
-MISUSED_PIPE = "Your code wrote into the grader's own pipe and was stopped."
-TOO_LARGE = "What your code answered is too large to be looked at."
-TOO_MUCH_MEMORY = "Your code used more memory than it may and was stopped."
+MISUSED_PIPE = "Your code was stopped because it wrote to a pipe that the grader uses."
+TOO_LARGE = "Your code returned a value that is too large to check."
+TOO_MUCH_MEMORY = "Your code exceeded the memory limit and was stopped."
 SYSTEM_LIMITS_MEMORY = sys.platform == "linux"  # by `limit_resources`; elsewhere the grader has to watch it
 
 Serve = Callable[[dict[str, Any]], dict[str, Any]]  # responds to a request that the answer makes in mid-command
@@ -74,7 +74,7 @@ class NoAnswer(Stopped):
     @classmethod
     def within(cls, seconds: float, frames: Iterable[Frame]) -> Self:
         """Return the error for a call that has used up these seconds."""
-        return cls(f"Your code gave no answer within {seconds:.1f} s and was stopped.", frames)
+        return cls(f"Your code didn't return within {seconds:.1f} s and was stopped.", frames)
 
 
 class Starved(Stopped):
@@ -312,9 +312,9 @@ class AnswerProcess:
         if self._replies.has_malformed_reply:
             return MISUSED_PIPE
         if exit_code == CANNOT_REPLY:
-            return "Your code cut the pipe to the grader, or broke a part of Python that the grader needs."
+            return "Your code closed the pipe to the grader, or broke a part of Python that the grader needs."
         if exit_code == KILLED:
-            return "Your code cut the pipe to the grader, or the system killed it."
+            return "Your code closed the pipe to the grader, or the operating system killed the process."
         if exit_code < 0:
             return f"Your code crashed Python ({signal_name(-exit_code)})."
         return f"Your code ended the Python process itself (exit code {exit_code})."

@@ -60,7 +60,8 @@ class Page:
 
     can_race: bool = False
     no_races: str = (
-        "This check needs threads, which Python in a browser doesn't have. To run it, install the kit."
+        "This check needs threads, which Python in a browser doesn't have. To run it, install jobkit on your "
+        "computer."
     )
     call_slowdown: float = CALL_SLOWDOWN
     slowdown_after_a_stop: float = CALL_SLOWDOWN

@@ -135,7 +135,7 @@ class GuardedAnswer(LoadedAnswer):
     def _refuse(self, *_: Any, **__: Any) -> None:
         """Refuse a peek. The reply reports it, even if the answer catches the error."""
         self.peeked = True
-        raise PermissionError("the exercise's own files are closed to answers, and so is the kit's queue")
+        raise PermissionError("your code isn't allowed to open the exercise's own files or use jobkit's queue")
 
 
 def main() -> None:

@@ -110,7 +110,7 @@ class RemoteObjects:
     def _call(self, number: int, name: str, args: list[Any], options: dict[str, Any]) -> Any:
         target, methods = self._objects[number]
         if name not in methods:
-            raise AttributeError(f"there is no {name}; there is {', '.join(methods)}")
+            raise AttributeError(f"there is no {name}; the methods are {', '.join(methods)}")
         at = self._clock.now()
         all_args = (*args, *options.values())
         try:

@@ -32,7 +32,7 @@ class Proxy:
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
         if name not in self._names:
-            raise AttributeError(f"there is no {name}; there is {', '.join(self._names)}")
+            raise AttributeError(f"there is no {name}; the methods are {', '.join(self._names)}")
         return lambda *args, **options: self._call(name, args, options)
 
     def __dir__(self) -> list[str]:

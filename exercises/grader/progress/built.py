@@ -114,6 +114,6 @@ def built_in_words(progress: Progress) -> tuple[str, list[str]]:
     """Return a heading and a line for each piece of work, for a terminal or a notebook."""
     built = built_by(progress)
     if not built:
-        return f"None of your exercises has passed yet. To begin your own queue: {jobkit()} build", []
+        return f"None of your exercises has passed yet. To start building your own queue: {jobkit()} build", []
     lines = [f"{work.title} ({work.file or 'its file is missing here'})" for work in built]
     return f"What you've built, in {progress.path.parent.resolve()}:", lines

@@ -30,7 +30,7 @@ def start(
         ExerciseError: `minutes` is 0, and the exercise has no time limit of its own.
     """
     if not minutes and not exercise.minutes:
-        raise ExerciseError(f"{exercise.short} has no clock: take all the time you like.")
+        raise ExerciseError(f"{exercise.short} has no time limit, so take as long as you like.")
     state.minutes = minutes
     state.no_hints = no_hints
     state.clock = now
@@ -69,30 +69,30 @@ def words(state: ExerciseProgress, exercise: Exercise, now: int) -> str:
     >>> from types import SimpleNamespace
     >>> challenge = SimpleNamespace(minutes=45, points=42)
     >>> words(ExerciseProgress(clock=1_000), challenge, 1_000 + 12 * 60)
-    'The clock: 12 of 45 minutes.'
+    'Timer: 12 of 45 minutes used.'
     >>> words(ExerciseProgress(clock=1_000, no_hints=True), challenge, 1_000 + 12 * 60)
-    'The clock: 12 of 45 minutes. No hints until the time is over.'
+    'Timer: 12 of 45 minutes used. Hints are off until the time is up.'
     >>> words(ExerciseProgress(clock=1_000, in_time=20), challenge, 1_000 + 46 * 60)
-    'The clock: the 45 minutes are over, with 20 of 42 points in time. Go on as long as you like.'
+    'Timer: the 45 minutes are up, and you earned 20 of 42 points in that time. You can keep working.'
     >>> words(ExerciseProgress(took=38 * 60, in_time=42), challenge, 0)
-    'The clock: all of it in 38 of 45 minutes.'
+    'Timer: you finished in 38 of 45 minutes.'
     """
     minutes = _limit_minutes(state, exercise)
     points = f"{state.in_time} of {exercise.points} points"
     if state.took is not None:
         spent = state.took // MINUTE
         if state.took <= minutes * MINUTE:
-            return f"The clock: all of it in {spent} of {minutes} minutes."
-        return f"The clock: all of it in {spent} minutes; {points} in the first {minutes}."
+            return f"Timer: you finished in {spent} of {minutes} minutes."
+        return f"Timer: you finished in {spent} minutes, and earned {points} in the first {minutes} minutes."
     if state.clock is None:
         return ""
 
     spent = max(0, now - state.clock) // MINUTE
     if spent < minutes:
-        rehearsal = " No hints until the time is over." if state.no_hints else ""
-        return f"The clock: {spent} of {minutes} minutes.{rehearsal}"
-    advice = "Hints are back." if state.no_hints else "Go on as long as you like."
-    return f"The clock: the {minutes} minutes are over, with {points} in time. {advice}"
+        rehearsal = " Hints are off until the time is up." if state.no_hints else ""
+        return f"Timer: {spent} of {minutes} minutes used.{rehearsal}"
+    advice = "Hints are available again." if state.no_hints else "You can keep working."
+    return f"Timer: the {minutes} minutes are up, and you earned {points} in that time. {advice}"
 
 
 def _limit_minutes(state: ExerciseProgress, exercise: Exercise) -> int:

@@ -98,7 +98,7 @@ def _read(source: Path) -> Progress:
     other.require_read()
     if other.newer is not None:
         raise ExerciseError(
-            f"{source} comes from a newer jobkit (version {other.newer}). Update this one first."
+            f"{source} comes from a newer jobkit (version {other.newer}). Upgrade jobkit first."
         )
     problems = other.ignored or _contradictions(other)
     if problems:
@@ -120,5 +120,5 @@ def _contradictions(other: Progress) -> list[str]:
         if max(state.points, state.best) > state.possible and state.best > 0:
             found.append(f"{state.best} of {state.possible} points of {name}")
         elif state.points > state.best:
-            found.append(f"the best result of {name} is not the best")
+            found.append(f"the latest result of {name} is higher than its best result")
     return found

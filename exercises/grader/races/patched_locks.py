@@ -175,9 +175,7 @@ class Lock:
             frame = frame.f_back
         if frame is None:
             raise WaitsForEver(f"a lock that was taken{where_taken} {NEVER_RELEASED}")
-        raise WaitsForItself(
-            f"it asks for a lock{where_asked}, and the same call has taken this lock already{where_taken}"
-        )
+        raise WaitsForItself(f"it tries to acquire a lock{where_asked} that it already acquired{where_taken}")
 
     def release(self) -> None:
         """Give the lock back, as `threading.Lock.release` does."""

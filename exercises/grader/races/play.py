@@ -31,8 +31,8 @@ RESTART = "(restart)"  # in place of a method's name: replace the shared object 
 UNFINISHED = {"kind": "unfinished"}  # the run ended before this call returned
 PASSED_OVER = {"kind": "passed over"}  # skipped: an earlier call didn't give its argument
 MADE_CODE = (
-    "your code imports a module of your own, or makes code out of a text while it runs. "
-    "The checker sees only the code in your answer's file, so put all of it there"
+    "your code imports a module of your own, or compiles code from a string while it runs. The race finder "
+    "sees only the code in your answer file, so put all of your code there"
 )
 MOST_EVENTS = 2_000
 FORCED_TIMEOUTS = 3  # for each thread; a thread that retries more often gets the lock

@@ -113,7 +113,7 @@ def in_words(got: Got) -> str:
         case "raised":
             return f"raised {got.error}"
         case "unfinished":
-            return "never comes back"
+            return "never returns"
     return got.kind
 
 

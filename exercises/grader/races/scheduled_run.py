@@ -109,7 +109,10 @@ class ScheduledRun:
         self.scheduler.start()
         if not self._join_unless_stuck():
             stuck = self.scheduler.active
-            why = f"thread {stuck.name} waits, near line {stuck.line}, in something that no checker sees"
+            why = (
+                f"thread {stuck.name} is blocked near line {stuck.line}, in a call that the race finder can't "
+                "observe"
+            )
             self.scheduler.fail(Undecided(why))
         TRACING.end()
         if self.scheduler.failure is not None:
@@ -198,7 +201,7 @@ class ScheduledRun:
         )
 
     def _abort_endless_loop(self, line: int) -> NoReturn:
-        why = f"thread {self.scheduler.active.name} goes on and on near line {line}: does a loop never end?"
+        why = f"thread {self.scheduler.active.name} keeps running near line {line}. Is there an infinite loop?"
         self.scheduler.fail(Undecided(why, is_endless_loop=True))
         raise Abort
 

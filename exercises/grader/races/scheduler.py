@@ -26,7 +26,7 @@ from exercises.grader.races.patched_locks import CONTROL, NO_LIMIT, Lock
 from exercises.grader.races.schedules import NO_SECTION
 from exercises.grader.races.threads import allocate_lock, get_ident, start_new_thread
 
-OWN_THREADS = "your code starts threads of its own, which the checker does not steer"
+OWN_THREADS = "your code starts its own threads, which the race finder can't control"
 
 
 class Abort(BaseException):
@@ -45,7 +45,7 @@ class Deadlock(Exception):  # noqa: N818  a verdict, not a fault
     """All unfinished threads are blocked."""
 
     def __init__(self, waits: list[Wait]) -> None:
-        super().__init__("nobody can go on")
+        super().__init__("no thread can continue")
         self.waits = waits
 
 

@@ -148,7 +148,7 @@ def _shortened(rows: Sequence[RaceRow]) -> Iterator[RaceRow]:
             yield from run
             continue
         yield from run[:FIRST_LINES]
-        yield RaceRow(RowKind.GAP, f"{left_out} lines more", run[0].thread)
+        yield RaceRow(RowKind.GAP, f"{left_out} more lines", run[0].thread)
         yield from run[-LAST_LINES:]
 
 

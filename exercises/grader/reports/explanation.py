@@ -35,36 +35,38 @@ MOST_REPAIRED_LINES = 2
 # By the kind of failure: advice for when no known mistake explains it.
 _ADVICE: dict[str, str] = {
     How.NO_ANSWER: (
-        "Look for a loop that never ends: does each round change what its condition asks? "
-        "Don't sleep or wait for the clock, which stands still during a call. "
-        "If the arguments are huge, compute the result instead of counting up to it."
+        "Look for an infinite loop: does each iteration change a value in the loop's condition? Don't sleep "
+        "or wait for the clock, because the clock doesn't advance during a call. If the arguments are huge, "
+        "compute the result instead of counting up to it."
     ),
     How.OUT_OF_TIME: (
-        "A very busy machine can cause this, so check again. "
+        "A very busy machine can cause this, so run the checks again. "
         "If it also happens on an idle machine, look for a sleep, or for slow work that every call repeats."
     ),
     How.OUT_OF_MEMORY: "Look for a loop that keeps adding to a list, or for a huge number.",
     "nothing imported": "Does your job insert the rows, and commit?",
-    "not committed": "What isn't committed is rolled back. Does your job insert the rows, and commit?",
+    "not committed": "Uncommitted changes are rolled back. Does your job insert the rows, and commit?",
 }
 # The same, by what the check got.
 _ADVICE_BY_OUTCOME = {
     re.compile("the connection is closed$"): (
-        "Does your code close the connection? In psycopg, `with connection:` does. "
+        "Does your code close the connection? In psycopg, `with connection:` closes it. "
         "For a transaction, write `with connection.transaction():`."
     ),
     CLASS_FOR_OBJECT: (
-        "Does your code use a class's name where it needs an object of that class? "
-        "Only an object has the values."
+        "Does your code use a class where it needs an instance of that class? Only an instance has values in "
+        "its fields."
     ),
 }
-_RETURNED_ERROR = "Your code returns an error as an ordinary value. To refuse a call, write raise."
-_IDS_FROM_ZERO = "The ids begin at J1, and yours at J0. Add one to the number in each id."
-_ANYWHERE = "The fault can be in these lines, in a line that is missing, or in older code."
-_CHECK_AGAIN = "That says nothing about your code, so check again."
-_START_THERE = "Start with that line of your code. If it's right, look where its values come from."
-_SLOW_DATABASE = "A very busy machine can stall a database, so check again first."
-_NO_INPUT = "Nobody can answer input() during a check, so remove that call."
+_RETURNED_ERROR = (
+    "Your code returns an error as an ordinary value. To reject a call, use `raise` instead of `return`."
+)
+_IDS_FROM_ZERO = "The job ids must start at J1, but yours start at J0. Add 1 to the number in each id."
+_ANYWHERE = "The bug can be in these lines, in a line that is missing, or in older code."
+_CHECK_AGAIN = "This isn't a problem in your code, so run the checks again."
+_START_THERE = "Start with that line of your code. If the line is correct, check where its values come from."
+_SLOW_DATABASE = "A very busy machine can stall a database, so first run the checks again."
+_NO_INPUT = "There is no keyboard input during a check, so remove the call to input()."
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,7 +170,7 @@ def _way_back(look: CloserLook, exercise: Exercise) -> Explanation:
     if look.latest_copy:
         otherwise = f"copy the code from {look.latest_copy}"
     else:
-        otherwise = f"start again with: {jobkit()} reset {exercise.as_argument}"
+        otherwise = f"start over with: {jobkit()} reset {exercise.as_argument}"
     return Explanation(
         look.loss,
         lead="To restore an earlier version, press Go back below the editor on the exercise's page.",
@@ -183,7 +185,7 @@ def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: R
         return explanation
     lead = "What the check is about:"
     if result.closer_look is None:
-        lead = f"This matches no single known mistake. {lead}"
+        lead = f"This failure doesn't match any single known mistake. {lead}"
     return replace(explanation, lead=lead, details=(check.purpose,))
 
 
@@ -199,7 +201,7 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
     if own_queue_in_ex07.explains(check, exercise):
         return [own_queue_in_ex07.LEAD, *own_queue_in_ex07.CHANGES]
     if check.how == How.STUB_LEFT and not result.setback_in:
-        return ["Once that line is gone, the checks can judge the rest."]
+        return ["After you delete that line, the checks can test the rest of your code."]
     if check.verdict is Verdict.NOT_ATTEMPTED and check.trace and not result.setback_in:
         task = next(task for task in exercise.tasks if task.number == check.task)
         return [f"Task {task.number}. {task.first_step}", if_already_written(check, result, exercise)]
@@ -215,7 +217,10 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
 
 def if_already_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
     """Return a way on for a task that only seems not begun: a slip can behave like missing code."""
-    return f"Written already? {_debugging(replace(check, verdict=Verdict.FAIL), result, exercise)}"
+    return (
+        "Have you already implemented this task? "
+        f"{_debugging(replace(check, verdict=Verdict.FAIL), result, exercise)}"
+    )
 
 
 def named_cause(title: str, *, is_proved: bool) -> str:
@@ -302,7 +307,7 @@ def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanati
     # A mistake's sentence speaks of "your queue". Unless it's proved, it is only quoted, as a claim to test.
     if diagnosis.rivals:
         causes = (f"{diagnosis.title}. {diagnosis.sentence}", *diagnosis.rivals)
-        lead = "Common causes of this failure. Check whether one of these describes your answer:"
+        lead = "Common causes of this failure. Check whether one of these describes your code:"
         return replace(explanation, lead=lead, details=tuple(f"- {cause}" for cause in causes))
 
     lead = named_cause(diagnosis.title, is_proved=diagnosis.is_proved)
@@ -311,14 +316,14 @@ def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanati
         details = [diagnosis.sentence]
         shown = diagnosis.repaired[:MOST_REPAIRED_LINES]
         if others := [str(other.line.number) for other in diagnosis.repaired[MOST_REPAIRED_LINES:]]:
-            details.append(f"Further lines of this kind: {', '.join(others)}.")
+            details.append(f"Other lines with the same mistake: {', '.join(others)}.")
         return replace(explanation, details=tuple(details), repaired=shown, debugging="")
 
-    details = [f'Check whether this describes your answer: "{diagnosis.sentence}"']
+    details = [f'Check whether this describes your code: "{diagnosis.sentence}"']
     if diagnosis.against:
         names = ", ".join(name.replace("_", " ") for name in diagnosis.against)
         details.append(
-            f"In the kit's own example, this mistake would also break checks that pass here: {names}."
+            f"In jobkit's own example, this mistake also fails these checks, which your code passes: {names}."
         )
     return replace(explanation, details=tuple(details))
 
@@ -355,7 +360,7 @@ def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:
     if _never_ran(check, result):
         return "No check can run until that is fixed."
     if has_terminal and can_step_through(exercise, check):
-        return f"Step through it in a terminal: {jobkit()} check {exercise.as_argument} --debug"
+        return f"To step through the check, run: {jobkit()} check {exercise.as_argument} --debug"
     if has_terminal and exercise.kind == "tests":
         lead = "To debug" if is_for_powershell() else "To debug, activate jobkit's venv, then"
         return f"{lead}: {program('pytest')} {argument(result.path)} -k test_ --trace"
@@ -364,9 +369,12 @@ def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:
 
 def _without_a_debugger(check: CheckResult) -> str:
     if check.schedule:
-        return "A debugger can't stop these threads. Follow the trace: what has each read, and locked, so far?"
+        return (
+            "A debugger can't stop these threads. Follow the trace instead. At each step, what has each "
+            "thread read, and which locks does it hold?"
+        )
     if check.hides_its_script or not check.trace:
-        return "Try that rule on an example of your own, with its edge cases."
+        return "Test that rule with your own examples, including edge cases."
     return "Follow these calls through your code, one line at a time."
 
 

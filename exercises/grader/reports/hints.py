@@ -41,7 +41,7 @@ def shown_hints(exercise: Exercise, state: ExerciseProgress, *, changed: bool) -
             *_hints_so_far(exercise, known.hints, state),
         ]
     if changed:
-        words = "Your file has changed since the last check; this is about what that one found."
+        words = "This hint is about the last check, but your file has changed since then."
         said.append(Line(words, "quiet"))
     return said
 
@@ -50,12 +50,15 @@ def _hints_so_far(exercise: Exercise, hints: tuple[str, ...], state: ExercisePro
     for number in range(1, min(state.shown, len(hints)) + 1):
         yield from wrapped(hint_line(number, hints))
     if state.shown == len(hints) and state.way_on:
-        yield Line("If that isn't it, another slip has the same effect. What the last check found:", "strong")
+        yield Line(
+            "If these hints don't apply, a different bug has the same effect. What the last check found:",
+            "strong",
+        )
         yield from _findings(state)
     elif state.shown > len(hints):
         yield Line("Those are all the hints. What the last check found:", "strong")
         yield from _findings(state)
-        yield Line(f"The task's own example: {AnswerFile.of(exercise, workplace()).task}", "quiet")
+        yield Line(f"The task has a worked example: {AnswerFile.of(exercise, workplace()).task}", "quiet")
 
 
 def _findings(state: ExerciseProgress) -> Iterator[Line]:

@@ -23,10 +23,9 @@ SECONDS = 15.0  # the time limit; filling the largest queue takes seconds if eac
 FLAT_BELOW = 3
 GROWING_FROM = 20
 METHOD = (
-    "A step is a line of Python, or a comparison of priorities or times. "
-    "Each number is the mean of up to 20 polls, with half of the jobs scheduled for later, "
-    "some of them the most urgent. "
-    "Copying inside a built-in, as in list.pop(0), isn't counted."
+    "A step is a line of Python, or a comparison of priorities or times. Each number is the mean of up to 20 "
+    "polls. Half of the jobs are scheduled for later, including some with the highest priority. Copying "
+    "inside a built-in, as in list.pop(0), isn't counted."
 )
 IN_SQLITE = (
     "Your poll does its work inside SQLite, where steps can't be counted. "
@@ -48,12 +47,12 @@ def lines(
     if exercise.interview is None:
         return
     yield from (Line(), Line("The interviewer's part (no points)", "strong"))
-    yield from (Line(), Line("How much work is one poll in your queue?", "strong"))
+    yield from (Line(), Line("How much work does one poll take in your queue?", "strong"))
     yield from _growth(*steps_per_poll(exercise, answer, path, helpers))
     yield from (Line(), Line("Check your design", "strong"))
     for question in exercise.interview.checklist:
         yield from _item("-", question)
-    yield from (Line(), Line("Follow-ups. Answer each one aloud before you read on.", "strong"))
+    yield from (Line(), Line("Follow-up questions. Answer each one aloud before you read on.", "strong"))
     for number, (question, model_answer) in enumerate(exercise.interview.follow_ups.items(), start=1):
         yield from (Line(), *_item(f"{number}.", question, "strong"))
         wait()
@@ -96,7 +95,10 @@ def steps_per_poll(
     # `copies=False` skips the test for a copied solution, which this answer has passed already.
     (ended,) = runner.run(counting, answer, path, copies=False, helpers=helpers).checks
     if ended.verdict is Verdict.INCONCLUSIVE:  # it ran out of time
-        return steps, f"Filling the queue and polling took over {SECONDS:g} s. How much work is one submit?"
+        return (
+            steps,
+            f"Filling the queue and polling took over {SECONDS:g} s. How much work does one submit take?",
+        )
     if ended.got and not ended.reason:  # a call raised, and `got` has the error
         return steps, f"Your code raised {ended.got}"
     return steps, ended.reason
@@ -112,11 +114,14 @@ def _growth(steps: Mapping[int, int], problem: str) -> Iterator[Line]:
 
 
 def _verdict(times: float) -> str:
-    measured = f"With 100 times the jobs, a poll takes {times:.1f} times the steps."
+    measured = f"With 100 times as many jobs, a poll takes {times:.1f} times as many steps."
     if times < FLAT_BELOW:
-        return f"{measured} It hardly grows, as with a heap or an index."
+        return f"{measured} The work hardly grows, which is typical of a heap or an index."
     if times >= GROWING_FROM:
-        return f"{measured} It grows with the queue. That's a fine start: be ready to say how you'd improve it."
+        return (
+            f"{measured} The work grows with the number of jobs. That's a fine start, but be ready to say how "
+            "you'd improve it."
+        )
     return measured
 
 

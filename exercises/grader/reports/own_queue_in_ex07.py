@@ -5,13 +5,16 @@ import re
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult
 
-LEAD = "Is this your queue from ex18? ex07 has another constructor, so no check can start. Change these:"
+LEAD = (
+    "Is this your queue from ex18? ex07 needs a different constructor, so no check can start. Make these "
+    "changes:"
+)
 CHANGES = (
-    "- Write __init__(self, clock, max_attempts, base_backoff, max_backoff). Make your RetryPolicy in it.",
-    '- Give the payload of submit the default "".',
+    "- Write __init__(self, clock, max_attempts, base_backoff, max_backoff). Create your RetryPolicy there.",
+    '- In submit, make payload default to "".',
     "- Add the field worker_id to Lease.",
     "- Define StaleTokenError, a subclass of IllegalStateError. Raise it for any token that isn't current.",
-    "- Expire leases in every method that looks at a job, including view (rule 5).",
+    "- Expire leases in every method that reads a job, including view (rule 5).",
     "- Add renew (rule 6).",
     "ex07 is optional practice. To reuse your queue as it is, paste it into ex17.",
 )

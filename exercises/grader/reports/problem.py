@@ -112,7 +112,7 @@ def _note_on_earlier_task(result: Result, check: CheckResult) -> Iterator[Line]:
     first = min((other.task for other in result.checks if other.verdict is Verdict.FAIL), default=check.task)
     if not result.diagnosis or first >= check.task:
         return
-    why = "" if check.hides_its_script else f" This check of task {check.task} shows the cause below best."
+    why = "" if check.hides_its_script else f" This check from task {check.task} shows the cause most clearly."
     yield Line(f"(Task {first} fails too.{why})", "quiet")
 
 

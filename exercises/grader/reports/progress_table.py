@@ -57,7 +57,8 @@ def _mistakes_so_far(exercises: list[Exercise], progress: Progress) -> Iterator[
     if broken:
         yield Line()
         yield Line(
-            f"Promises that you have seen broken: {broken}. Mistakes that you have met: {len(mistakes)}.",
+            f"Checks that you have seen fail: {broken}. Known mistakes that you have run into: "
+            f"{len(mistakes)}.",
             "strong",
         )
         yield from (Line(f"  {words}") for words in mistakes)

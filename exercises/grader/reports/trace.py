@@ -4,8 +4,8 @@
     ... 4 more steps, see --all
     10.0 s  A completes J1 -> accepted   <-- here
 
-    expected   refused with StaleTokenError
-    got        accepted
+    expected   StaleTokenError
+    got        no error; the call succeeded
     returned   at answers/ex03_tokens.py:41, in complete
 
 A script's trace is plain text, so the patterns below depend on how the harness words its steps.

@@ -48,11 +48,13 @@ def _folder_name(name: str, existing: list[str]) -> str:
         # If no number is free, the last one is tried, and refused below as taken.
         wanted = f"ex{min(free, default=LAST_OWN)}_{wanted}"
     if not FOLDER_NAME.fullmatch(wanted):
-        raise ExerciseError(f"{name!r} can't name an exercise. Write it like rate_limit, or ex60_rate_limit.")
+        raise ExerciseError(
+            f"{name!r} isn't a valid name for an exercise. Use a name like rate_limit or ex60_rate_limit."
+        )
 
     short, _, topic = wanted.partition("_")
     for taken in existing:
         taken_short, _, taken_topic = taken.partition("_")
         if taken_short == short or taken_topic == topic:
-            raise ExerciseError(f"{taken} exists already. Choose another name or number.")
+            raise ExerciseError(f"{taken} already exists. Choose a different name or number.")
     return wanted

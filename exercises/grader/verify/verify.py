@@ -56,7 +56,7 @@ def verify(
         tell(name)
         found += [f"{exercise.id}, {name}: {problem}" for problem in part(exercise)]
     if write and found:
-        found.append(f"{exercise.id}: {FILE} is not written, as long as something else is wrong")
+        found.append(f"{exercise.id}: {FILE} wasn't written, because the other problems must be fixed first")
     elif write:
         (exercise.folder / FILE).write_text(found_verdicts(exercise), encoding="utf-8")
     return found
@@ -92,7 +92,9 @@ def _equivalent_problems(exercise: Exercise) -> Iterator[str]:
         mutants = _mutants_of(exercise)
     names = {mutant.change for mutant in mutants}
     yield from (
-        f"equivalent {name!r} is no change that is made" for name in exercise.equivalents if name not in names
+        f"equivalent {name!r} doesn't match any generated mutant"
+        for name in exercise.equivalents
+        if name not in names
     )
 
 
@@ -124,7 +126,10 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
         if is_killed and listed:
             yield f"{mutant.change!r} is listed as equivalent, but a check fails it"
         elif not is_killed and not listed:
-            yield f"no check fails {mutant.change!r}: add one, or list it as equivalent with the reason"
+            yield (
+                f"no check fails {mutant.change!r}: add a check, or list the mutant as equivalent and give "
+                "the reason"
+            )
 
 
 PARTS: dict[str, Callable[[Exercise], Iterator[str]]] = {

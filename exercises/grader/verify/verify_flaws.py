@@ -60,9 +60,9 @@ def flaws(exercise: Exercise) -> Iterator[str]:
     queues = subjects(exercise.folder)
     hidden = queues.hidden()  # a tuple for each hidden flaw, with its variants
     if len(hidden) < FEWEST_HIDDEN:
-        yield f"there are {len(hidden)} hidden flaws, not {FEWEST_HIDDEN} or more"
+        yield f"there are {len(hidden)} hidden flaws, but there must be at least {FEWEST_HIDDEN}"
     if len(queues.rights) <= FEWEST_OTHER_QUEUES:  # `rights` has all correct queues, the main one too
-        yield f"there are fewer than {FEWEST_OTHER_QUEUES} right queues that are built otherwise"
+        yield f"there are fewer than {FEWEST_OTHER_QUEUES} correct queues with a different design"
     yield from _text_problems(exercise, queues)
     broken = dict(_edit_problems(queues))
     yield from broken.values()
@@ -151,12 +151,12 @@ def _text_problems(exercise: Exercise, queues: Subjects) -> Iterator[str]:
     main_variants = {(flaw.id, flaw.family) for flaw in queues.flaws if flaw.hidden and not flaw.variant_of}
     for flaw in queues.flaws:
         if flaw.variant_of and (flaw.variant_of, flaw.family) not in main_variants:
-            yield f"{flaw.id} is a variant of no hidden flaw of its family"
+            yield f"{flaw.id} isn't a variant of any hidden flaw in its family"
         if flaw.family not in queues.families:
-            yield f"{flaw.id} is of no family that {FLAWS} knows"
+            yield f"{flaw.id} belongs to a family that isn't in {FLAWS}"
         names_a_check = any(check.name == flaw.id for check in exercise.checks)
         if flaw.hidden and (names_a_check or flaw.id in task):
-            yield f"{flaw.id} is hidden, and yet its name is shown"
+            yield f"{flaw.id} is hidden, but its name is shown"
 
 
 def _edit_problems(queues: Subjects) -> Iterator[tuple[str, str]]:

@@ -104,7 +104,9 @@ def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[st
     )
     shown = list(islice(changes, MOST_DIFF_LINES))
     command = f"jobkit verify {exercise.as_argument} --write"
-    yield "\n".join([f"{VERDICTS_FILE} says something else; if that is wanted: {command}", *shown])
+    yield "\n".join(
+        [f"{VERDICTS_FILE} differs from the actual results. To record them, run: {command}", *shown]
+    )
 
 
 def wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:

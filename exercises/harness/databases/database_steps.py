@@ -106,7 +106,7 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], ClaimDriver]) -> Non
             of_a, of_b = (queue.held_lease(worker_id="", lease=lease).token for lease in leases)
             if of_a == of_b:
                 got = f"generation {of_a} for A and for B"
-                case.broken(expected="a generation for each hand-out", got=got, how=TOKEN_AGAIN)
+                case.broken(expected="a new generation for each delivery", got=got, how=TOKEN_AGAIN)
         return is_reached
 
     each_place(case, script)

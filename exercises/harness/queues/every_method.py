@@ -162,10 +162,13 @@ def reports_after_waiting(case: Case, queue: AnswerClass) -> None:
         until, calls = seen.of(BEFORE)[1].field("lease_until"), (("A", 0),)
         running = f"J1 was still RUNNING at {seconds(submitted)} s"
         if until <= submitted:
-            wanted = f"A is refused: {running}, and the lease ended at {seconds(until)} s"
+            wanted = f"A is rejected: {running}, and the lease expired at {seconds(until)} s"
             return Wrong(wanted, "A is accepted", "a report with an old time", calls=calls)
         if seen.of(AFTER)[0].field("status") == "PENDING" and run_at < submitted:
-            wanted, found = f"a failure no earlier than B's submit: {running}", f"one at {seconds(run_at)} s"
+            wanted, found = (
+                f"a failure no earlier than B's submit: {running}",
+                f"a failure at {seconds(run_at)} s",
+            )
             return Wrong(wanted, found, "a report with an old time", calls=calls)
         return None
 
@@ -195,7 +198,9 @@ def _renewal_after_waiting(case: Case, queue: AnswerClass) -> None:
         if not a_renewed_last or new_end >= earliest_end:
             return None
         wanted = f"a lease until {seconds(earliest_end)} s or later: not yet renewed at {seconds(submitted)} s"
-        return Wrong(wanted, f"one until {seconds(new_end)} s", "a report with an old time", calls=(("A", 0),))
+        return Wrong(
+            wanted, f"a lease until {seconds(new_end)} s", "a report with an old time", calls=(("A", 0),)
+        )
 
     lease = (Take(BEFORE, 1, "job_id"), Take(BEFORE, 1, "token"))
     race = Race(

@@ -38,9 +38,9 @@ def with_many_leases(
         poll_args = ["A", queue.lease_millis] if queue.lease_millis else ["A"]
         run = case.make(f"{WORKLOADS}.ManyLeases", queue.object, submit_args, poll_args, library=True)
 
-        words = "a new queue hands out lease after lease, and A fails them"
+        words = "on a new queue, A polls and fails jobs many times"
         case.is_cut = True  # the check's description is about its script
-        if repeated := result_of(case, run, words, expected="a new token for each"):
+        if repeated := result_of(case, run, words, expected="a new token for each lease"):
             token, *leases = repeated
             case.retell((words, *(f"lease {number:,}, of {job} -> token {token!r}" for number, job in leases)))
             case.broken(

@@ -142,10 +142,10 @@ class QueueDriver(Driver):
             self.case.same("job id", wanted_id, job_id)
         token = self.case.field(got, "token")
         if not isinstance(token, str) or not token:
-            self.case.broken("a token that is text", f"token {token!r}", f"{How.WRONG} token")
+            self.case.broken("a token that is a string", f"token {token!r}", f"{How.WRONG} token")
         return HeldLease(wanted_id, token, worker_id, got)
 
-    def poll_whatever(self, worker_id: str, lease_millis: int | None, expected: str = "an answer") -> Any:
+    def poll_whatever(self, worker_id: str, lease_millis: int | None, expected: str = "a result") -> Any:
         """Poll as this worker, and return the result unchecked."""
         length = "" if lease_millis is None else f", lease {lease_millis / 1_000:g} s"
         args = (worker_id,) if lease_millis is None else (worker_id, lease_millis)
@@ -233,7 +233,7 @@ class QueueDriver(Driver):
             old_end = self._ends.get(held.token, self.case.field(held.record, "lease_until"))
             self._ends[held.token] = gives
             with broken_as(_wrong_end(got, wanted=gives, old=old_end)):
-                self.case.same("new end", gives, got, value_words)
+                self.case.same("new end", gives, got, lambda _, end: value_words("new expiry time", end))
         elif refusal := expected_refusal(gives):
             self._refuse_renewal(words, job_id, held.token, lease_millis, stays=refusal.status)
         else:
@@ -251,8 +251,8 @@ class QueueDriver(Driver):
 
     def sweep(self, *, gives: int) -> None:
         """Sweep the queue, and require it to report `gives` expired leases."""
-        got = self.call("sweep", "sweep", expected=f"{gives} leases ended", tell=repr)
-        self.case.same("leases ended", gives, got)
+        got = self.call("sweep", "sweep", expected=f"{gives} expired leases", tell=repr)
+        self.case.same("leases ended", gives, got, lambda _, count: f"expired leases {count!r}")
 
     # -- looking -------------------------------------------------------------------------------------------
 

@@ -23,7 +23,7 @@ from functools import partial
 
 from exercises.grader.judging.case import SLIPS_WHERE_ALL_IS_WELL, Case
 from exercises.grader.judging.race_checks import holds
-from exercises.grader.judging.records import How
+from exercises.grader.judging.records import REJECTED, How
 from exercises.grader.races.play import BEFORE
 from exercises.grader.races.race_test import Call, Got, RaceTest, Seen, Take, Wrong, in_words
 from exercises.grader.races.schedules import Bounds
@@ -115,7 +115,7 @@ def tell(got: Got) -> str:
     """Format a call's result or exception for the trace."""
     if got.kind == "value":
         return tell_value(got.value)
-    return f"refused with {ERROR}" if ERROR in got.ancestors else in_words(got)
+    return f"{REJECTED} with {ERROR}" if ERROR in got.ancestors else in_words(got)
 
 
 # -- judging a run -----------------------------------------------------------------------------------------
@@ -166,7 +166,7 @@ def _two_workers(calls: Sequence[Played]) -> Wrong | None:
         if token in polls_by_token:
             first = polls_by_token[token]
             found = f"token {token!r} for {_worker_of(first)} and {_worker_of(played)}"
-            return Wrong("a token for each hand-out", found, TOKEN_AGAIN, calls=(first.place, played.place))
+            return Wrong("a new token for each delivery", found, TOKEN_AGAIN, calls=(first.place, played.place))
         polls_by_job[job_id] = played
         polls_by_token[token] = played
     return None
@@ -189,7 +189,7 @@ def _both_accepted(calls: Sequence[Played]) -> Wrong | None:
         job_id, token, *_ = call.args
         first = reports_by_lease.setdefault((job_id, token), place)
         if first != place:
-            wanted = "one report is accepted, the other one refused"
+            wanted = "one report is accepted, the other one rejected"
             found = f"both accepted, from {first.thread} and from {place.thread}"
             return Wrong(wanted, found, BOTH_ACCEPTED, calls=(first, place))
     return None
@@ -238,7 +238,7 @@ def _no_order(seen: Seen) -> Wrong:
     """Return the failure that lists every result, for a run in which no single call is to blame."""
     threads = [thread for thread in seen.calls if thread != BEFORE and seen.of(thread)]
     found = "; ".join(f"{thread}: {', '.join(map(tell, seen.of(thread)))}" for thread in threads)
-    return Wrong("what the calls give one after the other, in some order", found, NO_ORDER)
+    return Wrong("results that the calls could give if they ran one at a time", found, NO_ORDER)
 
 
 def _successful(calls: Sequence[Played], *methods: str) -> list[Played]:

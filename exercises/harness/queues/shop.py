@@ -106,7 +106,7 @@ class Shop:
         """Deliver a payment job to the receiver, and require the result or refusal in `gives`, if any."""
         delivery = ("handle", token.partition(":")[0], token, account, amount)
         if gives is None:
-            self._receiver.ask(*delivery, expected="an answer")
+            self._receiver.ask(*delivery, expected="a result")
         elif isinstance(gives, int):
             self._receiver.step(*delivery, gives=gives)
         else:  # ("refused", the error's name)

@@ -207,7 +207,8 @@ def tokens(case: Case, kind: type[WholeQueue]) -> None:
 @FAMILIES.check(
     task=2,
     points=2,
-    promise="Hidden family 'renewals': a renewal counts from now, and never shortens or restores a lease.",
+    promise="Hidden family 'renewals': a renewed lease must count from the current time. A renewal must never "
+    "shorten a lease or restore an expired one.",
     hidden="renewals",
     needs=("happy_path",),
 )
@@ -361,7 +362,7 @@ def _double_up_to_a_year(case: Case, kind: type[WholeQueue]) -> None:
         queue.at(queue.oracle.jobs[1].run_at)
         if failures:
             case.retell(
-                (*beginning, f"J1 is handed out as soon as it's due, and fails, {plural(failures, 'time')}")
+                (*beginning, f"J1 is delivered as soon as it's due, and fails, {plural(failures, 'time')}")
             )
         queue.fail(queue.poll("A"), "disk full")
         try:

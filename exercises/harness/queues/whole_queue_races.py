@@ -230,7 +230,7 @@ def back_once(case: Case, queue: AnswerClass) -> None:
 @RACES.check(
     task=3,
     points=1,
-    promise="A worker that renews gets its own lease or none, never another worker's.",
+    promise="renew() must return the caller's own lease or raise an error, but never return another worker's.",
     needs=("happy_path",),
 )
 def own_lease(case: Case, queue: AnswerClass) -> None:
@@ -246,7 +246,7 @@ def own_lease(case: Case, queue: AnswerClass) -> None:
 @RACES.check(
     task=3,
     points=1,
-    promise="A worker gets the lease of its own hand-out, even if that expires at once.",
+    promise="poll() must return the caller's own lease, even if that lease expires immediately.",
     needs=("happy_path",),
 )
 def own_hand_out(case: Case, queue: AnswerClass) -> None:
@@ -318,8 +318,8 @@ def _ready_before_it_is_handed_out(seen: Seen) -> Wrong | None:
     handed_out_at = lease_until - LEASE_MILLIS
     if run_at <= handed_out_at:
         return None
-    found = f"handed out at {seconds(handed_out_at)} s, ready at {seconds(run_at)} s"
-    return Wrong("J1 is ready before it is handed out", found, "handed out before its run_at")
+    found = f"delivered at {seconds(handed_out_at)} s, ready at {seconds(run_at)} s"
+    return Wrong("J1 is ready before it is delivered", found, "handed out before its run_at")
 
 
 @RACES.check(

@@ -78,7 +78,7 @@ def _by_points_and_order(notebook: Notebook, points: Mapping[Answer, int]) -> Ch
     their_numbers = " and ".join(str(answer.cell.number) for answer in top_down)
     flag = (
         f"The notebook has {len(contenders)} answer cells, with {their_points} points (cells {their_numbers}). "
-        "It doesn't show which one is meant."
+        "It's unclear which cell the student meant to hand in."
     )
     return Choice(best[0], flag=flag)
 

@@ -64,7 +64,7 @@ def cells_in(content: bytes) -> list[Cell]:
     try:
         return [_read_cell(number, saved) for number, saved in enumerate(json.loads(content)["cells"], 1)]
     except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
-        raise BadNotebookError("It isn't a notebook that can be read.") from None
+        raise BadNotebookError("The file can't be read as a notebook.") from None
 
 
 def _read_cell(number: int, saved: dict[str, Any]) -> Cell:

@@ -63,7 +63,8 @@ def _without_line_magics(code: str) -> str:
     except ImportError:
         if MAGIC_LINE.search(code):
             raise BadNotebookError(
-                f"Its magics can only be read with IPython: {pip_install()} ipython"
+                "The notebook uses magics, which jobkit can only read if IPython is installed: "
+                f"{pip_install()} ipython"
             ) from None
         return code
     except (SyntaxError, ValueError):

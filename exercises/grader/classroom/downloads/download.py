@@ -79,9 +79,13 @@ def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
         else:
             raise ExerciseError(f"There is no folder {folder}.")
     except _RefusedError as refused:
-        raise ExerciseError(f"{folder}: {refused}. Is it the download of the submissions?") from None
+        raise ExerciseError(
+            f"{folder}: {refused}. Is this the file of submissions that you downloaded?"
+        ) from None
     except _TooLargeError as excess:
-        raise ExerciseError(f"{folder}: {excess}. Remove what isn't needed, or grade it in parts.") from None
+        raise ExerciseError(
+            f"{folder}: {excess}. Remove the files that aren't needed, or grade the download in parts."
+        ) from None
     return _without_projects(reader.listing)
 
 
@@ -230,7 +234,7 @@ class _Reader:
         name = path.name.lower()
         if is_notebook(name) or name.endswith((".py", ".py.txt", ".zip")) or path.name == GRADESCOPE_METADATA:
             self.listing.refused[path] = (
-                f"it has {_size_text(size)}, and the limit for such a file is {_size_text(limit)}"
+                f"its size is {_size_text(size)}, but the limit for this kind of file is {_size_text(limit)}"
             )
         else:
             self.listing.files[path] = b""
@@ -240,7 +244,7 @@ class _Reader:
         if not _is_zip(path):
             self.listing.files[path] = content
         elif depth >= DEEPEST_ZIP:
-            self.listing.refused[path] = f"zip files are opened {DEEPEST_ZIP} deep, and it's deeper"
+            self.listing.refused[path] = f"it's a zip file that is nested more than {DEEPEST_ZIP} levels deep"
         else:
             try:
                 with _open_zip(io.BytesIO(content)) as archive:
@@ -258,9 +262,9 @@ class _Reader:
     def _excess(self, files: int, size: int) -> str | None:
         """Say which of the download's limits this many files or bytes exceed; None if they fit."""
         if files > self._most_files:
-            return f"unpacked, it's past the limit of {self._most_files:,} files"
+            return f"when unpacked, it exceeds the limit of {self._most_files:,} files"
         if size > MOST_UNPACKED_BYTES:
-            return f"unpacked, it's past the limit of {_size_text(MOST_UNPACKED_BYTES)}"
+            return f"when unpacked, it exceeds the limit of {_size_text(MOST_UNPACKED_BYTES)}"
         return None
 
     def _unique_path(self, path: PurePosixPath) -> PurePosixPath:

@@ -169,7 +169,7 @@ def _points_by_task(checks: Iterable[CheckMark]) -> dict[int, int]:
 
 def _grid_row(course: Course, record: Record, exercise_id: str, tasks: Mapping[int, int]) -> GridRow:
     [learner] = _links(course, [record])
-    remark = "needs a look" if record.needs_a_look else ""
+    remark = "flagged for review" if record.needs_a_look else ""
     grade = next((grade for grade in record.grades if grade.exercise == exercise_id), None)
     if grade is None or grade.problem:
         return GridRow(learner, remark=remark or "no answer")

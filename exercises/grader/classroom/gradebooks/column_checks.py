@@ -26,7 +26,9 @@ def with_maximum(column: Column, given: float | None, gradebook: Roster) -> Colu
     """
     where = f'"{column.title}" in {gradebook.path}'
     if not column.is_points:
-        raise ExerciseError(f"{where} is a total, or doesn't show points. Name another column with --column.")
+        raise ExerciseError(
+            f"{where} is a total, or doesn't show points. Choose a different column with --column."
+        )
     if column.maximum_text and not NUMBER.fullmatch(column.maximum_text):
         raise ExerciseError(f"The maximum of {where} is {column.maximum_text!r}, not a number.")
     has_decimal_dot = "." in column.maximum_text and gradebook.table.has_decimal_dots
@@ -40,7 +42,7 @@ def with_maximum(column: Column, given: float | None, gradebook: Roster) -> Colu
     if given:
         return replace(column, maximum_text=f"{given:.10g}")
     if column.maximum_text:
-        raise ExerciseError(f"The maximum of {where} is 0. Say what full marks are with --max-points.")
+        raise ExerciseError(f"The maximum of {where} is 0. Set the maximum with --max-points.")
     return column  # without any maximum, the points aren't scaled
 
 
@@ -53,8 +55,8 @@ def _with_separator_settled(column: Column, given: float | None, where: str) -> 
         # gradebook.py writes points with a comma if the maximum has one. Where "." marks thousands, it must.
         return replace(column, maximum_text=f"{digits},0" if "." in column.maximum_text else digits)
     raise ExerciseError(
-        f"The maximum of {where} is {column.maximum_text!r}. Its separator is ambiguous: "
-        f"that can be {digits} or {column.maximum:g}. Say which with --max-points."
+        f"The maximum of {where} is {column.maximum_text!r}. That could mean {digits} or {column.maximum:g}. "
+        "Set the correct maximum with --max-points."
     )
 
 
@@ -79,8 +81,9 @@ def objection_to(
     """
     if evidence.is_self_filled and not was_named:
         return Objection(
-            "looks like one that the course system fills itself",
-            "Add the assignment there and export again, or name the column with --column.",
+            "looks like a column that the course system fills in automatically",
+            "Add the assignment in your course system and export the gradebook again, or name the column "
+            "with --column.",
         )
     if evidence.has_kits_id and evidence.names_one and not evidence.column.exercises:
         return Objection(
@@ -89,18 +92,20 @@ def objection_to(
     if evidence.words and len(evidence.words) >= len(evidence.numbers):
         return Objection(
             f'holds grades like "{evidence.words[0]}" instead of points',
-            "Let the assignment show points and export again, or enter the grades from grades.xlsx.",
+            "Set the assignment to show points and export the gradebook again, or enter the grades from "
+            "grades.xlsx.",
         )
     if has_tasks and not evidence.is_empty and not was_named:
         return Objection(
-            "has grades already, which may be another week's",
-            "Add this week's assignment and export again. To replace grades, name the column with --column.",
+            "already has grades, which may be from a different week",
+            "Add this week's assignment and export the gradebook again. To replace the existing grades, name "
+            "the column with --column.",
         )
 
     highest = max(evidence.numbers, default=0)
     if not column.maximum_text and highest > MOST_WITH_BONUS * full_marks:
         return Objection(
-            f"states no maximum and holds {highest:g}, but full marks here are {full_marks}",
-            "Give its maximum with --max-points.",
+            f"has no maximum and contains a grade of {highest:g}, but only {full_marks} points are possible",
+            "Set the column's maximum with --max-points.",
         )
     return None

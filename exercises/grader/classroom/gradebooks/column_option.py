@@ -69,14 +69,19 @@ def _titles(columns: Sequence[Column], roster: Roster) -> str:
 
 def no_such_column_error(wanted: str, columns: Sequence[Column], roster: Roster) -> ExerciseError:
     """Return the error for a --column that fits none. It recommends no other: that may be another week's."""
-    others = f" It has {_titles(columns, roster)}." if columns else ""
+    others = f" Its columns are {_titles(columns, roster)}." if columns else ""
     return ExerciseError(
-        f'{roster.path} has no column "{wanted}".{others} Check the title in --column, or add the assignment '
-        "and export the gradebook again. A gradebook.csv that jobkit wrote can lack the other assignments."
+        f'{roster.path} has no column "{wanted}".{others} Check the title in --column, or add the '
+        "assignment and export the gradebook again. If jobkit wrote this gradebook.csv, the other "
+        "assignments' columns may be missing from it."
     )
 
 
 def which_column_error(columns: Sequence[Column], roster: Roster) -> ExerciseError:
     """Return the error that asks the teacher to choose among these columns."""
-    advice = column_advice(columns, roster) if columns else "It has none besides the learners' own; add one."
+    advice = (
+        column_advice(columns, roster)
+        if columns
+        else "The file only has columns that identify the students, so add a column for the points."
+    )
     return ExerciseError(f"Which column of {roster.path} gets the points? {advice}")

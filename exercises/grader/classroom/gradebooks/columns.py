@@ -124,7 +124,7 @@ def _title_to_add(roster: Roster, request: Request) -> str:
         raise ExerciseError(f"{roster.path} has no maximum grade. Set the assignment's grade type to Point.")
     if not roster.export.system:
         raise ExerciseError(
-            f"{roster.path} doesn't have the shape of a gradebook from Canvas, Moodle, Blackboard or "
+            f"{roster.path} doesn't look like a gradebook from Canvas, Moodle, Blackboard or "
             "Brightspace. Name the column for the points with --column, or pass the file as --roster."
         )
     return f"jobkit {' '.join(map(short_name, request.points))} {request.tasks}".strip()
@@ -176,7 +176,7 @@ def _question_about_likely_column(candidates: Sequence[Evidence], roster: Roster
     hint = "its title mentions the exercise" if by_title else "its maximum equals the possible points"
     return (
         f"No gradebook is written, because it's unclear which column of {roster.path.name} gets the points. "
-        f'It may be "{likely[0].title}": {hint}. {column_advice(columns, roster)}'
+        f'It may be "{likely[0].title}", because {hint}. {column_advice(columns, roster)}'
     )
 
 
@@ -224,7 +224,10 @@ def _notes_on_other_columns(
         shared = chosen_exercises.intersection(evidence.column.exercises)
         if shared and evidence.column.index not in chosen_indexes:
             heading = cell(roster.table.rows[0], evidence.column.index)
-            yield f'The column "{heading}" also names {short_name(min(shared))}. It gets no points.'
+            yield (
+                f'The column "{heading}" also mentions {short_name(min(shared))}, but no points are written '
+                "to it."
+            )
 
 
 def _exercises_of(columns: Iterable[Column]) -> list[str]:

@@ -92,7 +92,7 @@ class Gradebook:
             phrase = f'{work} into "{column.title}"'
             total = self.total(column)
             if not column.maximum_text:
-                phrase += ", not scaled: the file gives no maximum (--max-points does)"
+                phrase += ", not scaled: the file has no maximum (set one with --max-points)"
             elif column.maximum not in {0, total}:
                 phrase += f", scaled from {total} to {column.maximum:g} points"
             yield phrase
@@ -121,9 +121,9 @@ class Gradebook:
                 continue
             entry = entries.get(record.label)
             if record.needs_a_look:
-                filled.left[record.label] = "it needs a look"
+                filled.left[record.label] = "flagged for review"
             elif entry is None:
-                filled.left[record.label] = "no row fits"
+                filled.left[record.label] = "no row matches this student"
             elif entry.is_locked:
                 filled.left[record.label] = "the row is locked: its grade can't be changed in Moodle"
             else:

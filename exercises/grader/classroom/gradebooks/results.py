@@ -55,14 +55,16 @@ class Results:
         """
         self.folder.mkdir(parents=True, exist_ok=True)
         if any(self.folder.iterdir()) and not (self.folder / GRADES_JSON).is_file():
-            raise ExerciseError(f"{self.folder} holds other files. Choose an empty or new folder with --out.")
+            raise ExerciseError(
+                f"{self.folder} already contains other files. Choose an empty or new folder with --out."
+            )
         if not (self.folder / GRADES_JSON).exists():
             # Written first, so that a rerun accepts a half-filled folder.
             self._write(GRADES_JSON, self._as_json(Course(records=())))
         elif (earlier := self._earlier_assignment()) != self.assignment:
             raise ExerciseError(
-                f"{self.folder} holds the marks for {earlier or 'whole exercises'}. "
-                "To keep them, choose another folder with --out."
+                f"{self.folder} already contains the grades for {earlier or 'whole exercises'}. To keep them, "
+                "choose a different folder with --out."
             )
 
     def _earlier_assignment(self) -> str:

@@ -19,7 +19,7 @@ from exercises.grader.classroom.owners.learners import SortedDownload, Submissio
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise
 
-NOT_REACHED = "The run was stopped before its turn."
+NOT_REACHED = "Grading was stopped before it reached this answer."
 
 
 class Run:

@@ -24,7 +24,7 @@ def missing_import_or_file(result: Result) -> str:
     """Return a flag if a check failed for lack of a module or a file; otherwise ""."""
     for check in result.checks:
         if error := NOT_THERE.search(f"{check.reason}{check.got}"):
-            return f"It needs something that isn't here: {error[0]}"
+            return f"The code needs a module or a file that is missing here: {error[0]}"
     return ""
 
 
@@ -33,8 +33,8 @@ def why_it_never_ran(result: Result) -> str:
     if why := load_failure(result):
         if why.startswith(UNREADABLE):
             version = f"{sys.version_info.major}.{sys.version_info.minor}"
-            why += f" It was read by Python {version}; a newer one may accept it."
-        return f"It never ran, so 0 isn't its grade. {why}"
+            why += f" The grader used Python {version}, and a newer version may accept the file."
+        return f"The code never ran, so 0 points isn't a real grade. {why}"
     if not any(check.verdict in {Verdict.FAIL, Verdict.STOPPED} for check in result.checks):
-        return f"No check could run it, so 0 isn't its grade. {result.checks[0].reason}"
+        return f"No check could run the code, so 0 points isn't a real grade. {result.checks[0].reason}"
     return ""

@@ -90,7 +90,10 @@ class Grade:
         """Advice for the teacher if a check fails, and over half of all points are skipped; else empty."""
         skipped = sum(check.points for check in self.checks if check.verdict == Verdict.SKIPPED)
         if 2 * skipped > self.possible and any(check.verdict in BROKEN for check in self.checks):
-            return f"{skipped} points are in skipped checks. One slip can cause that, so read the answer."
+            return (
+                f"{skipped} points are in skipped checks. A single small bug can cause that, so read the "
+                "student's code."
+            )
         return ""
 
     @classmethod

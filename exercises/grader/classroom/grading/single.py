@@ -42,8 +42,8 @@ from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.stubs import furthest_task_written, is_only_a_copy
 
 READY = "ready"
-UNTOUCHED = "It's the untouched starter."
-ONLY_A_COPY = "It has the previous part, but no new method or argument."
+UNTOUCHED = "The file is the unchanged starter code."
+ONLY_A_COPY = "The file has the code from the previous part, but no new method or argument."
 
 
 class GradingRequest(TypedDict):
@@ -81,7 +81,7 @@ def grade(
     except BadNotebookError as problem:
         return ungraded(exercise, str(file), str(problem))
     except ValueError as problem:
-        return ungraded(exercise, str(file), f"Python can't read it as text: {problem}")
+        return ungraded(exercise, str(file), f"Python can't read the file as text: {problem}")
     grader = _Grader(exercise, file, seed, modules)
     return grader.grade_notebook(notebook) if notebook else grader.grade_script(script)
 
@@ -115,7 +115,7 @@ class _Grader:
         script_grade = self._grade_text(source, None)
         # The script can define the class too, but the answer that the learner checked is in the magic.
         if is_exported(source) and not script_grade.passed:
-            return replace(script_grade, note="", flag=f"Its answer never ran: {EXPORTED}.")
+            return replace(script_grade, note="", flag=f"The answer in this file never ran: {EXPORTED}.")
         return script_grade
 
     def grade_notebook(self, notebook: Notebook) -> Grade:
@@ -144,13 +144,16 @@ class _Grader:
 
         whole = self._grade_text(extended, origin)
         if whole.points > alone.points:
-            return replace(whole, note=whole.note or "Graded with the other cells that continue the answer.")
+            return replace(
+                whole,
+                note=whole.note or "The answer was graded together with the later cells that continue it.",
+            )
         if not has_patch:
             return alone
         # A patch is part of the answer. If it makes the answer worse, the teacher decides.
         if whole.problem or whole.points < alone.points:
             outcome = "doesn't run" if whole.problem else f"gets {whole.points}"
-            flag = f"Its answer cell gets {alone.points} points, but with the later cells it {outcome}."
+            flag = f"The answer cell gets {alone.points} points, but with the later cells it {outcome}."
             return replace(alone, flag=flag)
         return whole
 
@@ -174,7 +177,7 @@ class _Grader:
                 note = repair.note
 
         if origin and (error := _needs_other_cells(result, origin)):
-            problem = f"Its answer cell doesn't run by itself; try it in Jupyter. {error}"
+            problem = f"The answer cell doesn't run by itself, so try the notebook in Jupyter. {error}"
             return ungraded(exercise, result.path, problem)
 
         return self._as_grade(result, source, note)
@@ -189,7 +192,7 @@ class _Grader:
         elif not result.points and is_only_a_copy(exercise, source):
             note = ONLY_A_COPY
         elif _is_behind(exercise, source, result):
-            note = f"It doesn't do {tasks_label(exercise.only_tasks)} yet."
+            note = f"The code doesn't implement {tasks_label(exercise.only_tasks)} yet."
         elif not flag and not result.points:
             flag = why_it_never_ran(result)
         return replace(
@@ -202,7 +205,7 @@ class _Grader:
     def _repair(self, source: str, result: Result, origin: _Origin | None) -> _Repair | None:
         """Return a second text to try if an answer couldn't run to its end; otherwise None."""
         if origin and _needs_other_cells(result, origin):
-            note = "Graded with what it needs from the notebook's other cells, and nothing else."
+            note = "The answer was graded together with the code that it needs from the notebook's other cells."
             whole = join_sources([other_code(origin.notebook, origin.answer), source])
             return _Repair(trimmed(self.exercise, whole), note)
 
@@ -212,9 +215,9 @@ class _Grader:
             return None
         with_plain_spaces = source.replace("\u00a0", " ")  # a pasted no-break space is a syntax error
         how = (
-            "without its prints and the code around the answer"
+            "without its print calls and the code around the answer"
             if with_plain_spaces == source
-            else "with plain spaces"
+            else "with non-breaking spaces replaced by normal spaces"
         )
         note = f"Graded {how}. As handed in: {failure or 'It was stopped.'}"
         return _Repair(trimmed(self.exercise, with_plain_spaces), note)
@@ -246,7 +249,7 @@ def _with_aliases(exercise: Exercise, source: str) -> tuple[str, str]:
         is_there = wanted in own_names or re.search(rf"(?m)^{wanted} *=", source)
         if not is_there and (misspelled := by_letters.get(letters(wanted))):
             source += f"\n{wanted} = {misspelled}\n"
-            notes.append(f"Its {misspelled} is graded as {wanted}.")
+            notes.append(f"The student's {misspelled} was graded as if it were named {wanted}.")
     return source, " ".join(notes)
 
 

@@ -159,7 +159,7 @@ class Recogniser:
         for sequel in not_begun:
             if self._stated(path, source) == {sequel.short}:
                 holds_work_on = self._with_work(self._other_parts([sequel.id]), path, content)
-                why_not = f"no task of {sequel.short} is begun"
+                why_not = f"no task of {sequel.short} has been started"
                 return Finding(why_not=why_not, is_generated=True, holds_work_on=holds_work_on)
 
         exercise_ids = self._match_by_content(path, source, without={sequel.id for sequel in not_begun})
@@ -274,7 +274,9 @@ class Recogniser:
         if not is_notebook(path.name) and not PYTHON.search(path.name):
             matches = {*self._match_by_class(source), *self._match_by_content(path, source, without=())}
             with_work = self._with_work(sorted(matches), path, content)
-            why_not = "its name doesn't end in .py" if with_work else "no Python file and no notebook"
+            why_not = (
+                "its name doesn't end in .py" if with_work else "it's neither a Python file nor a notebook"
+            )
             return Finding(why_not=why_not, holds_work_on=with_work)
 
         file_name = self.names.file(path.name)

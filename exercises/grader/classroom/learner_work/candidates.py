@@ -76,7 +76,9 @@ class Candidate:
     def as_starter(self) -> str:
         """What a message calls the file if it `is_starter`. A copy of part one is the learner's own work."""
         return (
-            f"a file with no work on {self.exercise.short}" if self._is_only_a_copy else "the untouched starter"
+            f"a file with no work on {self.exercise.short}"
+            if self._is_only_a_copy
+            else "the unchanged starter code"
         )
 
     @property

@@ -81,10 +81,11 @@ class HandIn:
             # Only an id like "ex01" is trusted, because any course can have an "Exercise 1" of its own.
             is_misnamed = KITS_ID.search(file_name) and named.isdisjoint(answers)
             if is_misnamed and named - answered:
-                return [f"{upload.path} is named for {short_name(min(named))}, but it answers {actual}."]
+                expected = short_name(min(named))
+                return [f"{upload.path} is named after {expected}, but it contains an answer to {actual}."]
             if unanswered and set(self.only).isdisjoint(answers) and not is_whole_folder:
                 missing = short_name(min(unanswered))
-                return [f"{upload.path} answers {actual}, and there is no answer to {missing}."]
+                return [f"{upload.path} contains an answer to {actual}, but there is no answer to {missing}."]
         return []
 
     def later_versions(self) -> list[str]:
@@ -102,7 +103,11 @@ class HandIn:
                     continue
                 if all(self._is_later(upload, answer.upload) for answer in self.candidates[exercise_id]):
                     short = short_name(exercise_id)
-                    why = finding.why_not if finding.holds_work_on and finding.why_not else "is no answer to it"
+                    why = (
+                        finding.why_not
+                        if finding.holds_work_on and finding.why_not
+                        else "it contains no answer to that exercise"
+                    )
                     flags.append(f"{upload.path} looks like a later version of {short}, but {why}.")
         return flags
 
@@ -120,7 +125,9 @@ class HandIn:
                 answers = self.candidates.get(exercise_id, ())
                 if exercise_id in assigned and all(answer.is_starter for answer in answers):
                     short = short_name(exercise_id)
-                    return [f"The only work on {short} is in {upload.path}, which isn't graded for it."]
+                    return [
+                        f"The only work on {short} is in {upload.path}, but that file isn't graded as {short}."
+                    ]
         return []
 
     def unclear_exercise(self) -> list[str]:
@@ -130,5 +137,5 @@ class HandIn:
             others = [name for name in finding.may_answer if name in self.assigned]
             if others:
                 taken_for, other = short_name(finding.exercises[0]), short_name(others[0])
-                return [f"{upload.path} is taken for {taken_for}, but it may be the answer to {other}."]
+                return [f"{upload.path} is graded as {taken_for}, but it may be the answer to {other}."]
         return []

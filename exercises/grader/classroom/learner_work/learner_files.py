@@ -84,7 +84,9 @@ def add_learner(
     if not learner.flags:
         learner.flags += hand_in.later_versions() or hand_in.spare_work() or hand_in.unclear_exercise()
     if has_namesake and not learner.id:
-        learner.flags.append(f"{found.layout} has a learner of this name too; each has a row.")
+        learner.flags.append(
+            f"{found.layout} has another student with this name. Each student gets a separate row."
+        )
     return used
 
 
@@ -164,7 +166,7 @@ def _explain_choice(
     path = choice.best.upload.path
     short = choice.best.exercise.short
     for other in choice.others:
-        why = f"it's {other.as_starter}" if other.is_starter else f"{path} counts for {short}"
+        why = f"it's {other.as_starter}" if other.is_starter else f"{path} is graded for {short} instead"
         learner.not_graded[other.upload.path] = why
         learner.older.append(other.upload.path.as_posix())
 

@@ -49,7 +49,8 @@ def different_answers(exercise_id: str, graded: str, others: Sequence[str]) -> s
     """Return the flag that asks the teacher which of a learner's files counts."""
     verb = "isn't" if len(others) == 1 else "aren't"
     return (
-        f"Different answers to {short_name(exercise_id)}: {graded} is graded, and {', '.join(others)} {verb}."
+        f"The student has several different answers to {short_name(exercise_id)}: {graded} is graded, and "
+        f"{', '.join(others)} {verb}."
     )
 
 

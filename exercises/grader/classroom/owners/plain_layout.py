@@ -57,7 +57,9 @@ def plain_uploads(
         warnings = [warning, same_person.get(node.name, "")]
         learner_id = ""
         if name_counts[node.folded_name] > 1:
-            warnings.append("Another folder has a learner of this name too; each has a row.")
+            warnings.append(
+                "Another folder has a student with the same name. Each student gets a separate row."
+            )
             # An id like "Monday/ada" keeps submissions.py from merging the files of namesakes.
             names_from_root = node.files[0].trail[: len(node.key)]
             learner_id = "/".join(part.name for part in names_from_root)

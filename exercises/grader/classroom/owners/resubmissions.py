@@ -50,7 +50,7 @@ def same_person_warnings(names: Collection[str], is_enrolled: Callable[[str], bo
         first, second, *_ = similar_names
         for name in similar_names:
             other = second if name == first else first
-            warnings[name] = f"This may be the same person as {other}; each has a row."
+            warnings[name] = f"This may be the same person as {other}. Each name gets a separate row."
     return warnings
 
 

@@ -24,7 +24,7 @@ LIKE_A_SECTION = re.compile(
 )
 MOST_PROJECTS = 3  # a folder with more names below it is no single learner's
 MOST_NAMED = 5  # people in one warning
-ADVICE = "Pass a --roster that has the learner, or rename the folders."
+ADVICE = "Pass a --roster that lists the student, or rename the folders."
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +106,8 @@ def _may_be_learners(sections: Sequence[Node]) -> dict[Key, str]:
         if LIKE_A_SECTION.fullmatch(node.folded_name) or len(several_people_in(node)) > MOST_PROJECTS:
             return {}
     return {
-        node.key: f"{node.name} is read as a section, but may be the learner. {ADVICE}" for node in sections
+        node.key: f"{node.name} is treated as a class section, but it may be a student's name. {ADVICE}"
+        for node in sections
     }
 
 
@@ -124,5 +125,7 @@ def _may_be_sections(learners: Sequence[Node]) -> dict[Key, str]:
         if repeats_a_word or folded(inner_name) in inner_names_seen:
             return {}
         inner_names_seen.add(folded(inner_name))
-        warnings[node.key] = f"This may be a section, and {inner_name} the learner. {ADVICE}"
+        warnings[node.key] = (
+            f"This folder may be a class section, and {inner_name} may be the student. {ADVICE}"
+        )
     return warnings

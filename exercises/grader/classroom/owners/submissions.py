@@ -168,7 +168,7 @@ def _group_by_learner(uploads: Iterable[Upload]) -> list[list[Upload]]:
         people.setdefault((upload.id, email_or_name), []).append(upload)
     if len(people) > MOST_LEARNERS:
         raise ExerciseError(
-            f"The download has {len(people):,} learners, and the limit is {MOST_LEARNERS:,}. Grade it in parts."
+            f"The download has {len(people):,} students, but the limit is {MOST_LEARNERS:,}. Grade it in parts."
         )
     return list(people.values())
 
@@ -205,10 +205,10 @@ def _add_learners(
 
 def _add_stray(found: SortedDownload, path: PurePosixPath, finding: Finding) -> None:
     """Record a file that is nobody's, and a doubt if it may be somebody's work."""
-    why = finding.why_not or "its name doesn't say whose it is"
+    why = finding.why_not or "its name doesn't show which student it belongs to"
     found.strays[path] = why
 
     is_code = PYTHON.search(path.name) or is_notebook(path.name) or finding.holds_work_on
     is_somebodys_code = is_code and not finding.is_generated
     if finding.exercises or finding.could_be_work or is_somebodys_code:
-        found.doubts.append(f"Nobody's file: {path}: {why}.")
+        found.doubts.append(f"No student was found for this file: {path}: {why}.")

@@ -40,17 +40,17 @@ def flag_unmatched(download: SortedDownload, roster: Roster, matches: Matches, *
             f"{entry.name} ({entry.id})" if entry.id else entry.name for entry in entries[:MOST_NAMED]
         )
         if len(entries) == 1:
-            fits += ", and so does another learner"
+            fits += ", and so does another student"
             if owner := owners.get(entries[0]):  # the two may be one person with two submissions
-                owner.flags.append(f"In {file_name}, {label} fits their row too.")
-        download.learners[label].flags.append(f"In {file_name} this learner fits {fits}.")
+                owner.flags.append(f"In {file_name}, {label} also matches this student's row.")
+        download.learners[label].flags.append(f"In {file_name}, this student matches {fits}.")
 
     for label, why in matches.disputed.items():
         download.learners[label].flags.append(f"In {file_name}, {why}.")
     if needs_all or matches.missing:
-        flag = f"Not found in {file_name}."
+        flag = f"This student isn't listed in {file_name}."
         if not any(entry.has_name for entry in roster.entries):
-            flag += " It has no names to compare; add a column headed Name."
+            flag += " That file has no names to compare, so add a column with the heading Name."
         for label in matches.unknown:
             download.learners[label].flags.append(flag)
 
@@ -91,7 +91,8 @@ def flag_absent(
     submitted_statuses = {entry.status for entry in matched_by_id if entry.status}
 
     flag = (
-        f"{roster.path.name} shows a submission, but the download has none. Is it older, or only one group's?"
+        f"{roster.path.name} shows a submission, but the download has none. Is the download out of date, or "
+        "does it cover only one group?"
     )
     missing = {
         (learner.name, learner.id): learner for learner in download.learners.values() if learner.is_missing

@@ -45,7 +45,7 @@ class MatchCheck:
         id_owners = self._by_id.get(keys.id_key(learner.id))
         if self._layout == "Gradescope" and id_owners and entry not in id_owners:
             owner = max(id_owners, key=lambda owner: owner.row)
-            return f"{learner.id} is {owner.name}, a different name"
+            return f"the id {learner.id} belongs to someone with a different name, {owner.name}"
 
         if rule == keys.LOGIN_IN_THE_NAME:
             return self._against_login_in_name(learner, entry)
@@ -70,7 +70,7 @@ class MatchCheck:
         is_somebody_elses = look_up(self._by_name, keys.as_written(learner.name))
         shares_a_word = keys.single_words(learner.name) & keys.single_words(entry.name)
         if self._is_one_system or is_somebody_elses or not shares_a_word:
-            return f"{learner.id} is {entry.name}, a different name"
+            return f"{learner.id} belongs to someone with a different name, {entry.name}"
         return ""
 
     def _against_login_in_name(self, learner: Learner, entry: Entry) -> str:
@@ -87,19 +87,26 @@ class MatchCheck:
         # `Ada Lark` isn't Ada Quill, although Ada Quill's login is ada.
         entry_words = keys.single_words(entry.name)
         is_coincidence = letters(login) in entry_words and keys.single_words(name) - entry_words
-        return f"{login} is {entry.name}, a different name" if is_somebody_elses or is_coincidence else ""
+        return (
+            f"{login} belongs to someone with a different name, {entry.name}"
+            if is_somebody_elses or is_coincidence
+            else ""
+        )
 
     def _against_name(self, learner: Learner, entry: Entry, rule: str) -> str:
         """Object if a learner who matched by name has another spelling in the same system, or another login."""
         if self._is_one_system and rule in NEAR_MATCHES:
             composed = unicodedata.normalize("NFC", learner.name)
             if keys.as_written(composed).isdisjoint(keys.as_written(entry.name)):
-                return f"the nearest name is {entry.name}, but one system spells a name one way"
+                return (
+                    f"the closest name is {entry.name}, but names from the same course system should match "
+                    "exactly"
+                )
 
         # matching.py tries the rules for logins before those for names, and none has fitted. So if the learner
         # and the entry both have a username, or both have an address, then those must differ.
         login = learner.id if self._layout == BLACKBOARD else learner.email
         comparable = [other for other in entry.logins if ("@" in other) == ("@" in login)]
         if login and comparable and rule != keys.ID_AND_NAME:
-            return f"{entry.name} is {comparable[0]}, not {login}"
+            return f"{entry.name} has the login {comparable[0]}, not {login}"
         return ""

@@ -74,9 +74,11 @@ def read_roster(path: Path, heading: str | None = None) -> Roster:
         roster = _without_known_headings(path, table, heading)
 
     if not roster.entries:
-        raise ExerciseError(f"{path} names nobody. It needs a name on each line, or a column headed Name.")
+        raise ExerciseError(
+            f"{path} contains no names. It needs one name on each line, or a column with the heading Name."
+        )
     if len(roster.entries) > MOST_LEARNERS:
-        raise ExerciseError(f"{path} names {len(roster.entries):,} people, and the limit is {MOST_LEARNERS:,}.")
+        raise ExerciseError(f"{path} lists {len(roster.entries):,} people, but the limit is {MOST_LEARNERS:,}.")
     return roster
 
 

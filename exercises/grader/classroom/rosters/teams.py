@@ -65,6 +65,8 @@ def _replace_team(found: SortedDownload, label: str, members: Sequence[Entry], *
             late=team.late.copy(),
         )
         if somebody_submitted and not member.has_submitted:
-            learner.flags.append(f"The worksheet shows no submission, although {team.name} has one.")
+            learner.flags.append(
+                f"The worksheet shows no submission for this student, although their group {team.name} has one."
+            )
         member_label = found.add(learner)
         found.submissions += [replace(submission, learner=member_label) for submission in team_work]
