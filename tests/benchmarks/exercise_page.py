@@ -1,6 +1,10 @@
 """An exercise's page: how long after Run does a task have its verdict, and what does a still page cost?
 
-python tests/benchmarks/exercise_page.py [ex08 ...]
+    python tests/benchmarks/exercise_page.py [ex08 ...]
+
+The aim is to show a failure that a fixed script finds within 2 s of Run. For each task, this saves the
+solution, and the solution with a known mistake. A pass takes longer, because it needs the checks of all earlier
+tasks too, and the mistake's cause needs all checks.
 """
 
 import re

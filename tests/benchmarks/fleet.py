@@ -6,6 +6,8 @@ a job, each as the median of three rounds. PgQueuer takes part if it's installed
 
 A fleet that is *behind* has a backlog that is minutes old, a tenth of its attempts fail, and a third of its
 jobs fall due while it works. Only successes count, so it can reach 0.9 of the plain rate at best.
+
+`--options` adds `DeficitRoundRobin`, jitter, a retry budget and limits of 50 running jobs; *tight* allows 2.
 """
 
 import asyncio

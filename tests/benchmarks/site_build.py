@@ -1,6 +1,12 @@
 """How long the two parts of the own queue take on a site, against the kit's own board.
 
-python -m tests.benchmarks.site_build http://127.0.0.1:8000/build.html
+    python -m tests.benchmarks.site_build http://127.0.0.1:8000/build.html
+
+For the sizes in docs/reference/performance.md, run these in the site's folder. The first is what `--lite` adds,
+and the second is a visitor's compressed download.
+
+    du -scb lite static-*
+    cat static-*/python.zip lite/static/pyodide/{pyodide,python}* | gzip | wc -c
 """
 
 import sys

@@ -3,7 +3,7 @@
 Prints how the cost of a claim, of the figures, of a list and of opening grows, with 100,000 jobs that are due
 later and 1,000,000 that have finished: as ratios to an empty store, which mean something on a noisy machine.
 
-With `limits` instead, it measures the known limits of docs/performance.md beside hand-written SQL.
+With `limits` instead, it measures the known limits of docs/reference/performance.md beside hand-written SQL.
 """
 
 import statistics

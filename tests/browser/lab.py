@@ -15,7 +15,7 @@ from tests.recipes import blocks
 def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Return the address of a JupyterLab without the kit's extension, whose proxy serves a shared board."""
     folder = tmp_path_factory.mktemp("jupyter")
-    settings = blocks.printed(blocks.page("docs/install.md"), "jpserver_extensions")
+    settings = blocks.printed(blocks.page("docs/reference/hosting.md"), "jpserver_extensions")
     (folder / "jupyter_server_config.json").write_text(settings)
     with running_jupyter(folder) as address:
         yield address

@@ -181,7 +181,7 @@ def _other_queues() -> str:
     for name, system in SYSTEMS.items():
         versions = next(run.versions for run in recorded_runs() if run.system == name)
         safer = ", ".join(f"`{setting}={value}`" for setting, value in system.safer.items())
-        notes += f"- **{system.title}** ({versions}). Safer: it {system.safer_words} ({safer}).\n"
+        notes += f"- **{system.title}** ({versions}). In the safer setup, it {system.safer_words} ({safer}).\n"
         notes += f"  {system.caveat}\n" if system.caveat else ""
     return f"{reference.table(('System', *STORIES), rows)}\n\n{notes}"
 

@@ -16,6 +16,7 @@ from tests.project.readme_blocks import PAGES
 from tests.recipes.blocks import run_examples
 from webui import create_app
 from webui.live import opening, service
+from webui.reading.sections import sections
 from webui.token_files import own_tokens
 
 
@@ -88,38 +89,31 @@ def test_the_plan_by_weeks_names_stories_that_exist():
 
 
 LIMITS = {
-    "a name:": "jobqueue.arguments:LONGEST_NAME",
-    "an error's text": "jobqueue.arguments:LONGEST_ERROR",
+    "a name,": "jobqueue.arguments:LONGEST_NAME",
+    "an error message": "jobqueue.arguments:LONGEST_ERROR",
     "a job's cost": "jobqueue.arguments:HIGHEST_COST",
     "a cycle of bands": "jobqueue.scheduling.bands:LONGEST_CYCLE",
     "a text search": "jobqueue.store:SEARCHED_JOBS",
-    "PENDING jobs": "webui.live.opening:MOST_QUEUED",
     "nesting in JSON": "webui.api.bodies:DEEPEST",
     "a `payloadRef`": "webui.api.table:LONGEST_REF",
     "items in a batch": "webui.api.table:MOST_IN_BATCH",
     "ids in a bulk redrive": "webui.api.table:MOST_REDRIVEN",
     "jobs in a claim": "webui.api.table:MOST_CLAIMED",
-    "types in a claim": "webui.api.table:MOST_TYPES",
+    "job types in a claim": "webui.api.table:MOST_TYPES",
     "a claim's `waitMillis`": "webui.api.table:LONGEST_WAIT",
-    "claims that wait": "webui.live.slots:MOST_CLAIMS",
     "jobs on a page": "webui.api.table:LARGEST_PAGE",
-    "a search text": "webui.api.table:LONGEST_SEARCH",
+    "a search string": "webui.api.table:LONGEST_SEARCH",
     "tenants of an API token": "webui.token_files:MOST_TENANTS",
-    "tenants in `/metrics`": "webui.api.metrics:MOST_TENANTS",
-    "worlds": "webui.front.visitors:MOST_WORLDS",
-    "pending jobs in a world": "webui.front.world:MOST_PENDING",
-    "finished and dead jobs": "webui.front.world:MOST_KEPT",
-    "redrives of one job": "webui.front.world:MOST_REDRIVES",
+    "tenants listed by name": "webui.api.metrics:MOST_TENANTS",
     "jobs in a simulation": "jobqueue.simulation.saved_runs.free_lab:MOST_JOBS",
     "a payload in a simulation": "jobqueue.simulation.saved_runs.recipe:MOST_PAYLOAD",
-    "your interventions": "jobqueue.simulation.saved_runs.recipe:MOST_INTERVENTIONS",
-    "events of a simulation": "jobqueue.simulation.saved_runs.recipe:MOST_ENTRIES",
+    "your actions in a simulation": "jobqueue.simulation.saved_runs.recipe:MOST_INTERVENTIONS",
+    "events in a simulation": "jobqueue.simulation.saved_runs.recipe:MOST_ENTRIES",
     "forks": "jobqueue.simulation.saved_runs.link:MOST_RECIPES",
-    "the code in a simulation's address": "jobqueue.simulation.saved_runs.link:LONGEST_CODE",
     "a simulation's file": "jobqueue.simulation.saved_runs.link:LARGEST_FILE",
     "tabs that run free play": "webui.workbench.scenes.plays:MOST_PLAYS",
-    "presses in one run": "webui.workbench.scenes.plays:MOST_PRESSES",
-    "an answer's file": "exercises.grader.judging.answers:LARGEST_ANSWER_BYTES",
+    "actions in one run": "webui.workbench.scenes.plays:MOST_PRESSES",
+    "the size of your file": "exercises.grader.judging.answers:LARGEST_ANSWER_BYTES",
 }
 FORMATS = {
     "`progress.json`": "exercises.grader.progress.progress_file:VERSION",
@@ -136,7 +130,35 @@ def numbers_beside(what, name):
 
 @pytest.mark.parametrize("what", LIMITS)
 def test_a_stated_limit_is_the_codes(what):
-    assert resolve_name(LIMITS[what]) in numbers_beside(what, "limits.md")
+    assert resolve_name(LIMITS[what]) in numbers_beside(what, "reference/limits.md")
+
+
+@pytest.mark.parametrize(
+    ("name", "sentence", "constant"),
+    [
+        ("reference/limits.md", "`jobkit demo-load` stop at {:,}.", "webui.live.opening:MOST_QUEUED"),
+        ("reference/limits.md", "keeps up to {:,} of them", "webui.front.visitors:MOST_WORLDS"),
+        ("reference/operations.md", "up to {:,} each per process", "webui.live.slots:MOST_CLAIMS"),
+    ],
+)
+def test_a_limit_in_a_sentence_is_the_codes(name, sentence, constant):
+    assert sentence.format(resolve_name(constant)) in page(name)
+
+
+@pytest.mark.parametrize("name", ["limits", "performance"])
+def test_a_moved_page_keeps_its_old_address(board, name):
+    client, _ = board
+    response = client.get(f"/manual/docs/{name}")
+    assert response.status_code == 200
+    assert page(f"reference/{name}.md").partition("\n")[0].removeprefix("# ") + "</h1>" in response.text
+
+
+def test_each_link_of_a_released_lesson_leads_to_its_heading():
+    lessons = (reference.DOCS.parent / "tests/released/lessons.txt").read_text(encoding="utf-8")
+    links = set(re.findall(r'"docs/([\w/-]+\.md)#?([\w-]*)"', lessons))
+    assert ("other-queues.md", "on-redis") in links
+    for name, anchor in links:
+        assert anchor in {"", *(section.anchor for section in sections(page(name)))}, name
 
 
 @pytest.mark.parametrize(("what", "key"), [("one call", "call_seconds"), ("all calls", "total_seconds")])
@@ -145,7 +167,7 @@ def test_the_stated_times_are_the_exercises(what, key):
         path.read_text(encoding="utf-8") for path in reference.DOCS.parent.glob("exercises/ex*/exercise.toml")
     ]
     seconds = [tomllib.loads(re.search(f"^{key} = .*", text, re.MULTILINE)[0])[key] for text in texts]
-    assert numbers_beside(what, "limits.md") == [min(seconds), max(seconds)]
+    assert numbers_beside(what, "reference/limits.md") == [min(seconds), max(seconds)]
 
 
 def test_the_client_names_what_it_lacks():

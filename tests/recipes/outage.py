@@ -3,7 +3,7 @@
 from tests.recipes.blocks import page, printed
 from tests.systems import need_library
 
-RECIPE = printed(page("docs/other-queues.md"), "autoretry_for")
+RECIPE = printed(page("docs/reference/celery.md"), "autoretry_for")
 
 
 def during_an_outage(recipe, seconds):

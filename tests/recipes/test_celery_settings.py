@@ -14,7 +14,7 @@ from tests.recipes.blocks import page, printed
 from tests.recipes.processes import Processes, rabbitmq, redis
 from tests.systems import need_library
 
-PAGE = page("docs/other-queues.md")
+PAGE = page("docs/reference/celery.md")
 BLOCKS = {
     "redis": printed(PAGE, 'update({"visibility_timeout"'),
     "rabbitmq": printed(PAGE, '"confirm_publish"'),
@@ -30,17 +30,17 @@ def behind(others):
 
 
 STORIES = {
-    "its worker is killed": {"ours": {"minutes": 12}},
-    "it runs for 12 minutes": {"ours": {"minutes": 12}},
-    "it hangs": {"ours": {"minutes": 10_000}},
-    "it fails once, and calls `retry()`": {"ours": {"fault": "error"}},
-    "it kills its process": {"ours": {"fault": "poison"}},
-    "it's due in 10 minutes, waits 23 more behind others, and runs for 12": behind(2),
+    "The worker is killed": {"ours": {"minutes": 12}},
+    "The task runs for 12 minutes": {"ours": {"minutes": 12}},
+    "The task hangs": {"ours": {"minutes": 10_000}},
+    "The task fails once and calls `retry()`": {"ours": {"fault": "error"}},
+    "The task kills its process": {"ours": {"fault": "poison"}},
+    "The task is delayed for 10 minutes, waits for 23, and runs for 12": behind(2),
 }
 TABLE = {
     story: (int(starts), int(effects), state)
     for story, starts, effects, state in re.findall(
-        r"^\| (it.*) \| (\d) \| (\d) \| `(\w+)` \|$", PAGE, re.MULTILINE
+        r"^\| (The .*) \| (\d) \| (\d) \| `(\w+)` \|$", PAGE, re.MULTILINE
     )
 }
 
@@ -49,11 +49,11 @@ STOPS = {
     "the unit": (
         "kill" if "\nKillMode=mixed\n" in UNIT else "killpg",
         int(re.search(r"TimeoutStopSec=(\d+)min", UNIT)[1]),
-        "either file above",
+        "With either file above",
     ),
-    "compose": ("kill", int(re.search(r"stop_grace_period: (\d+)m", COMPOSE)[1]), "either file above"),
-    "systemd": ("killpg", 90 / 60, "systemd's default"),
-    "docker": ("kill", 10 / 60, "Docker's default"),
+    "compose": ("kill", int(re.search(r"stop_grace_period: (\d+)m", COMPOSE)[1]), "With either file above"),
+    "systemd": ("killpg", 90 / 60, "With systemd's defaults"),
+    "docker": ("kill", 10 / 60, "With Docker's defaults"),
 }
 """The function of `os` that sends SIGTERM, the minutes until SIGKILL, and the row in the manual's table."""
 EARLY_ACKS = 'app.conf.broker_transport_options = {"visibility_timeout": 300}'
@@ -130,11 +130,11 @@ def test_a_block_does_what_the_table_says(shop_on, broker, story):
     """Each of the manual's stories for Celery, with its settings as printed."""
     shop = shop_on(broker)
     shop.play(STORIES[story], workers=2 if len(STORIES[story]) == 1 else 1)
-    if story == "its worker is killed":
+    if story == "The worker is killed":
         ((pid, _),) = until(lambda: shop.noted("start"), PATIENCE)
         shop.processes.kill(next(worker for worker in shop.workers if worker.pid == pid))
     assert shop.end() == (*TABLE[story], 0)
-    if story == "its worker is killed":
+    if story == "The worker is killed":
         (_, first), (_, second) = shop.noted("start")
         assert (second - first > 50) == (broker == "redis"), "only on Redis does it wait for the timeout"
 
@@ -244,15 +244,15 @@ def test_a_stop_does_what_the_manual_says(shop_on, stop, settings):
     shop.processes.kill(worker)
     shop.start_worker()
     until(lambda: shop.noted("effect", "waiting") and shop.noted("effect", "delayed"), PATIENCE)
-    if said == "lost":
+    if said == "the task is lost":
         shop.workers[-1].terminate()
         shop.workers[-1].wait(PATIENCE)
         assert (shop.noted("effect"), shop.state(), shop.call("take_what_is_left()")) == ([], "PENDING", "0")
         return
     ends = {
-        "finishes": (1, 1, "SUCCESS", 0),
-        "runs again": (2, 1, "SUCCESS", 0),
-        "`FAILURE`": (1, 0, "FAILURE", 0),
+        "the task finishes": (1, 1, "SUCCESS", 0),
+        "the task runs again": (2, 1, "SUCCESS", 0),
+        "the task fails": (1, 0, "FAILURE", 0),
     }
     assert shop.end() == ends[said]
 

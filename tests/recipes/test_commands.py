@@ -181,7 +181,7 @@ def test_the_first_week_is_graded(shell):
 
 
 def test_an_exercise_of_ones_own_is_made_verified_and_graded(shell):
-    new, verify, grade = printed(TEACHING, "jobkit new-exercise").splitlines()
+    new, verify, grade = printed(page("docs/own-exercises.md"), "jobkit new-exercise").splitlines()
     shell.run(f"{new}\n{verify}")
     answer = "class RateLimit:\n    def __init__(self, limit): pass\n    def allow(self, now): return True\n"
     (shell.folder / "submissions.zip").write_bytes(packed({"Ada Quill/ex51.py": answer}))
@@ -191,7 +191,7 @@ def test_an_exercise_of_ones_own_is_made_verified_and_graded(shell):
 @pytest.mark.long
 def test_the_site_is_written(shell):
     """The teachers' line for a static site, which runs every lesson."""
-    process = shell.processes.start("sh", "-ec", printed(TEACHING, "jobkit site"))
+    process = shell.processes.start("sh", "-ec", printed(page("docs/reference/hosting.md"), "jobkit site"))
     until(lambda: process.poll() is not None, 10 * PATIENCE)
     assert process.returncode == 0, shell.processes.said(process)
     assert "https://example.org/queues" in (shell.folder / "public/index.html").read_text(encoding="utf-8")

@@ -17,15 +17,17 @@ RUN_BY = {
         "tests/recipes/test_slow_report.py",
     ),
     "docs/crash-test.md": {r"\A# [\w/]+\.py\n": "tests/testing/conftest.py"},
-    "docs/for-teachers.md": dict.fromkeys(["--dry-run", "jobkit new-exercise", "jobkit site"], COMMANDS)
-    | {"splits_evenly": "tests/exercises/test_own_exercises.py"},
-    "docs/install.md": {
-        "jpserver_extensions": "tests/browser/lab.py",
-        "jupyter lab": "tests/webui/test_below_jupyter.py",
+    "docs/for-teachers.md": {"--dry-run": COMMANDS},
+    "docs/own-exercises.md": {
+        "jobkit new-exercise": COMMANDS,
+        "splits_evenly": "tests/exercises/test_own_exercises.py",
     },
+    "docs/reference/hosting.md": {"jobkit site": COMMANDS, "jpserver_extensions": "tests/browser/lab.py"},
+    "docs/install.md": {"jupyter lab": "tests/webui/test_below_jupyter.py"},
     "docs/learning.md": {"jobkit hint": COMMANDS},
     "docs/reference/course.md": {"pytest answers": COMMANDS},
-    "docs/other-queues.md": {"jobkit compare": COMMANDS, "autoretry_for": "tests/recipes/test_stated_facts.py"}
+    "docs/other-queues.md": {"jobkit compare": COMMANDS},
+    "docs/reference/celery.md": {"autoretry_for": "tests/recipes/test_stated_facts.py"}
     | dict.fromkeys(['"visibility_timeout"', '"confirm_publish"', "KillMode", "stop_grace_period"], CELERY),
     "docs/running.md": dict.fromkeys(
         ["jobkit demo-load", "--token TOKEN", "jobkit token", "curl $U", "--workers 2", "--workers 1"], COMMANDS
@@ -49,9 +51,12 @@ NOT_RUN = {
     "the queue in memory: start here": "it's a map of the folders",
 }
 OUTPUT_OR_DOCTEST = {"pycon", "text", "mermaid"}
+GUIDES = sorted(f"docs/{path.name}" for path in ROOT.glob("docs/*.md"))
 
 
-@pytest.mark.parametrize("name", ["README.md", *sorted(f"docs/{path.name}" for path in ROOT.glob("docs/*.md"))])
+@pytest.mark.parametrize(
+    "name", ["README.md", *GUIDES, "docs/reference/celery.md", "docs/reference/hosting.md"]
+)
 def test_each_block_is_run_or_excused(name):
     by_hand = re.sub(r"<!-- (\w+) -->\n.*?<!-- /\1 -->", "", page(name), flags=re.DOTALL)
     known = [*RUN_BY.get(name, {}), *NOT_RUN]

@@ -185,7 +185,9 @@ def test_more_blocked_submits_than_threads_delay_no_renewal_and_no_health_check(
         until(lambda: sum(submit.done() for submit in submits) >= 12)
         assert site.call("W", "/jobs/J1/renew", generation=1, leaseMillis=600_000)[0] == 200
         assert site.send("/healthz").status == 200
-        assert "earlier submits still wait" in str([submit.result() for submit in submits if submit.done()])
+        assert "earlier submits are still waiting" in str(
+            [submit.result() for submit in submits if submit.done()]
+        )
     assert {submit.result()[0] for submit in submits} == {201, 503}
 
 

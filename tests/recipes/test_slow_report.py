@@ -207,8 +207,7 @@ def test_the_route_for_fastapi_starts_one_report(app):
 def test_the_starting_values_survive_the_outage_that_they_name():
     base = POLICY.base_backoff_millis // 1000
     cap = POLICY.max_backoff_millis // 1000
-    assert f"| attempts | {POLICY.max_attempts} |" in PAGE
-    assert f"| backoff | {base} s, doubling up to {cap} s |" in PAGE
+    assert f"{POLICY.max_attempts} attempts, with a backoff of {base} s that doubles up to {cap} s" in PAGE
     waited = sum(map(POLICY.backoff_millis, range(1, POLICY.max_attempts)))
     assert waited > 30 * MINUTE
     assert f"starts {waited // MINUTE} minutes after the first" in PAGE

@@ -13,37 +13,37 @@ from tests.recipes.blocks import page, printed
 from tests.recipes.outage import RECIPE, during_an_outage
 from tests.recipes.processes import free_ports
 from tests.systems import need_library, need_program
-from webui.compare.systems import STORIES, SYSTEMS
+from webui.compare.systems import SYSTEMS
 
-PAGE = page("docs/other-queues.md")
+PAGE, CELERY = page("docs/other-queues.md"), page("docs/reference/celery.md")
+SYMPTOMS = PAGE.partition("## From symptom to setting")[2].partition("## Celery in production")[0]
+FACTS = re.findall(r"^- .*(?:\n  .*)*", SYMPTOMS, re.MULTILINE)
 SHOWN_BY = {
-    "together outlast `visibility_timeout`": ["reserved_task", "burst"],
+    "again after `visibility_timeout`": ["reserved_task", "burst"],
     "longer than `consumer_timeout`": ["consumer_timeout"],
-    "acknowledged before it runs": ["late_acks_alone"],
-    "only the child process died": ["late_acks_alone"],
-    "had no retry left": ["outage"],
-    "a deployment killed it": ["stop"],
-    "the broker refused the submit": ["confirmed_submit"],
-    "count the starts in your own database": ["whole_worker"],
+    "acknowledges a task before it runs": ["late_acks_alone"],
+    "only a child process dies": ["late_acks_alone"],
+    "runs out of retries": ["outage", "stop"],
+    "RabbitMQ rejects a task": ["confirmed_submit"],
+    "starts in your own database": ["whole_worker"],
 }
-"""For each row that says "a test", in order: words from the row, and parts of the names of its tests."""
+"""For each fact whose source is a test, in order: words from the fact, and parts of the names of its tests."""
 
 
-def test_each_fact_that_is_marked_as_tested_names_a_story_or_a_test():
+def test_each_fact_that_is_marked_as_tested_has_a_test():
     sources = "".join(path.read_text(encoding="utf-8") for path in Path(__file__).parent.glob("test_*.py"))
     tests = " ".join(re.findall(r"^def (test_\w+)", sources, re.MULTILINE))
-    marks = [one.strip() for mark in re.findall(r"\btested: ([^|)]+)", PAGE) for one in mark.split(",")]
-    assert set(marks) == {*STORIES, "lesson 08c", "lesson 12", "a test"}
-    rows = re.findall(r"^\|.* a test \|$", PAGE, re.MULTILINE)
-    assert len(rows) == marks.count("a test")
-    assert [words for words, row in zip(SHOWN_BY, rows, strict=True) if words not in row] == []
+    (number,) = re.findall(r"^(\d+)\. A test in `tests/recipes`", PAGE, re.MULTILINE)
+    tested = [fact for fact in FACTS if f"[{number}]" in fact]
+    assert [words for words, fact in zip(SHOWN_BY, tested, strict=True) if words not in fact] == []
     assert [name for names in SHOWN_BY.values() for name in names if name not in tests] == []
 
 
 def test_each_symptom_says_how_it_is_known():
-    symptoms = PAGE.partition("## From symptom to setting")[2].partition("## Celery in production")[0]
-    marks = re.findall(r"^\| .* \| (.*) \|$", symptoms, re.MULTILINE)
-    assert {mark.partition(":")[0] for mark in marks} == {"Shown by", "tested", "source"}
+    assert FACTS
+    assert [fact for fact in FACTS if not fact.endswith("]</sup>")] == []
+    listed = re.findall(r"^(\d+)\. ", PAGE.partition("## Sources")[2], re.MULTILINE)
+    assert set(re.findall(r"\[(\d+)\]", PAGE)) == set(listed)
 
 
 @pytest.mark.slow
@@ -65,7 +65,7 @@ def test_the_retries_outlast_an_outage_of_an_hour(monkeypatch):
 @pytest.mark.slow
 def test_five_quick_retries_or_none_give_up_in_an_outage_of_a_minute(monkeypatch):
     monkeypatch.setattr("random.randrange", lambda end: end - 1)
-    quick = re.sub(r"retry_backoff=.*\)", re.search(r"With `(retry_backoff.*?)`", PAGE)[1] + ")", RECIPE)
+    quick = re.sub(r"retry_backoff=.*\)", re.search(r"With `(retry_backoff.*?)`", CELERY)[1] + ")", RECIPE)
     state, waits = during_an_outage(quick, 60)
     assert (state, waits[0], sum(waits)) == ("FAILURE", 1, 31)
     assert during_an_outage(re.sub(r"\(autoretry_for.*", "()", RECIPE), 60) == ("FAILURE", [])
@@ -77,7 +77,7 @@ def test_with_quorum_queues_a_delay_under_a_second_is_refused():
     (port,) = free_ports(1)
     app = need_library("celery").Celery(broker=f"amqp://127.0.0.1:{port}", set_as_current=False)
     app.conf.broker_transport_options = {}  # Celery's default is one dict for all applications
-    exec(printed(PAGE, '"confirm_publish"'), {"app": app})  # noqa: S102 - the manual's block
+    exec(printed(CELERY, '"confirm_publish"'), {"app": app})  # noqa: S102 - the manual's block
 
     @app.task(shared=False)
     def task():
@@ -119,8 +119,9 @@ def test_the_limits_that_end_a_job_are_the_libraries():
     job_timeout = need_library("rq").Queue.DEFAULT_TIMEOUT
     time_limit = need_library("dramatiq.middleware").TimeLimit().time_limit
     dead_millis = need_library("dramatiq.brokers.redis").DEFAULT_DEAD_MESSAGE_TTL
-    assert f"(by default {job_timeout} s) or `time_limit` ({time_limit // 60_000} minutes)" in PAGE
-    assert f"a dead letter for {dead_millis // 86_400_000} days" in PAGE
+    assert f"`job_timeout` ({job_timeout} s by default)" in PAGE
+    assert f"`time_limit` ({time_limit // 60_000} minutes by default)" in PAGE
+    assert f"a dead letter after {dead_millis // 86_400_000} days" in PAGE
 
 
 @pytest.mark.slow
@@ -133,7 +134,7 @@ def test_appendonly_empties_redis_unless_it_is_switched_first(processes, is_swit
     with connect("127.0.0.1", int(port)) as client:
         client.lpush("celery", "a task")
         if is_switched_first:
-            client.execute_command(*re.search(r"`(CONFIG SET .*?)`", PAGE)[1].split())
+            client.execute_command(*re.search(r"`(CONFIG SET .*?)`", CELERY)[1].split())
             until(lambda: "rewrite finished successfully" in processes.said(server), PATIENCE)
     server.terminate()
     processes.wait_for(server, "DB saved on disk")

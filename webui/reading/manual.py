@@ -33,6 +33,8 @@ _MERMAID_STATE_DIAGRAM = re.compile(
 _LISTED_LEVELS = (2, 3)  # the headings in a page's table of contents
 _SERVED_FILES = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/**/*.*")
 _PICTURE_MIMETYPES = {".gif": "image/gif", ".webp": "image/webp"}
+_MOVED_PAGES = {"docs/limits": "docs/reference/limits", "docs/performance": "docs/reference/performance"}
+"""The pages that earlier releases served under another name, which keeps working."""
 
 
 @cache
@@ -53,7 +55,7 @@ def _file(name: str) -> Path:
     """Return a file of the manual. The name is looked up, not joined: a clone holds a learner's files too."""
     folder = manual_folder()
     if folder is None:
-        abort(404, "This installation has no manual. A clone has it, in README.md and docs/.")
+        abort(404, "This installation has no manual. You can read README.md and docs/ in a clone of jobkit.")
     known: dict[str, Path] = {}
     for pattern in _SERVED_FILES:
         known |= {path.relative_to(folder).as_posix(): path for path in folder.glob(pattern)}
@@ -83,7 +85,8 @@ def page(name: str) -> Response | str:
     """Show a page of the manual, or one of its pictures."""
     if mimetype := _PICTURE_MIMETYPES.get(PurePosixPath(name).suffix):
         return Response(_file(name).read_bytes(), mimetype=mimetype)
-    return _render(name.removesuffix(".md"))
+    name = name.removesuffix(".md")
+    return _render(_MOVED_PAGES.get(name, name))
 
 
 def _entries() -> list[Entry]:

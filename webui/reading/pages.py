@@ -31,7 +31,7 @@ texts = Blueprint("texts", __name__)
 _LESSONS = {idea.lesson: idea for idea in IDEAS.values()}
 _PLAYGROUND = "playground"
 _ON_THE_WEB = ("https://", "http://")
-_DRAFT = "This exercise can't be checked yet. If it's yours, find out why with: {jobkit} verify {name}"
+_DRAFT = "This exercise can't be checked yet. If it's yours, find out why by running: {jobkit} verify {name}"
 
 
 @dataclass(frozen=True, slots=True)
