@@ -89,13 +89,13 @@ def _noun(kind: Any) -> str:
 def _advice(value: object, kinds: Collection[object]) -> str:
     """Return a second sentence for a common slip; an empty one for any other."""
     if Callable in kinds or type in kinds:
-        return ". Give its name alone, without quotes or parentheses"
+        return ". Pass only its name, without quotes or parentheses"
     if JobQueue in kinds and hasattr(value, "poll") and not isinstance(value, type):
         return " of your own, which lacks the kit's event log. To see what it does, call lesson.board(queue)"
     if callable(value):
         return ". To call it, add parentheses"
     if isinstance(value, ManualClock) and int in kinds:
-        return ". Give clock.now()"
+        return ". Pass clock.now() instead"
     if isinstance(value, Lease | JobView) and str in kinds:
         return '. A job\'s id looks like "J1"'
     return ""

@@ -32,7 +32,7 @@ _COMMANDS = ("check", "hint", "solution", "trace", "scenarios")
 """The commands of `jobkit` that work in a browser."""
 _DEMO_SECONDS = 10
 _STANDS_ALONE = "JOBKIT_STANDS_ALONE" in os.environ
-_NO_RACES = "This check needs threads, which this notebook lacks. It runs on the page of this exercise."
+_NO_RACES = "This check needs threads, which this notebook doesn't have. Run it on the exercise's page."
 
 
 def has_build_page() -> bool:
@@ -54,7 +54,7 @@ def _shell_command(line: str) -> None:
                 _run([command, *arguments])
         case _:
             sys.stdout.write(
-                f"A browser has no shell. Only !jobkit works here, with: {', '.join(_COMMANDS)}.\n"
+                f"A browser has no shell. Only these !jobkit commands work here: {', '.join(_COMMANDS)}.\n"
             )
 
 
@@ -120,17 +120,19 @@ def below_report(exercise: Exercise, answer: Path) -> Shown:
     if is_at_last_task and has_build_page():
         html = (
             _move_to_the_page(
-                f"Task {last_task}", "So does “Pay once”: a zombie's invoice is still paid twice."
+                f"Task {last_task}", "The step “Pay once”, which fixes the double payment, runs there too."
             )
             + html
         )
     elif is_own_queue and progress.is_pay_once_due() and has_build_page():
-        html = _move_to_the_page("“Pay once”", "It comes next: a zombie's invoice is still paid twice.") + html
+        html = _move_to_the_page("“Pay once”", "It's your next step, and fixes the double payment.") + html
     elif is_at_last_task:
-        note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file into its folder `answers`."
+        note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file in the kit's `answers` folder."
         html = card([rich(note), " ", site_link("get", "Get the kit")]) + html
         lesson = tag("a", "lesson 08b", href=f"{IDEAS['08b'].lesson}.ipynb")
-        html += tag("p", raw=f"A zombie's invoice is still paid twice. For the cure, go on to {lesson}.")
+        html += tag(
+            "p", raw=f"A zombie's invoice is still paid twice. To learn the fix, continue with {lesson}."
+        )
     return Shown(html, words)
 
 
@@ -138,7 +140,10 @@ def _move_to_the_page(step: str, note: str) -> str:
     """Return a card that says where a step runs, and how to take the answer there."""
     page = site_link("build", "Build your own queue")
     where = f"{step} runs on the page {page}. {note}"
-    how = "The page keeps a separate answer. Press <b>Download</b> below, then <b>Load a file…</b> on the page."
+    how = (
+        "That page keeps its own copy of your code. To move your code there, press <b>Download</b> below, "
+        "then <b>Load a file…</b> on the page."
+    )
     return card([tag("div", raw=where), tag("div", raw=how)])
 
 

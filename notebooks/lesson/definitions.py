@@ -36,7 +36,7 @@ def define(shell: Any, source: str, file: Path) -> str:
     if not not_copied:
         return ""
     names = ", ".join(not_copied)
-    return f"In this notebook, these names keep what it imported, and not your answer's: {names}.\n\n"
+    return f"Other cells still use the imported versions of these names, not your own: {names}.\n\n"
 
 
 def _run_answer(shell: Any, source: str, file: Path) -> dict[str, Any]:

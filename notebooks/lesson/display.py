@@ -84,7 +84,7 @@ def message_card(lines: Sequence[str], *, right: bool | None = None) -> Shown:
 def empty_log_card() -> Shown:
     """Return the advice for a picture whose log has no events."""
     return message_card(
-        ["Nothing to draw: the log is empty. Make the queue with JobQueue(..., log=log), and submit a job."]
+        ["Nothing to draw: the log is empty. Create the queue with JobQueue(..., log=log), and submit a job."]
     )
 
 

@@ -28,7 +28,7 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
         yours: the index in `bands` of a job to point out.
     """
     if not set(bands) <= set(cycle):
-        raise ValueError(f"rounds: the cycle {cycle} has no slot for each of {bands}")
+        raise ValueError(f"rounds: the cycle {cycle} must have a slot for each of {bands}")
     slots = _fill_slots(cycle, bands)
     row_width = _SLOT_SPACING * len(cycle)
 
@@ -114,7 +114,7 @@ def _draw_crashed_attempt(steps: Sequence[str], survived: int, effect: str, y: i
 
 def _draw_retry(steps: Sequence[str], effect: str, *, x: int, y: int) -> list[str]:
     if not steps:
-        return [text("The queue has A's report: no retry.", x=x, y=y + 25, look="dr-quiet")]
+        return [text("A has reported, so there's no retry.", x=x, y=y + 25, look="dr-quiet")]
     shapes = [
         text("the lease expires, and B gets the job", x=x, y=y - 8, look="dr-quiet"),
         text("B", x=x, y=y + 25, look="dr-bold"),

@@ -24,7 +24,7 @@ from lesson.references import read_more
 from lesson.widgets import show_widget
 
 _ADDRESS = re.compile(r"(?:http:/|(?<=: ))/(?:[\w.:/?=@%~-]|&amp;)+")  # or a path below Jupyter's address
-_GO_ON = "Write this in your answer's cell, and run it again. To try the example, paste it into another cell."
+_GO_ON = "Add this task to your code, and run the cell again. To try the example, paste it into another cell."
 
 
 def rendered(markdown: str) -> str:
@@ -117,7 +117,7 @@ class FailedCheck(Checked):
             self._report = card([listing(notes, feedback.lines, closing)], right=False)
             if task:
                 self._report += _folded("Read the task again", rendered(task))
-        advice = f"For a hint, run in another cell: !jobkit hint {short}"
+        advice = f"For a hint, run this in another cell: !jobkit hint {short}"
         super().__init__(self._links + self._report + listing(advice), f"{words} {advice}")
 
     def _ipython_display_(self) -> None:
@@ -163,7 +163,7 @@ def _before_task(pay_once: Line | None, lesson: Idea | None) -> list[Shown]:
 def folded_report(notes: str, feedback: Feedback, task: str) -> Shown:
     """Return a short output for an answer whose page shows the task and the checks."""
     words = "Saved. The pinned page shows your task and its checks."
-    details = _folded("Show the report and the open task here", listing("", feedback.lines) + rendered(task))
+    details = _folded("Show the report and the current task here", listing("", feedback.lines) + rendered(task))
     parts = [listing(notes) if notes else "", tag("div", words), details]
     return Checked(card(parts), f"{notes}{text_of(feedback.lines)}{words}")
 
@@ -175,8 +175,10 @@ def passed(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
     parts = [listing(notes, feedback.lines)]
     words = notes + text_of(feedback.lines)
     if done.id != OWN_QUEUE_ID:  # that ends with one next step
-        parts.append(_folded("Compare it with the kit's answer", _code(done.text("solution.py"), "python")))
-        words += f"Compare it with the kit's answer: !jobkit solution {done.short}\n"
+        parts.append(
+            _folded("Compare your code with the kit's solution", _code(done.text("solution.py"), "python"))
+        )
+        words += f"Compare your code with the kit's solution: !jobkit solution {done.short}\n"
     elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
         link = _lesson_link(idea_for_task(1, PART_TWO))
         step = Shown(f"Continue to part two: {link.html}", f"Continue to part two: {link.text}")

@@ -18,7 +18,7 @@ def _import_from_kit(name: str) -> None:
         package = import_module(name)
     except ModuleNotFoundError as missing:
         raise ImportError(
-            f"This Python lacks `{missing.name}`, which the kit needs. Start the lessons from the kit's "
+            f"This Python doesn't have `{missing.name}`, which the kit needs. Start the lessons from the kit's "
             "folder with `make lab` or `uv run jobkit lab`. "
             "In VS Code, choose the kit's .venv under Select Kernel."
         ) from None

@@ -46,7 +46,9 @@ def widgets_work() -> bool:
 def not_in_browser(what: str) -> None:
     """Raise a `RuntimeError` saying that `what`, such as "threads", is missing, if Python runs in a browser."""
     if IN_BROWSER:
-        raise RuntimeError(f"This needs {what}, which Python in a browser doesn't have. Run it in: jobkit lab")
+        raise RuntimeError(
+            f"This needs {what}, which Python in a browser doesn't have. To run it, use: jobkit lab"
+        )
 
 
 @contextmanager

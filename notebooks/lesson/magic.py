@@ -37,7 +37,7 @@ from lesson.workplace import folder
 
 _RAN_TO_ITS_END = (0, 1)
 """The exit codes of a check that didn't have to stop the answer. Any other answer could hang the kernel."""
-_NOT_RUN = "This answer wasn't run in the notebook, because it could hang. Other cells see the old one.\n\n"
+_NOT_RUN = "Your code could hang, so it wasn't run in the notebook. Other cells still see the old version.\n\n"
 _WRITTEN: dict[Path, str] = {}
 """The text that this kernel last wrote to each answer file. Any other content is backed up first."""
 
@@ -115,7 +115,7 @@ def _check(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown
     if not answer.task.exists():  # the last hint points to this file
         answer.start(chosen)
     with kernel.status_line() as say:
-        say("Checking your answer ...")
+        say("Checking your code ...")
         display(_report(answer, chosen, cell, notes))
     return browser.below_report(chosen, answer.path)
 
@@ -159,7 +159,7 @@ def _note_on_other_cells(name: str, shell: Any) -> str:
     """Explain a NameError for a name that the notebook has, but the answer's cell doesn't."""
     if name not in shell.user_ns:
         return ""
-    return f"Only this cell is checked, and no other cell. Import or define {name} in this cell too.\n\n"
+    return f"The checks only see the code in this cell. Import or define {name} in this cell too.\n\n"
 
 
 class _Finished(NamedTuple):
@@ -212,10 +212,10 @@ def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
     try:
         write_whole(answer.path, cell, before_replacing=keep_other_work)  # on a full disk, nothing moves
     except OSError as problem:
-        moved = f"\n\nWhat was in {answer.path.name} is now in {backup.name}." if backup else ""
-        raise ExerciseError(f"This answer wasn't saved or checked: {problem}{moved}") from problem
+        moved = f"\n\nThe previous {answer.path.name} was saved as {backup.name}." if backup else ""
+        raise ExerciseError(f"Your code wasn't saved or checked: {problem}{moved}") from problem
     _WRITTEN[answer.path] = cell
-    return f"What was in {answer.path.name} is now in {backup.name}.\n\n" if backup else ""
+    return f"The previous {answer.path.name} was saved as {backup.name}.\n\n" if backup else ""
 
 
 def _text_of(answer: AnswerFile) -> str:
@@ -238,7 +238,9 @@ def _fill_with_copy(answer: AnswerFile, exercise: Exercise) -> Shown:
         words = f"{message} Put this into the cell:\n\n{text}"
         return Shown(card([listing(words)]), words)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
-    message += f"\n\nWrite this task in the cell, then run it again.\n\n{tasks.as_markdown(exercise, 1)}"
+    message += (
+        f"\n\nWrite the code for this task in the cell, then run it again.\n\n{tasks.as_markdown(exercise, 1)}"
+    )
     return Shown(card([rendered(message)]), message)
 
 
@@ -248,15 +250,15 @@ def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Sh
     text = _text_of(answer) if answer.path.exists() else starter
     if _is_starter(text, exercise):
         text = for_a_cell(starter)
-    what = "your answer so far" if answer.path.exists() else "the starter"
+    what = "your code so far" if answer.path.exists() else "the starter"
     shell = kernel.shell()
     if shell is None:
-        words = f"Here is {what}: put it into the cell.\n\n{text}"
+        words = f"Here is {what}. Put it into the cell.\n\n{text}"
         return Shown(card([listing(words)]), words)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
     if not _is_starter(text, exercise):
-        return _check(answer, exercise, text, "The cell now has your saved answer.\n\n")
-    message = "The cell has the starter now. Fill in the holes, then run it again."
+        return _check(answer, exercise, text, "The cell now has your saved code.\n\n")
+    message = "The cell now has the starter. Fill in the missing code, then run the cell again."
     if exercise.task_by_task:
         message += f"\n\n{tasks.as_markdown(exercise, Progress.read(folder()).current_task(exercise))}"
     elif with_task:

@@ -60,9 +60,7 @@ def log_of(source: Source) -> EventLog:
     log = source._dispatcher._log
     if log is None:
         maker = "JobQueue" if isinstance(source._store, MemoryStore) else "open_queue"
-        raise TypeError(
-            f"this needs the queue's log, but it has none. Make it with {maker}(..., log=EventLog())"
-        )
+        raise TypeError(f"this needs a queue with a log. Create the queue with {maker}(..., log=EventLog())")
     return log
 
 

@@ -83,7 +83,7 @@ def _verdict(violations: Iterable[Violation], starved: list[str]) -> Shown:
     if broken := _broken_lines(violations):
         return message_card(broken, right=False)
     if starved:
-        return message_card([f"{wait}. No guarantee forbids that." for wait in starved], right=False)
+        return message_card([f"{wait}. That doesn't break any guarantee." for wait in starved], right=False)
     return message_card(["✓ Every guarantee held."], right=True)
 
 

@@ -78,7 +78,7 @@ def test_axe_finds_nothing(page: Page, site: str, name: str) -> None:
         if re.match("/(scenarios|missions)/", PAGES[name]):
             page.wait_for_selector("#stage.set")
         if "search=" in PAGES[name]:  # until it has found something, the page loads itself anew
-            page.get_by_text("It breaks in").wait_for(timeout=150_000)
+            page.get_by_text("The promise can be broken in").wait_for(timeout=150_000)
         check_access(page, [(theme, width)])
 
 
@@ -184,8 +184,8 @@ def test_a_learner_makes_a_mission_and_plays_it(page: Page, site: str) -> None:
     page.goto(f"{site}/missions")
     check_access(page)
     page.get_by_role("link", name="Make your own mission").click()
-    page.get_by_role("button", name="Search for a way").click()
-    page.get_by_text("It breaks in").wait_for(timeout=150_000)
+    page.get_by_role("button", name="Search for moves").click()
+    page.get_by_text("The promise can be broken in").wait_for(timeout=150_000)
     check_access(page)
     page.get_by_role("link", name="Play it").click()
     page.wait_for_selector("#stage.set [data-worker]")
@@ -236,14 +236,14 @@ def test_an_open_card_stays_true_while_the_story_goes_on(page: Page, site: str) 
     page.set_viewport_size({"width": 1200, "height": 760})
     held[0].continue_()
     page.unroute("**/workers/*")
-    expect(card).to_contain_text("It polls for work.")
+    expect(card).to_contain_text("This worker is polling for a job.")
     shown, place = card.bounding_box(), worker.bounding_box()
     assert shown is not None
     assert place is not None
     assert abs(shown["x"] - place["x"]) < 200
     page.locator("#play").click()
-    expect(card).to_contain_text("It works on J1")
-    expect(card).to_contain_text("It's frozen.")
+    expect(card).to_contain_text("This worker is working on J1")
+    expect(card).to_contain_text("This worker is frozen.")
 
 
 @pytest.mark.weekly
@@ -313,7 +313,7 @@ def test_the_board_is_whole_without_scripts(plain: Page, site: str) -> None:
     plain.get_by_role("link", name="Step back").click()
     expect(plain.locator("[data-worker='A']")).to_have_attribute("data-state", "zombie")
     plain.get_by_role("link", name="J1").first.click()
-    plain.get_by_role("button", name="Let it fail").click()
+    plain.get_by_role("button", name="Make it fail").click()
     expect(plain.locator("#narrator")).to_contain_text("failed")
     plain.get_by_role("link", name="Submit a job").click()
     plain.get_by_label("Type", exact=True).fill("fax")

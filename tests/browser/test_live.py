@@ -102,7 +102,7 @@ def test_an_operator_signs_in_and_looks_after_the_queue(page: Page, live: LiveSi
     check_live(page)
     page.get_by_role("button", name="Submit").click()
     page.get_by_role("button", name="Cancel J7").click()
-    expect(notice).to_have_text("J7 is cancelled.")
+    expect(notice).to_have_text("J7 was cancelled.")
     page.get_by_role("link", name="Jobs", exact=True).click()
     expect(page.locator("#row-J7")).to_contain_text("cancelled")
     check_live(page)
@@ -119,7 +119,7 @@ def test_an_operator_signs_in_and_looks_after_the_queue(page: Page, live: LiveSi
     page.get_by_label(dead).check()
     check_live(page)
     page.get_by_role("button", name="Redrive selected").click()
-    page.get_by_label("Why").fill("the host is back")
+    page.get_by_label("Reason").fill("the host is back")
     check_live(page)
     page.get_by_role("button", name="Redrive 1").click()
     expect(notice).to_contain_text("redriven")
@@ -168,7 +168,7 @@ def test_what_is_typed_is_not_disturbed(page: Page, live: LiveSite) -> None:
     page.goto(f"{live.url}/dead")
     page.get_by_label("J1").check()
     (late,) = live.dead(1)
-    expect(page.locator("#pulse")).to_have_text("stands still while you select")
+    expect(page.locator("#pulse")).to_have_text("paused while you select")
     expect(page.get_by_label("J1")).to_be_checked()
     expect(page.locator(f"#row-{late}")).to_have_count(0)
     page.get_by_label("J1").uncheck()
@@ -232,7 +232,7 @@ def test_without_room_for_a_stream_a_page_asks_now_and_then(
     while live.service.streams.enter():
         pass
     page.goto(f"{live.url}/")
-    expect(page.locator("#pulse")).to_have_text("asks every 3 s")
+    expect(page.locator("#pulse")).to_have_text("updates every 3 s")
     live.store.complete("J4", "J4:1", "sent")
     expect(page.locator(".tile.ok")).to_contain_text("2")
     live.service.streams.leave()
@@ -249,7 +249,7 @@ def test_the_last_letter_typed_counts(page: Page, live: LiveSite) -> None:
 
     only_a = re.compile(r"[?&]q=a(&|$)")
     page.route(only_a, lambda _: None)  # never answered
-    field = page.get_by_label("Find in id")
+    field = page.get_by_label("Search id")
     with page.expect_request(only_a):
         field.press("a")
     with page.expect_event("requestfailed", lambda request: bool(only_a.search(request.url))):
@@ -303,20 +303,20 @@ def test_everything_can_be_done_without_scripts(plain: Page, live: LiveSite) -> 
     plain.get_by_role("link", name="Submit a job").click()
     plain.get_by_label("Type", exact=True).fill("fax")
     plain.get_by_role("button", name="Submit").click()
-    expect(notice).to_have_text("J7 is submitted.")
+    expect(notice).to_have_text("J7 was submitted.")
     plain.get_by_role("button", name="Cancel J7").click()
-    expect(notice).to_have_text("J7 is cancelled.")
+    expect(notice).to_have_text("J7 was cancelled.")
     plain.get_by_role("link", name="Jobs", exact=True).click()
     plain.get_by_label("Type", exact=True).fill("invoice")
     plain.get_by_role("button", name="Show").click()
     plain.get_by_role("button", name="cancel J5").click()
-    expect(notice).to_have_text("J5 is cancelled.")
+    expect(notice).to_have_text("J5 was cancelled.")
     expect(plain.get_by_label("Type", exact=True)).to_have_value("invoice")
     plain.get_by_role("link", name="Overview").click()
     plain.get_by_role("button", name="pause mail").click()
     expect(notice).to_contain_text("Type mail is paused")
     plain.get_by_role("button", name="resume mail").click()
-    expect(notice).to_have_text("Type mail is resumed.")
+    expect(notice).to_have_text("Type mail was resumed.")
     plain.get_by_role("link", name="Dead letters").click()
     plain.get_by_label("J1").check()
     plain.get_by_role("button", name="Redrive selected").click()
@@ -324,10 +324,10 @@ def test_everything_can_be_done_without_scripts(plain: Page, live: LiveSite) -> 
     expect(heading).to_have_text("This dead letter can't be redriven here")
     plain.get_by_role("link", name="Back to the dead letters").click()
     plain.get_by_role("link", name="J1").first.click()
-    plain.get_by_label("Why").fill("mended")
+    plain.get_by_label("Reason").fill("mended")
     plain.get_by_label("Redrive it unchanged").check()
     plain.get_by_role("button", name="Redrive J1").click()
-    expect(notice).to_have_text("J1 is redriven, with a new set of attempts.")
+    expect(notice).to_have_text("J1 was redriven, with a new set of attempts.")
     assert live.store.view("J1").status == "PENDING"
     loose = plain.locator("button:visible:not(form button, [popovertarget])")
     expect(loose).to_have_count(0)
@@ -342,14 +342,14 @@ def test_it_can_be_used_by_keyboard_alone(page: Page, live: LiveSite) -> None:
         if page.evaluate("document.activeElement.matches('td button')"):
             break
     page.keyboard.press("Enter")
-    expect(page.locator("#notice")).to_have_text("J6 is cancelled.")
+    expect(page.locator("#notice")).to_have_text("J6 was cancelled.")
 
 
 @pytest.mark.weekly
 @pytest.mark.parametrize("width", [390, 1280])
 @pytest.mark.parametrize(
     ("path", "button", "notice"),
-    [("/jobs", "cancel J5", "J5 is cancelled"), ("/", "pause mail", "Type mail is paused")],
+    [("/jobs", "cancel J5", "J5 was cancelled"), ("/", "pause mail", "Type mail is paused")],
 )
 def test_a_click_acts_on_what_the_pointer_was_put_on(page, live, *, path, button, notice, width):
     page.set_viewport_size({"width": width, "height": 800})
@@ -357,7 +357,7 @@ def test_a_click_acts_on_what_the_pointer_was_put_on(page, live, *, path, button
     page.get_by_role("button", name=button).hover()
     with page.expect_response(lambda response: response.url.endswith(path) and "alarm" in response.text()):
         live.store.submit_many(["alarm"] * 3)
-    expect(page.locator("#pulse")).to_have_text("stands still while you point")
+    expect(page.locator("#pulse")).to_have_text("paused while you point")
     page.mouse.down()
     page.mouse.up()
     expect(page.locator("#notice")).to_contain_text(notice)
@@ -373,7 +373,7 @@ def test_an_update_on_its_way_waits_until_the_pointer_has_left(page, live):
     page.get_by_role("button", name="cancel J5").hover()
     live.store.submit("mail")
     held[0].continue_()
-    expect(page.locator("#pulse")).to_have_text("stands still while you point")
+    expect(page.locator("#pulse")).to_have_text("paused while you point")
     expect(page.locator("#row-J7")).to_have_count(0)
     page.mouse.move(0, 0)
     expect(page.locator("#row-J7")).to_be_visible()
@@ -384,7 +384,7 @@ def test_a_button_with_the_keyboards_focus_keeps_its_meaning(page, live):
     page.goto(f"{live.url}/")
     page.get_by_role("region", name="Types").get_by_role("link", name="mail").press("Tab")
     live.store.submit_many(["alarm"] * 3)
-    expect(page.locator("#pulse")).to_have_text("stands still while you select")
+    expect(page.locator("#pulse")).to_have_text("paused while you select")
     page.keyboard.press("Enter")
     expect(page.locator("#notice")).to_contain_text("Type mail is paused")
 
@@ -397,7 +397,7 @@ def test_a_tap_asks_first_and_a_second_click_does_nothing(new_context, live):
     page.get_by_role("button", name="cancel J6").dispatch_event("click", {"detail": 2})
     page.get_by_role("button", name="cancel J6").tap()
     page.get_by_role("button", name="cancel J5").tap()
-    expect(page.locator("#notice")).to_have_text("J5 is cancelled.")
+    expect(page.locator("#notice")).to_have_text("J5 was cancelled.")
     assert live.store.view("J6").status == "PENDING"
 
 
@@ -417,7 +417,7 @@ def test_in_an_outage_a_page_marks_its_numbers_and_comes_back(page, live, compla
         monkeypatch.setattr(live.store, "stats", fail)
     else:
         page.route("**/live/jobs*", answers[fault])
-    expect(page.locator("#outage")).to_contain_text("these numbers are old", timeout=120_000)
+    expect(page.locator("#outage")).to_contain_text("these numbers are out of date", timeout=120_000)
     expect(page.locator("#row-J6")).to_be_visible()
     if fault == "store":
         check_live(page)
@@ -445,7 +445,7 @@ def test_an_outage_greys_the_numbers_but_not_the_alert(page, live, complaints, m
     monkeypatch.setattr(live.service.health, "complaints", lambda: ["the last sweep failed"])
     page.goto(f"{live.url}/")
     monkeypatch.setattr(live.store, "stats", fail)
-    expect(page.locator("#outage")).to_contain_text("these numbers are old", timeout=120_000)
+    expect(page.locator("#outage")).to_contain_text("these numbers are out of date", timeout=120_000)
     assert not page.get_by_text("The queue has a problem").evaluate(is_grey)
     assert page.locator(".tile.ok").evaluate(is_grey)
     complaints[:] = [text for text in complaints if not re.search("503|htmx", text)]
@@ -486,7 +486,7 @@ def test_a_redrive_form_follows_the_job_until_it_gets_the_focus(page, live):
 def test_a_typed_correction_outlasts_a_colleagues_redrive(page, live):
     page.goto(f"{live.url}/jobs/J1")
     page.get_by_label("Payload (correct it").fill("mine")
-    page.get_by_label("Why").fill("once more")
+    page.get_by_label("Reason").fill("once more")
     live.store.redrive("J1", actor="bo", note="corrected", payload="right")
     expect(page.get_by_role("heading", level=1)).to_contain_text("ready")
     page.get_by_role("button", name="Redrive J1").click()

@@ -136,7 +136,7 @@ def test_a_saved_notebook_has_a_still_picture_and_no_secret(lab):
     lab.write(f"{NEW_QUEUE}board(queue)")
     lab.run(0)
     lab.inline.get_by_text("This is your queue, live.").wait_for()
-    still = lab.page.get_by_text("the live board needs a running kernel")
+    still = lab.page.get_by_text("The live board needs a running kernel")
     expect(still).to_be_hidden()
     secret = lab.page.locator(".jobkit-own iframe").get_attribute("src").rpartition("/")[2]
     with lab.page.expect_response(lambda answer: answer.request.method == "PUT" and lab.file in answer.url):
@@ -159,7 +159,7 @@ def test_without_the_proxy_the_frame_tries_the_kernels_port_and_then_says_why_it
 
     lab.page.route("**/proxy/absolute/**", lambda route: route.abort())
     output = lab.run(1)
-    expect(output.get_by_text("your browser can't reach the board")).to_be_visible()
+    expect(output.get_by_text("Your browser can't reach the board")).to_be_visible()
     expect(output.get_by_text("J1 parcel").last).to_be_visible()
     expect(output.locator("iframe")).to_be_hidden()
 

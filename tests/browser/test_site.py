@@ -88,7 +88,7 @@ def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
     page.goto(f"{top}/index.html")
     picture = page.locator("main img:visible")
     assert picture.evaluate("picture => picture.naturalWidth && picture.src").endswith(".gif")
-    page.get_by_label("Stop the picture").check()
+    page.get_by_label("Stop the animation").check()
     assert picture.evaluate("picture => picture.naturalWidth && picture.src").endswith(".webp")
     check_access(page)
     page.get_by_role("link", name="Course", exact=True).click()

@@ -405,7 +405,7 @@ def test_an_endless_call_is_stopped_and_the_page_lives_on(tab, build):
     shows(tab, "#checks", f"Line {line}")
 
     run(tab, edited(STARTER, [(stub, "sum(__import__('itertools').count())")], "the starter"))
-    shows(tab, "#caption", "Your code didn't return, and Python had to start again")
+    shows(tab, "#caption", "Your code didn't return, so Python had to restart")
     run(tab, after_task(1))
     shows(tab, "#verdict", "Task 1 passes")
 

@@ -105,15 +105,15 @@ def test_the_presets_need_no_python_and_both_labs_compute(visitor, top):
     outcome = page.locator("#outcome").inner_text()
     page.locator("#sliders input").first.press("End")
     expect(page.locator("#outcome")).not_to_have_text(outcome)
-    assert "still the last run" not in page.locator("#outcome").inner_text()
+    assert "the previous run" not in page.locator("#outcome").inner_text()
     page.get_by_role("button", name="Open the simulation", exact=True).click()
     page.wait_for_selector("#stage.set [data-worker]")
     page.reload()
     page.wait_for_selector("#stage.set [data-worker]")
 
     page.goto(f"{top}/free.html")
-    page.get_by_role("button", name="Search for a way").click()
-    expect(page.locator(".found")).to_contain_text("It breaks in", **STARTED)
+    page.get_by_role("button", name="Search for moves").click()
+    expect(page.locator(".found")).to_contain_text("The promise can be broken in", **STARTED)
     page.get_by_role("link", name="Play it").click()
     expect(page.locator(".choices button").first).to_be_enabled()
     assert loads_of_python() == 1
@@ -280,13 +280,13 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
         elif exercise.short == "ex18":
             expected = "Task 8 runs on the page"
         elif exercise.short == "ex19":
-            expected = "It runs on the page of this exercise"
+            expected = "Run it on the exercise's page"
         else:
             expected = re.compile(rf"{exercise.short} .* {exercise.points} of {exercise.points} points")
         run_cell(lab, as_own_work(exercise), expected)
     expect(page.locator("a.item.done[data-key*=ex18]")).to_have_count(7)
 
-    output = run_cell(lab, "!jobkit check ex18", "It runs on the page")
+    output = run_cell(lab, "!jobkit check ex18", "Run it on the exercise")
     assert "install" not in output.inner_text()
     run_cell(lab, "!jobkit solution ex01", "class WaitingRoom")
     run_cell(lab, "jobkit check ex01", "27 of 27 points")

@@ -22,15 +22,15 @@ def test_a_job_is_submitted_by_hand(live) -> None:
     view = live.store.view("J1")
     assert (view.type, view.priority, view.tenant, view.cost, view.request_key) == ("mail", -3, "bo", 7, "k")
     assert (view.next_run_at - BEGIN, view.deadline - BEGIN, live.store.payload("J1")) == (1500, 60_000, "a\nb")
-    assert notice_of(html) == "J1 is submitted."
+    assert notice_of(html) == "J1 was submitted."
 
 
 def test_the_same_request_by_hand_makes_one_job(live) -> None:
     """The second finds the first, and says so."""
     first, second = (live.act("/jobs", type="mail", requestKey="k") for _ in range(2))
     assert (notice_of(first), notice_of(second)) == (
-        "J1 is submitted.",
-        "J1 was submitted before by the same request.",
+        "J1 was submitted.",
+        "J1 was already submitted with this request key.",
     )
     assert len(live.store.list_jobs()) == 1
 
@@ -96,7 +96,7 @@ def test_a_cancel_from_a_list_leads_back_to_that_list(live) -> None:
     for tenant in ("acme", "bo"):
         live.store.submit("mail", tenant=tenant)
     html = live.act("/jobs/J2/cancel", back="jobs", tenant="bo", status="")
-    assert notice_of(html) == "J2 is cancelled."
+    assert notice_of(html) == "J2 was cancelled."
     assert re.findall(r'id="row-(J\d+)"', html) == ["J2"]
     assert live.store.view("J2").status == "CANCELLED"
 
@@ -128,7 +128,7 @@ def test_a_filter_by_any_name_is_kept_through_every_action(live, name: str) -> N
     assert re.findall(r'id="row-(J\d+)"', html) == ["J2", "J1"]
     (cancel,) = (f for f in Parsed(html).all("form") if "/cancel" in f["action"])
     html = live.act(cancel["action"].removeprefix("/live"))
-    assert notice_of(html) == "J2 is cancelled."
+    assert notice_of(html) == "J2 was cancelled."
     assert re.findall(r'id="row-(J\d+)"', html) == ["J2", "J1"]
     html = live.page(link["href"].replace("/live/jobs", "/dead"))
     (form,) = (f for f in Parsed(html).all("form") if "/confirm" in f["action"])
@@ -197,7 +197,7 @@ def test_without_tokens_only_this_machine_sees_the_pages(live) -> None:
     """From elsewhere: 403 in words."""
     answer = live.client.get("/live/", environ_overrides={"REMOTE_ADDR": "192.0.2.7"})
     assert answer.status_code == 403
-    assert "for this machine alone" in words(answer.text)
+    assert "only open these pages on the server's own machine" in words(answer.text)
 
 
 def test_everything_works_below_a_prefix(store: JobQueue, clock: ManualClock) -> None:

@@ -151,11 +151,11 @@ def test_a_cause_without_jobs_selects_nothing(live):
 
 def test_causes_that_do_not_fit_are_counted_and_offered(live):
     die(live, ["x" * length for length in range(1, CAUSES_ON_PAGE + 1)])
-    assert "Smaller causes" not in live.page("/dead")
+    assert "Smaller groups" not in live.page("/dead")
     die(live, ["y"])
     html = live.page("/dead")
     assert "causes 1 to 10 of 11" in html
-    assert groups(follow(live, html, "Smaller causes")) == groups(live.page("/dead?skip=999")) == [("1", "y")]
+    assert groups(follow(live, html, "Smaller groups")) == groups(live.page("/dead?skip=999")) == [("1", "y")]
     assert "no such page" in live.page("/dead?skip=-1", 400)
 
 
@@ -194,7 +194,7 @@ def test_the_api_offers_the_rest_of_a_search_on_its_last_page(api, monkeypatch):
 def test_an_action_returns_to_the_same_page_of_its_list(live):
     live.dead(3)
     confirmation = send(live, live.page("/dead?type=mail&after=J3"), "/confirm", ids="J2").text
-    assert "You selected 1 by hand." in words(confirmation)
+    assert "You selected 1 from the list." in words(confirmation)
     done = send(live, confirmation, "/dead/redrive", **fields(confirmation), note="x")
     assert done.location.startswith("/live/dead?type=mail&after=J3&notice=")
     assert send(live, live.page("/jobs?after=J3"), "/cancel").location.startswith("/live/jobs?after=J3&notice=")
@@ -229,7 +229,7 @@ def test_a_round_of_another_type_neither_waits_nor_inherits_the_spacing(each_liv
     live = each_live
     die(live, ["down"] * 2, type="webhook")
     notice = notice_of(redrive_a_round(live, spread="600"))
-    assert notice.endswith(f"The first starts at {utc(BEGIN)}, and the last at {utc(BEGIN + 600_000)}.")
+    assert notice.endswith(f"The first job starts at {utc(BEGIN)}, and the last at {utc(BEGIN + 600_000)}.")
 
     live.store.pause("webhook")
     for type_, form, starts in ("mail", {}, [0, 0]), ("photo", {"spread": "1"}, [0, 1000]):

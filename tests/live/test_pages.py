@@ -311,7 +311,7 @@ def test_a_type_that_no_worker_takes_is_named(live) -> None:
     live.service.workers.note_served_types(["asked"])
     assert "no worker has taken" not in live.page()
     live.clock.advance(5000)
-    assert "in the last minute. <b>maiil, such as J6 Check the spelling" in spaced(live.page())
+    assert "in the last minute. <b>maiil, such as J6 Check that the type" in spaced(live.page())
     assert "but no worker has taken type <b>maiil" in spaced(live.page("/jobs/J6"))
 
 

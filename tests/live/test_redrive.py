@@ -15,7 +15,7 @@ def test_one_dead_letter_is_brought_back(live) -> None:
     """With the reason, a corrected payload and a new deadline in the audit."""
     live.dead(1)
     html = live.act("/jobs/J1/redrive", note="the address was wrong", payload="right", deadline="60")
-    assert notice_of(html) == "J1 is redriven, with a new set of attempts."
+    assert notice_of(html) == "J1 was redriven, with a new set of attempts."
     (audit,) = live.store.redrives("J1")
     assert (audit.actor, audit.note) == ("operator on this machine", "the address was wrong")
     assert (live.store.payload("J1"), live.store.view("J1").deadline) == ("right", BEGIN + 60_000)
@@ -106,7 +106,7 @@ def test_nothing_ticked_is_no_fault(live) -> None:
     live.dead(MOST_REDRIVEN + 1)
     html = live.client.post("/live/dead/confirm", data={"which": "all"}).text
     assert f"Redrive {MOST_REDRIVEN} dead letters?" in words(html)
-    assert "More jobs match than you can redrive at once" in words(html)
+    assert "More jobs match than you can redrive in one step" in words(html)
     assert notice_of(live.act("/dead/redrive", **fields(html), note="x")).startswith(f"{MOST_REDRIVEN} of")
 
 
@@ -156,7 +156,7 @@ def test_the_filled_in_payload_is_no_correction(live) -> None:
     page = live.act("/jobs/J1/redrive", note="try again", payload="\r\na\r\nb")
     assert live.store.view("J1").status == "DEAD"
     assert 'value="try again"' in page
-    assert "correct the payload, or tick the box" in page
+    assert "correct the payload, or check the box" in page
     page = live.act("/jobs/J1/redrive", note="mended", payload="c")
     assert live.store.payload("J1") == "c"
     assert "redrive" in page

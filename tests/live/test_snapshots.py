@@ -88,7 +88,7 @@ def test_nobody_is_told_to_start_a_worker_that_may_be_running(store: JobQueue, c
     live = Live(store, clock)
     store.poll("anna", 5000)
     page = spaced(live.page())
-    assert "Idle workers may be running" in page
+    assert "An idle worker that uses the database directly" in page
     assert "If no worker is running yet, start one" in page
 
     live.service.workers.note_worker("bo", polls=True)
@@ -122,9 +122,9 @@ def test_a_lost_worker_names_who_took_over(clock: ManualClock) -> None:
     live.store.poll("anna", 5000)
     live.page()
     clock.advance(5000)
-    assert "No takeover seen yet." in spaced(live.page())
+    assert "No takeover has been seen yet." in spaced(live.page())
     live.store.complete("J1", live.store.poll("bo", 5000).token)
-    assert "expired without a report. bo took it over." in spaced(live.page())
+    assert "expired without a report. bo took over the job." in spaced(live.page())
 
 
 def test_shares_are_sampled_from_other_processes(tmp_path: Path, clock: ManualClock) -> None:
@@ -152,7 +152,7 @@ def test_a_worker_that_polls_here_is_idle_and_then_silent(store: JobQueue, clock
 
 def test_shares_are_shown_where_they_are_known(live) -> None:
     """Other processes count their own hand-outs: no column of dashes until this server hands one out."""
-    assert "actual" not in spaced(live.page()).partition("Actual shares appear")[0]
+    assert "actual" not in spaced(live.page()).partition("The actual shares will appear")[0]
     live.store.submit("mail")
     live.store.poll("w", 1000)
     assert "target actual" in spaced(live.page())
@@ -243,7 +243,7 @@ def test_the_picture_begins_with_the_first_snapshot() -> None:
     samples = [Sample(BEGIN + 1000 * second, 2 * second, 0, 8 - second // 15) for second in range(61)]
     trend = trend_of(samples, BEGIN + 60_000)
     assert trend is not None
-    assert trend.summary == "At most 2.0 done and 0.0 failed per second, and 8 pending."
+    assert trend.summary == "The peaks were 2.0 done and 0.0 failed attempts per second, and 8 pending jobs."
     assert (trend.top_rate, trend.top_pending, trend.ticks[1:]) == (2, 10, ("30 s ago", "now"))
     assert trend.pending.startswith("M0 100L0 20.0L")
     assert trend.pending.endswith("L600 60.0V100z")
@@ -261,8 +261,8 @@ def test_nothing_is_drawn_where_no_page_was_open():
     assert trend.gaps == "M100 0H500V100H100z"
     points = [(int(x), float(y)) for x, y in re.findall(r"L(\d+) ([\d.]+)", trend.pending)]
     assert {(x <= 100, x >= 500, y) for x, y in points} == {(True, False, 100), (False, True, 40)}
-    assert trend.summary.startswith("At most 0.0 done")
-    assert trend.summary.endswith("not recorded.")
+    assert trend.summary.startswith("The peaks were 0.0 done")
+    assert trend.summary.endswith("wasn't recorded.")
 
 
 @pytest.mark.parametrize("earlier", [-780, 30, 7200], ids=["long ago", "one look", "the clock went back"])

@@ -30,7 +30,8 @@ def test_an_unedited_payload_is_never_put_back(each_live, deadline):
 
     html = live.act("/jobs/J1/redrive", **form, deadline=deadline)
     assert notice_of(html) == (
-        "Your redrive wasn't made. Since you opened the page, J1 was redriven by bo at 2021-08-01 13:20:19Z: "
+        "Your redrive wasn't applied. Since you opened the page, "
+        "J1 was redriven by bo at 2021-08-01 13:20:19Z: "
         "corrected. Its payload was replaced. It is DEAD now. Its last error: line busy. "
         "What you typed is still in the form."
     )
@@ -68,7 +69,7 @@ def test_a_stale_cancel_leaves_a_corrected_job_alone(live, path):
     live.store.fail("J1", live.store.poll("w", 1000).token)
     correct(live, dies=False)
     assert "J1 wasn't cancelled. Since you opened" in notice_of(live.act("/jobs/J1/cancel", **form))
-    assert notice_of(live.act("/jobs/J1/cancel", **fields(live.page(path)))) == "J1 is cancelled."
+    assert notice_of(live.act("/jobs/J1/cancel", **fields(live.page(path)))) == "J1 was cancelled."
 
 
 def test_a_stale_confirmation_skips_a_job_that_died_again(each_live):
@@ -77,5 +78,5 @@ def test_a_stale_confirmation_skips_a_job_that_died_again(each_live):
     form = fields(live.client.post("/live/dead/confirm", data={"which": "all"}).text)
     correct(live)
     html = live.act("/dead/redrive", **form, note="x")
-    assert "1 of 2 dead letters redriven. Skipped: 1 was redriven meanwhile" in words(html)
+    assert "1 of 2 dead letters redriven. Skipped: 1 was redriven in the meantime" in words(html)
     assert [job.id for job in live.store.dead_letters()] == ["J1"]

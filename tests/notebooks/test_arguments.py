@@ -20,7 +20,7 @@ def after(source):
     ("call", "words"),
     [
         ("timeline(clock)", "`source` must be a queue or an EventLog or a World, but it's a ManualClock."),
-        ("timeline(log, clock)", "Give clock.now()."),
+        ("timeline(log, clock)", "Pass clock.now() instead."),
         ("timeline(log, now=clock.now)", "add parentheses"),
         ("timeline(log, until=5)", "'until'. It takes source, now, zombies"),
         ("story(None)", "but it's None"),

@@ -90,7 +90,7 @@ def test_a_job_takes_the_writes_that_the_answer_counts(db):
     transactions = sum(not statement.strip().startswith("SELECT") for statement in statements)
     writes = STAGES[2]["numbers"]["writes_per_second"]
     assert writes["answer"] == transactions * 10_000
-    assert [rows * 10_000, "Right, in rows."] in writes["also"]
+    assert [rows * 10_000, "Right, if you count rows instead of transactions."] in writes["also"]
     assert f"or {rows * 10_000:,} a second" in writes["working"]
 
 

@@ -70,7 +70,7 @@ def check_outputs(name: str, first) -> None:
     assert streams <= {"stdout"}
     if name == "03_zombies_and_fencing":
         assert "jk-scene" in first["b-reports"][-1]["data"]["text/html"]
-        assert "“2”. You made no guess this time." in first["invoices-reveal"][-1]["data"]["text/plain"]
+        assert "“2”. You didn't guess this time." in first["invoices-reveal"][-1]["data"]["text/plain"]
 
 
 IN_PLACE = [name for name in LESSONS if not name.startswith("14")]
@@ -157,7 +157,7 @@ def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
             asked.append(question[1])
         for revealed in REVEALED.findall(cell.source):
             assert revealed == asked[-1], f"{revealed} is revealed, and {asked[-1]} was asked"
-            shown = next(each.text for each in session.shown[cell.id] if "no guess this" in str(each))
+            shown = next(each.text for each in session.shown[cell.id] if "didn't guess this" in str(each))
             assert OUT_OF_ORDER not in shown
     assert len(asked) == len(set(asked)) <= 5
     assert len(asked) >= 2 or name in WITH_A_PUZZLE or name not in IN_PLACE

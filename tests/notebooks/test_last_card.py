@@ -12,7 +12,7 @@ from tests.notebooks.first_lesson import learner  # noqa: F401 - fixtures
 
 pytestmark = pytest.mark.slow
 
-OPEN = "The puzzle is still open."
+OPEN = "You haven't solved the puzzle yet."
 
 
 def test_the_last_card_follows_the_latest_verdict_of_each_round(learner):

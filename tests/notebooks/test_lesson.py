@@ -149,7 +149,7 @@ def test_everything_shown_has_words() -> None:
 
 def test_everything_is_found_here() -> None:
     """With all extras installed nothing is missing, and each line says what it is for."""
-    assert lesson.installed().text.endswith("Everything is here.")
+    assert lesson.installed().text.endswith("Everything is installed.")
     assert [f.what for f in l00_setup.look() if not f.needed_for] == []
 
 

@@ -18,7 +18,7 @@ ROWS = {title: {run.story: run.outcome for run in runs} for title, runs in table
 
 
 def test_no_row_is_exactly_once():
-    assert "every row that gets the crashed job done also repeats the frozen one" in TEXT
+    assert "every system that recovers a crashed worker's job also repeats a frozen worker's job" in TEXT
     assert {row["zombie"] for row in ROWS.values() if row["crash"] == ONCE} == {REPEATED}
     assert [
         title for title, row in ROWS.items() if set(row.values()) <= {ONCE, FAILED} and row["crash"] == ONCE
@@ -33,7 +33,12 @@ def test_every_zombie_freezes_right_before_its_effect():
 
 
 def test_the_summary_gives_each_systems_default_for_a_crash():
-    verbs = {"lose": LOST, "shows it as failed": FAILED, "delivers it again": ONCE, "leaves it stuck": STUCK}
+    verbs = {
+        "lose": LOST,
+        "marks that job as failed": FAILED,
+        "delivers it again": ONCE,
+        "leaves the job stuck": STUCK,
+    }
     summary = re.search("- By default, (.*)", TEXT)[1]
     said = {
         name: verbs[verb]
@@ -56,7 +61,9 @@ def test_the_table_colours_each_outcome_and_explains_each_safer():
     colours = {outcome: colour for colour, outcome in cells}
     assert (len(cells), len(set(cells)), set(colours)) == (60, len(OUTCOMES), set(OUTCOMES))
     assert len({colours[outcome] for outcome in (ONCE, REPEATED, LOST, FAILED, STUCK)}) == 5
-    assert [one.title for one in SYSTEMS.values() if f"{one.title}, safer: it " not in shown.html] == []
+    assert [
+        one.title for one in SYSTEMS.values() if f"{one.title} with the safer settings " not in shown.html
+    ] == []
 
 
 def test_settings_that_are_not_recorded_get_a_sentence():

@@ -21,7 +21,7 @@ def test_a_guess_is_only_recorded(guess) -> None:
 def test_the_experiment_says_whether_the_guess_held() -> None:
     """The reveal begins with the answer, then says what the guess assumed, then why it is different."""
     assert lesson.reveal(NAME, "PENDING").text.startswith(
-        "The answer is “PENDING”. You made no guess this time.\nThe queue can't"
+        "The answer is “PENDING”. You didn't guess this time.\nThe queue can't"
     )
     lesson.predict(NAME).guess("PENDING")
     assert lesson.reveal(NAME, "PENDING").text.startswith(

@@ -44,7 +44,7 @@ def test_the_recorded_run_is_what_django_and_celery_do(rewrite):
         l01b_shop.RECORDED.write_text(json.dumps(results, indent=0) + "\n", encoding="utf-8")
     recorded = json.loads(l01b_shop.RECORDED.read_text(encoding="utf-8"))
     assert {key: told(one) for key, one in results.items()} == {key: told(one) for key, one in recorded.items()}
-    assert "Run just now" in session.text("on-run")
+    assert "This ran just now" in session.text("on-run")
     assert session.shown["shop"][0] is None
     assert "points is 20, not 10" in session.text("bug-run")
 

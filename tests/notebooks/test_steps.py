@@ -178,9 +178,9 @@ def test_an_added_cell_is_never_replayed(learner, added, drops_changes):
     learner.open(ZOMBIES).walk(1, 2)
     state = learner.state()
     learner.run(added)
-    assert ("isn't replayed" in learner.run(2)) is drops_changes
+    assert ("aren't replayed" in learner.run(2)) is drops_changes
     assert learner.state() == state
-    assert "isn't replayed" not in learner.run(2)
+    assert "aren't replayed" not in learner.run(2)
 
 
 def test_the_next_step_continues_with_an_added_cells_changes_but_not_with_its_queue(learner):
@@ -224,7 +224,7 @@ def test_a_step_says_which_earlier_step_stops_it(learner):
 
 def test_a_wrong_call_of_poll_is_explained_as_without_the_picture(learner):
     learner.open(ZOMBIES).run(1)
-    assert "This call doesn't fit `poll(worker_id, lease_millis" in learner.run("queue.poll()")
+    assert "This call doesn't match `poll(worker_id, lease_millis" in learner.run("queue.poll()")
 
 
 def test_a_reveal_is_about_the_steps_as_they_last_ran(learner):
@@ -422,7 +422,7 @@ def test_the_board_gets_buttons_with_workers_and_loses_them_in_a_replay(learner)
     assert learner.sees(part="caption") == "Simulated workers poll your queue. Press +1 s or Play."
     assert "A is working" in learner.sees("step")
 
-    assert "isn't replayed" in learner.run(8)
+    assert "aren't replayed" in learner.run(8)
     assert "Play" not in learner.sees()
 
 

@@ -64,4 +64,4 @@ def test_a_failed_save_names_the_backup_that_it_has_made(other):
     PART_ONE.write_text("from_an_editor = 1\n")
     other.hold(PART_ONE, ["replace"], error=errno.EIO)
     shown = magic.exercise("ex18", "from_a_cell = 2\n").text
-    assert shown.endswith("is now in ex18_your_own_queue.backup-1.py.")
+    assert shown.endswith("was saved as ex18_your_own_queue.backup-1.py.")

@@ -109,7 +109,7 @@ def test_a_job_is_submitted_as_typed(app: Flask) -> None:
         ("switch", {"target": "3"}, "no such fork"),
         ("compare", {"target": "x"}, "no such fork"),
         ("drop", {"target": "0"}, "no such fork"),
-        ("fork_rules", {"max_attempts": "0"}, "setting needs another look"),
+        ("fork_rules", {"max_attempts": "0"}, "setting has an invalid value"),
     ],
 )
 def test_what_cannot_be_done_says_why_and_changes_nothing(
@@ -209,7 +209,7 @@ def test_branches_and_interventions_are_bounded(app: Flask) -> None:
             refused = client.refused("submit", **job)
             break
         client.do("submit", **job)
-    assert re.search("hold more|limit", refused)
+    assert re.search("too long|limit", refused)
     assert len(client.base) <= LONGEST_CODE + len("/b/")
 
 

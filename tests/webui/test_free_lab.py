@@ -251,13 +251,13 @@ def test_every_rule_that_is_asked_for_is_on_the_page(client: FlaskClient) -> Non
     text = words(client.get(f"{address}&drawer=settings").text)
     for shown in (
         "at most 5",
-        "bands by the cycle HHNL",
-        "by cost, 10 a turn",
+        "bands take turns in the cycle HHNL",
+        "by cost, 10 per turn",
         "at most 50 waiting",
         "at most 1 running",
         "equal, seed 9",
         "1 + 20 %",
-        "from 4 of a type running, down to 1",
+        "4 running jobs per type, can drop to 1",
         "longest run30.0 s",
         "a film takes7.5 s",
         "worker Ada",

@@ -242,7 +242,7 @@ def test_a_learner_makes_a_mission_in_the_free_lab_and_plays_it(client: FlaskCli
     address = client.post("/free/labs", data=form | chosen).headers["Location"]
     while "Searching" in (said := words(check_page(client.get(address).text).text)):
         pass
-    assert "It breaks in 2 moves." in said
+    assert "The promise can be broken in 2 moves." in said
     play_it = next(
         a["href"] for a in Parsed(client.get(address).text).all("a") if "/missions/own." in a["href"]
     )

@@ -76,7 +76,7 @@ def test_each_exercise_shows_its_starter_and_offers_it_as_a_file_unless_it_begin
 
 
 def test_an_exercise_shows_the_score_and_leads_on_after_a_pass(own, tmp_path):
-    assert "Not begun: 0 of" in words(own.get("/exercises/ex03").text)
+    assert "Not started: 0 of" in words(own.get("/exercises/ex03").text)
     save_score(tmp_path, 5)
     assert "Your best: 5 of" in words(own.get("/exercises/ex03").text)
     save_score(tmp_path, 39)

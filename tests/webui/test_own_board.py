@@ -207,7 +207,7 @@ def test_a_very_long_history_is_not_drawn(notebook, queue, attempts, is_drawn):
     queue.submit("mail")
     for _ in range(attempts):
         queue.release("J1", queue.poll("A").token)
-    assert ("Too many attempts" not in Page(notebook, queue).press("show J1")) == is_drawn
+    assert ("too many attempts" not in Page(notebook, queue).press("show J1")) == is_drawn
 
 
 @pytest.mark.slow
@@ -298,7 +298,7 @@ def test_a_step_stops_between_work_and_report_whenever_the_job_starts(notebook, 
             page.press("step")
     assert "A did the work" in page.press()
     assert "What if A crashes now" in page.press()
-    assert "A did J1's work, but stopped before its report." in page.press("crash A")
+    assert "A did J1's work, but stopped before reporting it." in page.press("crash A")
     assert "A second run of append() for J1." in page.press("skip")
 
 

@@ -78,7 +78,7 @@ def test_the_board_stops_at_an_accepted_zombie_until_the_next_step(notebook, new
     _, queue = new_queue(edited(SOLUTION, " or token != job.token", ""))
     page = Page(notebook, mirror_of(queue), 2, greet)
     text = page.press(*ZOMBIE[:-2], "skip")
-    assert "At 9.0 s, your complete() accepted a token that isn't the current one of J1." in text
+    assert "At 9.0 s, your complete() accepted a token that isn't J1's current token." in text
     assert page.watch.clock.now() == 9000
     assert re.search(r"B's token T2 is stale", text)  # it hasn't expired
     assert "Check your queue" not in page.press("step")
@@ -102,7 +102,7 @@ def report(_clock, queue):
 @pytest.mark.parametrize(
     ("edits", "calls", "words"),
     [
-        (["now >= job.lease", "now > job.lease"], late_report, "although that lease had ended"),
+        (["now >= job.lease", "now > job.lease"], late_report, "although that lease was no longer valid"),
         (["job.status == JobStatus.PENDING and ", ""], two_polls, "gave J1 to B, although A's lease hadn't"),
         (["job.status = JobStatus.RUNNING", "pass"], two_polls, "J1 is PENDING, although A still held it"),
         (["job.status = JobStatus.SUCCEEDED", "pass"], report, "your view() says that J1 is RUNNING"),
@@ -138,9 +138,9 @@ def raising(error):
     ("task", "function", "words"),
     [
         (1, raising(OSError()), "You haven't implemented fail yet (ex18, task 3: fail)."),
-        (8, raising(PermanentError("no")), "asked for permanent, but your fail() has no such argument"),
-        (8, lambda context: context.checkpoint("half"), "your queue has no place for checkpoints"),
-        (8, handler("email")(lambda _context: None), "Your poll() has no argument types"),
+        (8, raising(PermanentError("no")), "asked for permanent, but your fail() has no such parameter"),
+        (8, lambda context: context.checkpoint("half"), "your queue can't store checkpoints"),
+        (8, handler("email")(lambda _context: None), "Your poll() has no `types` parameter"),
     ],
 )
 def test_the_board_names_what_the_queue_lacks(notebook, new_queue, task, function, words):
@@ -159,7 +159,7 @@ def test_other_helpers_name_what_the_queue_lacks(new_queue):
     assert "found a tuple. Write: clock, queue =" in lesson.endings.explain(raised.value, [""])  # no traceback
     with pytest.raises(TypeError, match="your JobQueue lacks complete, which task 1 asks for"):
         board(new_queue(edited(SOLUTION, "def complete", "def finish"))[1])
-    with pytest.raises(TypeError, match="you haven't implemented view yet"):
+    with pytest.raises(TypeError, match="view method, which you haven't implemented yet"):
         board(new_queue(edited(STARTER, 'raise NotImplementedError("ex18, task 1: submit")', "pass"))[1])
 
 
@@ -204,12 +204,12 @@ def test_the_manuals_example_runs_as_printed(answers):
     assert "Your queue has no jobs." in session.text("example")
 
 
-@pytest.mark.parametrize(("source", "words"), [(STARTER, "kit's JobQueue stands in"), (SOLUTION, "your queue")])
+@pytest.mark.parametrize(("source", "words"), [(STARTER, "uses the kit's JobQueue"), (SOLUTION, "your queue")])
 def test_the_playground_shows_the_answer_or_says_that_there_is_none(answers, source, words):
     (answers / "ex18_your_own_queue.py").write_text(source, encoding="utf-8")
     cell = list(code_cells("playground"))[-1]
     session = run("playground", [cell])
     assert session.failed == {}
     assert words in session.text(cell)
-    with pytest.raises(RuntimeError, match="You have no answer to ex19 yet"):
+    with pytest.raises(RuntimeError, match="You haven't started ex19 yet"):
         lesson.my_queue("ex19")

@@ -314,7 +314,7 @@ def test_the_last_screens_names_are_the_kits():
 def test_the_exercises_text_offers_no_placeholder_as_a_starter(tmp_path):
     client = Page(tmp_path, "ex19").client
     text = words(client.get("/exercises/ex19").text)
-    assert "jobkit start ex19 copies your answer to ex18" in text
+    assert "jobkit start ex19 copies your code from ex18" in text
     assert "starter" not in text
     assert "Download the starter" in client.get("/exercises/ex18").text
 

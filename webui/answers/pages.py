@@ -62,15 +62,17 @@ def play(name: str) -> Response | BaseResponse:
     try:
         source = source_of(AnswerFile.of(exercise, _folder()).read(exercise))
     except ExerciseError as missing:
-        return problem(404, "There is no answer yet", str(missing))
+        return problem(404, "Your file doesn't exist yet", str(missing))
     except ValueError:
-        return problem(400, "The answer cannot be read", "Save it as UTF-8, without an encoding declaration.")
+        return problem(
+            400, "Your file can't be read", "Save the file as UTF-8, without an encoding declaration."
+        )
 
     check = request.form.get("check")
     story_name = request.form.get("story", "")
     running = _recordings().running
     if not running.acquire(timeout=_WAIT_SECONDS):
-        return problem(503, "Too much at once", "Other answers are playing just now. Try again in a moment.")
+        return problem(503, "The board is busy", "Other stories are running right now. Try again in a moment.")
     try:
         recording = (
             play_check(exercise, source, check) if check else play_scenario(exercise, source, story_name)
@@ -94,7 +96,9 @@ def run(run_id: str) -> Response | str:
     """Show the animation of a recorded run of a learner's answer."""
     found = _recordings().find(run_id)
     if found is None:
-        text = "Recordings live in memory. This one was dropped to make room, or the program was restarted."
+        text = (
+            "Recordings are only kept in memory. This one was deleted to make room, or the board was restarted."
+        )
         return problem(410, "This recording is no longer here", text)
     return render_story(
         "run.html",
@@ -111,7 +115,7 @@ def drawer(run_id: str, name: str) -> str:
     """Return a side panel of a recorded run, such as its log, as an HTML fragment."""
     found = _recordings().find(run_id)
     if found is None:
-        abort(410, "This recording was dropped to make room, or the program was restarted.")
+        abort(410, "This recording was deleted to make room for newer ones, or the board was restarted.")
     return render_story_drawer(found.story, url_for("answers.run", run_id=run_id), name)
 
 
@@ -122,7 +126,7 @@ def _exercise(name: str) -> Exercise:
     except ExerciseError:
         abort(404, "There is no such exercise.")
     if exercise.short not in STORIES:
-        abort(404, "The queue of this exercise cannot be shown on the board.")
+        abort(404, "The board can't show this exercise's queue.")
     return exercise
 
 
@@ -130,7 +134,7 @@ def _folder() -> Path:
     """Return the learner's work folder. Abort with 404 on a board for many users, which runs no answers."""
     folder = current_app.config["WORK_FOLDER"]
     if folder is None:
-        abort(404, "This board runs no answers. Start one where yours are: jobkit board.")
+        abort(404, "This board doesn't run your code. Run jobkit board on the computer that has your files.")
     return Path(folder)
 
 

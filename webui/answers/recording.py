@@ -26,7 +26,7 @@ def story_of_recording(recording: Recording) -> Animation:
     # The board draws a scenario's title and workers. Nothing is simulated, so the rest stays empty.
     scenario = Scenario(
         name=recording.exercise,
-        title=f"Your {recording.exercise.partition('_')[0]} answer: {recording.title}",
+        title=f"Your {recording.exercise.partition('_')[0]} code: {recording.title}",
         question=recording.question,
         story="",
         watch=(),

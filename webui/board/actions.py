@@ -87,13 +87,13 @@ def _parse_job(form: Mapping[str, str]) -> Mapping[str, object]:
     """Return the keyword arguments for `World.submit`, from the form of the panel "Submit a job"."""
     payload = form.get("payload", "")
     if len(payload) > MOST_PAYLOAD:
-        raise RefusedError(f"The payload has {len(payload)} characters; at most {MOST_PAYLOAD} fit.")
+        raise RefusedError(f"The payload has {len(payload)} characters, but the limit is {MOST_PAYLOAD}.")
     try:
         priority = parse_integer(form.get("priority", "0"))
         delay = parse_millis(form.get("delay", "0"), 0, _LONGEST_DELAY_MILLIS)
     except ValueError as error:
         raise RefusedError(
-            f"Not submitted: priority and delay are numbers, and this one is not right: {error}."
+            f"Not submitted: the priority or the delay isn't a valid number: {error}."
         ) from error
     return {
         "type": form.get("type", "").strip(),
@@ -111,7 +111,7 @@ def _refused(board: Board, message: str) -> Response:
 
 
 def _invalid_settings(board: Board, form: Mapping[str, str], errors: Mapping[str, str]) -> Response:
-    message = "Not forked: a setting needs another look."
+    message = "Not forked: a setting has an invalid value."
     if not _wants_json():
         return _refused(board, message)
     return make_response(

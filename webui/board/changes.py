@@ -36,7 +36,7 @@ def intervene(board: Board, verb: str, arguments: Mapping[str, object]) -> Board
     """
     so_far = board.recipe_so_far
     if so_far.applied >= MOST_INTERVENTIONS:
-        raise RefusedError(f"You have interfered {MOST_INTERVENTIONS} times, which is the limit.")
+        raise RefusedError(f"You've made {MOST_INTERVENTIONS} changes, which is the limit.")
     if verb == "submit" and len(board.scene.jobs) >= MOST_JOBS:
         raise RefusedError(f"This simulation has {MOST_JOBS} jobs, which is the limit. Start again.")
     changed = _with_intervention(so_far, verb, arguments)
@@ -57,7 +57,7 @@ def _with_intervention(so_far: Recipe, verb: str, arguments: Mapping[str, object
         # If the queue itself refused, that is a recorded event, and the story shows it.
         has_reached_queue = playback.recipe.applied != so_far.applied
         if not has_reached_queue:
-            raise RefusedError(f"Refused: {in_seconds(str(refusal))}.") from refusal
+            raise RefusedError(f"Rejected: {in_seconds(str(refusal))}.") from refusal
     else:
         if result is False:  # a method of `World` returns False if it changed nothing, but None is a success
             target = str(next(iter(arguments.values())))  # the first argument is what the action applies to
@@ -72,8 +72,8 @@ def _why_unchanged(world: World, verb: str, target: str) -> str:
     if verb == "fail":
         return f"No worker is working on {target}, so nobody can report a failure."
     # Any other target is the job type of an outage that was to begin or to end.
-    state = "is on already" if world.is_down(target) else "isn't on"
-    return f"An outage of {target} {state}, at {seconds(world.now())}."
+    state = "is already an" if world.is_down(target) else "is no"
+    return f"At {seconds(world.now())}, there {state} outage for {target} jobs."
 
 
 def fork(board: Board) -> Board:
@@ -92,7 +92,7 @@ def fork_with_rules(board: Board, rules: RuleSettings) -> Board:
     """Restart the played branch in a fork with other rules, and show the old branch beside it."""
     played = board.recipes[0]
     if rules == RuleSettings.of(played.scenario()):
-        raise RefusedError("These are the rules that this fork has already.")
+        raise RefusedError("This fork already has these rules.")
     recipes = (replace(played, rules=rules), *board.recipes)
     _check_size(recipes)
     return Board.start(recipes, beside=1)
@@ -134,9 +134,9 @@ def _without(recipes: tuple[Recipe, ...], index: int) -> tuple[Recipe, ...]:
 
 def _check_size(recipes: tuple[Recipe, ...]) -> None:
     if len(recipes) > MOST_RECIPES:
-        raise RefusedError(f"A simulation has at most {MOST_RECIPES} forks. Delete one first.")
+        raise RefusedError(f"A simulation can have at most {MOST_RECIPES} forks. Delete a fork first.")
     if len(encode(recipes)) > LONGEST_CODE:
-        raise RefusedError("This simulation's address can't hold more. Delete a fork or start again.")
+        raise RefusedError("The simulation's link would be too long. Delete a fork or start again.")
 
 
 def _check_is_other_branch(board: Board, index: int) -> None:

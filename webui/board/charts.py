@@ -49,8 +49,8 @@ def _share_chart(stats: Stats, *, standalone: bool) -> Chart:
     for band, target in stats.promised_share.items():
         actual = stats.actual_share.get(band, 0)
         rows.append(Row(band, value=actual, words=f"{actual:.0%}, target {target:.0%}", promised=target))
-    svg = BarChart("Share of hand-outs", rows, most=1, standalone=standalone).svg()
-    return Chart("Share of hand-outs vs. target", svg)
+    svg = BarChart("Share of deliveries", rows, most=1, standalone=standalone).svg()
+    return Chart("Share of deliveries vs. target", svg)
 
 
 def _age_chart(grouping: str, names: Iterable[str], ages: Mapping[str, int], *, standalone: bool) -> Chart:

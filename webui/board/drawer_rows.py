@@ -153,7 +153,7 @@ def _branch_label(board: Board, index: int) -> str:
     """Describe a branch by its last intervention, as in "crash A at 5.0 s"."""
     recipe = board.recipes[index]
     if not recipe.interventions:
-        return "The story as it was" if recipe.rules == board.recipes[-1].rules else "With other rules"
+        return "The original story" if recipe.rules == board.recipes[-1].rules else "With different rules"
     last = recipe.interventions[-1]
     arguments = dict(last.arguments)
     target = arguments.get("worker") or arguments.get("job_id") or arguments.get("type", "")

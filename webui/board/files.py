@@ -46,7 +46,7 @@ def save_as_file(code: str) -> Response:
 def timeline(code: str, form: str) -> Response:
     """Return the timeline up to the position that is shown as a file, SVG or text."""
     if form not in {"svg", "txt"}:
-        abort(404, "A timeline is there as .svg and as .txt.")
+        abort(404, "A timeline is only available as .svg or .txt.")
     board = Board.from_code(code, request.args)
     recipe = board.recipe_so_far
     history = board.world.timeline()
@@ -103,7 +103,7 @@ def open_file() -> Response | BaseResponse:
     with closing(upload):  # a large one is on the disk until then
         recipes = from_file(upload.stream.read(LARGEST_FILE + 1))  # with one byte more, it's seen as too large
     if len(encode(recipes)) > LONGEST_CODE:
-        raise BadLinkError("More was done in it than a simulation can hold.")
+        raise BadLinkError("The file has more changes than a simulation can hold.")
     return redirect(address_of(Board.of(recipes, {})), 303)
 
 

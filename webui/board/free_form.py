@@ -33,7 +33,7 @@ SEED = (
     Parameter(
         "seed",
         "Seed",
-        "Another seed draws other random extras for the workers' times.",
+        "The seed determines the random extra time that workers take for each job.",
         Unit.NUMBER,
         default=1,
         low=0,
@@ -76,7 +76,7 @@ TABLES = (
         name="task",
         title="Jobs",
         row_title="Job group",
-        note="Rows without a type submit nothing.",
+        note="Rows without a type are ignored.",
         parameters=TASKS,
         row_count=MOST_ROWS,
         advanced=("tenant", "cost", "delay_millis", "deadline_millis", "payload"),
@@ -102,7 +102,7 @@ TABLES = (
         name="duration",
         title="How long jobs take",
         row_title="Duration",
-        note="Jobs of other types take what their worker takes.",
+        note="If a job's type isn't listed here, the worker's own time per job applies.",
         parameters=DURATIONS,
         row_count=3,
         can_fold=True,
@@ -229,4 +229,4 @@ def first_error(form: Mapping[str, str], errors: Mapping[str, str]) -> str:
             for field in (*row.fields, *row.advanced):
                 if field.error:
                     return f"{row.title or section.title}, {field.label}: {field.error.removesuffix('.')}."
-    return "A field needs another look."
+    return "A field has an invalid value."

@@ -74,7 +74,7 @@ def _search_page(name: str) -> Response:
     try:
         recipe, search_form = parts_of(name)
     except LookupError:
-        raise BadLinkError("It names no search: perhaps a part was lost when it was copied.") from None
+        raise BadLinkError("The link doesn't describe a search. Part of it may have been cut off.") from None
     mission = own_mission(name)
     hint = hint_of(Play(mission))
     html = _render(

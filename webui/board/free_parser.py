@@ -37,7 +37,7 @@ class BadFormError(ValueError):
     """The submitted form has invalid values; `errors` has a message for each such field."""
 
     def __init__(self, errors: Mapping[str, str]) -> None:
-        super().__init__(f"{len(errors)} fields need another look")
+        super().__init__(f"{len(errors)} fields have an invalid value")
         self.errors = dict(errors)
 
 

@@ -22,7 +22,7 @@ def settings_of(recipe: Recipe) -> list[Row]:
 def _describe_task(task: Task) -> str:
     parts = [f"at {seconds(task.at)}"]
     if task.every_millis:
-        parts.append(f"one each {seconds(task.every_millis)}")
+        parts.append(f"one every {seconds(task.every_millis)}")
     if task.priority:
         parts.append(f"priority {task.priority}")
     if task.tenant != "default":
@@ -81,7 +81,7 @@ def _describe_failure(mishap: Mishap) -> str:
     what = {
         MishapKind.CRASH: f"crashes {seconds(mishap.after_millis)} into",
         MishapKind.FREEZE: f"freezes {seconds(mishap.after_millis)} into",
-        MishapKind.CRASH_BEFORE_REPORT: "crashes after the work, before the report, of",
+        MishapKind.CRASH_BEFORE_REPORT: "crashes after the work, but before reporting",
         MishapKind.LOSE_REPORT: "loses the report of",
     }[mishap.kind]
     which = f"its first {mishap.times} jobs" if mishap.times > 1 else "its first job"
@@ -103,7 +103,9 @@ def _option_rows(options: ScenarioOptions) -> list[Row]:
         rows.append(("retry budget", f"{budget.floor} + {budget.percent} % of the running first attempts"))
     if options.dispatch_limit is not None:
         dispatch = options.dispatch_limit
-        rows.append(("dispatch limit", f"from {dispatch.ceiling} of a type running, down to {dispatch.floor}"))
+        rows.append(
+            ("dispatch limit", f"{dispatch.ceiling} running jobs per type, can drop to {dispatch.floor}")
+        )
     if options.max_run_millis is not None:
         rows.append(("longest run", seconds(options.max_run_millis)))
     return rows
@@ -114,13 +116,13 @@ def _scheduler_rows(options: ScenarioOptions) -> list[Row]:
     if isinstance(scheduler, StrictPriority):
         return [("who is next", "highest priority, then earliest due, then first submitted")]
 
-    rows = [("who is next", f"bands by the cycle {scheduler.cycle}")]
+    rows = [("who is next", f"bands take turns in the cycle {scheduler.cycle}")]
     if isinstance(scheduler.tenants, DeficitRoundRobin):
-        rows.append(("tenants", f"by cost, {scheduler.tenants.quantum} a turn"))
+        rows.append(("tenants", f"by cost, {scheduler.tenants.quantum} per turn"))
     else:
         rows.append(("tenants", "take turns"))
     if scheduler.aging_millis is not None:
-        rows.append(("aging", f"one band up for each {seconds(scheduler.aging_millis)} of being ready"))
+        rows.append(("aging", f"a ready job moves up one band every {seconds(scheduler.aging_millis)}"))
     return rows
 
 

@@ -288,7 +288,7 @@ def _record_guess() -> tuple[Question, str]:
     question = find_question(request.form.get("question", ""))
     index = request.form.get("option", type=int)
     if question is None or index is None or not 0 <= index < len(question.options):
-        abort(422, "There is no such question or option. Load the page again.")
+        abort(422, "There is no such question or option. Reload the page.")
     option = question.options[index]
     with learner.changing() as progress:
         progress.course.note_guess(question.name, is_right=option == question.answer)
@@ -327,7 +327,7 @@ def choose_lessons_form() -> Response:
     """Remember whether the learner has chosen to open a lesson as a page, or as a notebook."""
     form = request.form.get("as")
     if form not in {"page", "notebook"}:
-        abort(422, "A lesson opens as a page or as a notebook.")
+        abort(422, "A lesson can only be opened as a page or as a notebook.")
     learner.choose_pages(prefers_pages=form == "page")
     return Response(status=204)
 
@@ -337,6 +337,6 @@ def choose_path() -> BaseResponse:
     """Remember the path that the learner has chosen."""
     name = request.form.get("path", "")
     if name not in PATHS:
-        abort(422, f"There is no such path. The course has {', '.join(PATHS)}.")
+        abort(422, f"There is no such path. The course's paths are {', '.join(PATHS)}.")
     learner.choose_path(name)
     return redirect(url_for("course.home"), 303)

@@ -23,7 +23,7 @@ def _require_operator() -> BaseResponse | None:
     """Let operators in, and send everybody else to the sign-in page."""
     access = service().access
     if not access.admits(request.remote_addr):
-        abort(403, "No tokens are configured here, so these pages are for this machine alone.")
+        abort(403, "No tokens are configured, so you can only open these pages on the server's own machine.")
     if request.endpoint in _WITHOUT_SIGN_IN or grant() is not None:
         return None
     if request.method not in {"GET", "HEAD"} or request.endpoint == "live.stream":
@@ -98,7 +98,7 @@ def leave() -> BaseResponse:
 
 @live.errorhandler(StoreError)
 def _show_outage(error: StoreError) -> Response:
-    response = problem(503, "The queue does not answer", f"{error}.")
+    response = problem(503, "The queue isn't responding", f"{error}.")
     if request.method == "GET":
         response.headers["Refresh"] = "5"  # an error page has no script that reloads it
     return response

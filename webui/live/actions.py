@@ -29,7 +29,7 @@ def submit() -> Response | tuple[str, int]:
         raise
     except (JobQueueError, TypeError, ValueError) as refusal:
         return render_template("live/submit.html", draft=request.form, wrong=error_sentence(refusal)), 422
-    outcome = "was submitted before by the same request" if submitted.replayed else "is submitted"
+    outcome = "was already submitted with this request key" if submitted.replayed else "was submitted"
     return redirect_with_notice(url_for("live.job", job_id=submitted.job_id), f"{submitted.job_id} {outcome}.")
 
 
@@ -67,7 +67,7 @@ def cancel(job_id: str) -> Response:
         raise
     except JobQueueError as refusal:
         return redirect_with_notice(url, error_sentence(refusal), is_refusal=True)
-    return redirect_with_notice(url, f"{job.id} is cancelled.")
+    return redirect_with_notice(url, f"{job.id} was cancelled.")
 
 
 def _return_url(default: str) -> str:
@@ -102,12 +102,12 @@ def redrive(job_id: str) -> Response:
         typed = _typed_fields()
         text = error_sentence(refusal)
         if missed := _redrives_since(job.id, version):
-            text = f"Your redrive wasn't made. {_describe(missed)} What you typed is still in the form."
+            text = f"Your redrive wasn't applied. {_describe(missed)} What you typed is still in the form."
             version = missed[-1].redrive_generation
         if version is not None:  # the refilled form is only as new as this notice, whenever it's loaded
             typed["version"] = str(version)
         return redirect_with_notice(url, text, is_refusal=True, typed=typed)
-    return redirect_with_notice(url, f"{job.id} is redriven, with a new set of attempts.")
+    return redirect_with_notice(url, f"{job.id} was redriven, with a new set of attempts.")
 
 
 def _form_version() -> int | None:
@@ -126,7 +126,7 @@ def _describe(missed: list[Redrive]) -> str:
     """Say what has happened to a job since its form was made."""
     last = missed[-1]
     job = job_or_404(last.job_id)
-    times = "" if len(missed) == 1 else f" {len(missed)} times, last"
+    times = "" if len(missed) == 1 else f" {len(missed)} times, most recently"
     who = f"by {last.actor or 'somebody'} at {utc(last.at)}"
     why = truncate(last.note or "no reason given", 200).removesuffix(".")
     sentences = [f"Since you opened the page, {job.id} was redriven{times} {who}: {why}."]
@@ -170,5 +170,5 @@ def set_paused(verb: str) -> Response:
         change(job_type)
     except ValueError as refusal:
         return redirect_with_notice(url, error_sentence(refusal), is_refusal=True)
-    outcome = "is paused: no job of it is handed out" if verb == "pause" else "is resumed"
+    outcome = "is paused, so workers won't get its jobs" if verb == "pause" else "was resumed"
     return redirect_with_notice(url, f"Type {job_type} {outcome}.")

@@ -33,9 +33,11 @@ class _Message(NamedTuple):
 
 
 _SKIP_MESSAGES = {
-    "unknown": _Message("is no longer kept.", "are no longer kept."),
+    "unknown": _Message("has been deleted.", "have been deleted."),
     "wrong_state": _Message("is no longer dead.", "are no longer dead."),
-    "changed": _Message("was redriven meanwhile, and died again.", "were redriven meanwhile, and died again."),
+    "changed": _Message(
+        "was redriven in the meantime, and died again.", "were redriven in the meantime, and died again."
+    ),
     "deadline": _Message(
         "has passed its deadline. Redrive it from its own page, with a new deadline.",
         "have passed their deadlines. Redrive each from its own page, with a new deadline.",
@@ -94,7 +96,7 @@ def redrive_many() -> Response:
     ids = _checked_ids(request.form.get("ids", "").split())
     versions = versions_field()
     if not ids or str(len(ids)) != request.form.get("count") or len(versions) not in {0, len(ids)}:
-        abort(400, "This is not what was confirmed, so nothing was done. Go back and choose again.")
+        abort(400, "The request doesn't match what you confirmed, so nothing was done. Select the jobs again.")
     url = page_url("live.dead", **dead_filters_of(request.values), **place_of(request.values))
     try:
         spread_millis = millis_field("spread") or 0
@@ -119,7 +121,7 @@ def redrive_many() -> Response:
     starts = [row.redrive.run_at for row in rows if row.redrive]
     is_delayed = first_start is not None or len(set(starts)) > 1
     if starts and spread_millis and is_delayed:
-        details += f" The first starts at {utc(min(starts))}, and the last at {utc(max(starts))}."
+        details += f" The first job starts at {utc(min(starts))}, and the last at {utc(max(starts))}."
     return redirect_with_notice(
         url, f"{done} of {len(rows)} dead letters redriven.{details}", is_refusal=bool(skipped)
     )
@@ -170,7 +172,7 @@ def _checked_ids(given: list[str]) -> list[str]:
     """Return the job ids without duplicates. Abort with 400 if one is malformed, or there are too many."""
     ids = list(dict.fromkeys(given))
     if len(ids) > MOST_REDRIVEN or not all(_ID.fullmatch(job_id) for job_id in ids):
-        abort(400, f"Expected at most {MOST_REDRIVEN} ids of jobs.")
+        abort(400, f"Expected at most {MOST_REDRIVEN} valid job ids.")
     return ids
 
 

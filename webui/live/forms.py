@@ -19,7 +19,7 @@ _MOST_SECONDS = 10_000_000
 # `jobqueue/redrive.py` gives programmers the advice on the left, which must match its wording exactly.
 _ADVICE_FOR_OPERATORS = {
     "pass a corrected payload, or unchanged=True to retry it as it is": (
-        "correct the payload, or tick the box to redrive it unchanged"
+        "correct the payload, or check the box to redrive it unchanged"
     ),
     "pass a later deadline": "enter a new deadline",
 }
@@ -76,7 +76,7 @@ def versions_field() -> list[int]:
     """Read the hidden field with the `redrive_generation` that each of the form's jobs had; it can be empty."""
     versions = request.form.get("version", "").split()
     if not all(re.fullmatch(r"[0-9]{1,15}", version) for version in versions):
-        abort(400, "The form's version isn't a number, so nothing was done. Load the page again.")
+        abort(400, "The form's version isn't a number, so nothing was done. Reload the page.")
     return [int(version) for version in versions]
 
 

@@ -33,7 +33,7 @@ def fit_to_gunicorn(service: Service) -> None:
     if worker is None:
         _logger.warning(
             "gunicorn's worker wasn't found, so waiting requests can take all threads and delay a restart. "
-            "Does a middleware move requests to another thread? Serve webui.wsgi:application without it."
+            "Does a middleware move requests to another thread? If so, serve webui.wsgi:application without it."
         )
         return
     if not isinstance(worker, AsyncWorker):  # which has no fixed number of threads

@@ -110,7 +110,7 @@ def _note(job: JobView, now: int) -> _Note:
     if job.next_run_at > now:
         return _Note(f"due in {span(job.next_run_at - now)}", job.next_run_at)
     ready_since = max(job.next_run_at, job.submitted_at)  # a job can be submitted to run at a past time
-    held = ", held by the retry budget" if job.hold else ""
+    held = ", held back by the retry budget" if job.hold else ""
     return _Note(f"ready for {span(now - ready_since)}{held}", job.next_run_at)
 
 

@@ -20,7 +20,7 @@ def job_or_404(job_id: str) -> JobView:
     try:
         return service().queue.view(job_id)
     except UnknownJobError:
-        abort(404, "There is no such job, or it ended long ago and has been deleted.")
+        abort(404, "There is no such job, or it finished long ago and has been deleted.")
 
 
 def page_url(endpoint: str, **values: str | None) -> str:

@@ -202,7 +202,7 @@ def _totals(stats: Stats) -> dict[str, str]:
         "jobs done": f"{done:,} of {finished:,} finished jobs",
         "attempts that failed": f"{stats.attempts_failed:,}",
         "leases that expired": f"{stats.attempts_expired:,}",
-        "attempts for each success": "-" if amplification is None else f"{amplification:.2f}",
+        "attempts per success": "-" if amplification is None else f"{amplification:.2f}",
         "reports with a stale token": f"{stats.refused_tokens:,}",
         "redrives": f"{stats.redrives:,}",
         "oldest dead letter": _age(max(stats.dead_ages_millis, default=None)),

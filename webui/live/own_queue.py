@@ -28,13 +28,16 @@ queue_flag = click.option(
     metavar="MODULE:NAME",
     envvar="JOBKIT_QUEUE",
     show_envvar=True,
-    help="Your own queue object, or a function that returns one, such as shop:queue. It sets the store and all "
-    "rules.",
+    help="Your own queue object, or a function that returns one, such as shop:queue. The database and all "
+    "rules then come from that queue.",
 )
 
 # Not from JOBKIT_QUEUE: a command that only reads, or submits demo jobs, imports a project only when asked to.
 explicit_queue_flag = click.option(
-    "--queue", "queue_name", metavar="MODULE:NAME", help="Your own queue, such as shop:queue, in place of --db."
+    "--queue",
+    "queue_name",
+    metavar="MODULE:NAME",
+    help="Use your own queue, such as shop:queue, instead of --db.",
 )
 
 
@@ -48,20 +51,20 @@ def split_name(name: str) -> tuple[str, str]:
 def _advice_for(name: str) -> str:  # noqa: PLR0911 - one for each kind of slip
     """Return advice for a value of --queue that has the wrong form. It never quotes a URL's password."""
     if _STORE.search(name):
-        return "For a store's URL, use --db or JOBKIT_DB"
+        return "To pass a database URL, use --db or JOBKIT_DB"
     if re.search(r"[/\\]", name):
         return "Name a module as Python imports it, not by its path: for shop/jobs.py, write shop.jobs:queue"
 
     module, colon, attribute = name.partition(":")
     if "(" in attribute:
-        return "NAME takes no arguments; name a function that needs none"
+        return "NAME can't have arguments. Name a function that needs no arguments"
     if "." in attribute:
-        return "NAME can't have a dot; give the queue a name at the top of its module"
+        return "NAME can't contain a dot. Assign the queue to a top-level variable in its module"
     if not re.fullmatch(r"[\w.,-]+:?", name):
         return "Write the module, one colon, and the queue's name in that module"
     if colon or module.endswith(".py"):
         return f"Add the queue's name, as in {module.removesuffix('.py')}:queue"
-    for_types = f"To work on only some jobs, use {jobkit()} worker --types {name}"
+    for_types = f"To run only some job types, use {jobkit()} worker --types {name}"
     if "," in name:
         return for_types
     if "." in name:
@@ -79,10 +82,10 @@ def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQue
     """
     for flag in ("db", "url", "token"):
         if _source_of(flag) is ParameterSource.COMMANDLINE:
-            remedy = "give one of them"
+            remedy = "pass only one of them"
             if flag == "url" and is_worker:
                 remedy = "to work through a board, name your handlers with --handlers MODULE instead"
-            raise _refusal(f"it opens its own store, so it can't be combined with --{flag}; {remedy}")
+            raise _refusal(f"your queue opens its own database, so you can't also pass --{flag}; {remedy}")
 
     queue = _import_queue(name)
     if not isinstance(queue._time, SystemClock):
@@ -111,7 +114,7 @@ def _import_queue(name: str) -> JobQueue:
         raise _refusal(masked(str(error))) from error
     if not isinstance(found, JobQueue):
         raise _refusal(
-            f"{name} gives an object of type {type(found).__name__}; "
+            f"{name} is or returns an object of type {type(found).__name__}; "
             "expected a queue from open_queue, or a function that returns one"
         )
     return found

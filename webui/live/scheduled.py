@@ -25,9 +25,9 @@ def summarize_scheduled(due_times: Sequence[int], now: int) -> Scheduled | None:
     """Summarize the scheduled jobs, given their due times in ascending order; None if there are none.
 
     >>> summarize_scheduled([5_000, 61_000, 99_000], 1_000).summary
-    'The next one is due in 4.0 s. 2 wait for more than a minute.'
+    'The next job is due in 4.0 s. 2 wait for more than a minute.'
     >>> summarize_scheduled([5_000] * MOST_SCHEDULED, 1_000).summary
-    'The next one is due in 4.0 s. Only the next 1000 are counted.'
+    'The next job is due in 4.0 s. Only the next 1000 are counted.'
     """
     if not due_times:
         return None
@@ -38,10 +38,10 @@ def summarize_scheduled(due_times: Sequence[int], now: int) -> Scheduled | None:
             bars[wait * BARS // CHART_MILLIS] += 1
     later = len(due_times) - sum(bars)
 
-    summary = f"The next one is due in {span(due_times[0] - now)}."
+    summary = f"The next job is due in {span(due_times[0] - now)}."
     if len(due_times) >= MOST_SCHEDULED:
-        summary += f" Only the next {MOST_SCHEDULED} are counted."
+        summary += f" Only the next {MOST_SCHEDULED} jobs are counted."
     elif later:
-        verb = "waits" if later == 1 else "wait"
-        summary += f" {later} {verb} for more than a minute."
+        jobs_are = "job is" if later == 1 else "jobs are"
+        summary += f" {later} {jobs_are} due in more than a minute."
     return Scheduled(bars, summary)

@@ -12,7 +12,7 @@ from time import monotonic
 from jobqueue.errors import NOT_DONE, StoreError
 from jobqueue.stores.wait_limit import shortened_waits
 
-STALLED = f"cannot submit: earlier submits still wait for the store; {NOT_DONE}"
+STALLED = f"cannot submit: earlier submits are still waiting for the store; {NOT_DONE}"
 MOST_STREAMS = 100
 MOST_CLAIMS = 100
 STALL_SECONDS = 5  # as long as the commands wait for a lock, and well within the default lease

@@ -26,7 +26,9 @@ def stream() -> Response:
     """
     shared = service()
     if not shared.streams.enter():  # it takes one of the places, or returns False if none is free
-        response = problem(503, "Too many listen", "There is no room for one more; ask now and then instead.")
+        response = problem(
+            503, "Too many live connections", "The server can't open another stream. Poll instead."
+        )
         response.headers["Retry-After"] = "5"
         return response
     response = Response(_events(shared), mimetype="text/event-stream")

@@ -116,10 +116,11 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
     gaps = _gaps_path(stretches, axis)
 
     summary = (
-        f"At most {most_done:.1f} done and {most_failed:.1f} failed per second, and {most_pending:,} pending."
+        f"The peaks were {most_done:.1f} done and {most_failed:.1f} failed attempts per second, "
+        f"and {most_pending:,} pending jobs."
     )
     if gaps:
-        summary += " Part of the time is not recorded."
+        summary += " Part of this period wasn't recorded."
     return Trend(
         done=done,
         failed=failed if most_failed else "",

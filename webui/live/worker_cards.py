@@ -96,7 +96,7 @@ def _leases_by_worker(snapshot: Snapshot) -> dict[str, list[LeaseBar]]:
 def _card_without_lease(name: str, seen: Seen, snapshot: Snapshot) -> WorkerCard:
     if seen.lost_job is not None:
         successor = snapshot.successors.get((name, seen.lost_job))
-        note = f"{successor} took it over." if successor else "No takeover seen yet."
+        note = f"{successor} took over the job." if successor else "No takeover has been seen yet."
         return WorkerCard(name, WorkerState.LOST, note, lost_job=seen.lost_job)
 
     ago = f"{span(seen.millis_ago)} ago"
@@ -104,13 +104,17 @@ def _card_without_lease(name: str, seen: Seen, snapshot: Snapshot) -> WorkerCard
         last_sign = "poll" if seen.polls else "job"
         return WorkerCard(name, WorkerState.IDLE, f"Last {last_sign} {ago}.")
     if seen.polls:
-        return WorkerCard(name, WorkerState.SILENT, f"Last seen {ago}. A worker that runs polls more often.")
+        return WorkerCard(name, WorkerState.SILENT, f"Last seen {ago}. A running worker would poll more often.")
 
     # This worker's polls are invisible to us. Its silence only means something if a job has been kept waiting.
     longest_wait = max(snapshot.stats.oldest_ready_millis_by_band.values(), default=0)
     if longest_wait < UNTAKEN_MILLIS:
-        return WorkerCard(name, WorkerState.NO_JOB, f"Last job {ago}. It shows up again with its next job.")
-    note = f"Last job {ago}, although jobs are ready. It has stopped, or it takes other types."
+        return WorkerCard(
+            name, WorkerState.NO_JOB, f"Last job {ago}. It will show up again when it gets a job."
+        )
+    note = (
+        f"Last job {ago}, although jobs are ready. This worker has stopped, or it only takes other job types."
+    )
     return WorkerCard(name, WorkerState.SILENT, note)
 
 

@@ -60,12 +60,14 @@ def _former_site(out: Path) -> list[Path]:
     if not (out / MARKER).is_file():
         if not out.exists() or all(path.name.startswith(".") for path in out.iterdir()):  # such as .git
             return []
-        raise SiteError(f"{out} isn't empty, and isn't a site that jobkit wrote. Name a new or empty folder.")
+        raise SiteError(f"{out} isn't empty, and isn't a site that jobkit wrote. Choose a new or empty folder.")
     written = {MARKER, *(out / MARKER).read_text(encoding="utf-8", errors="replace").splitlines()}
     for name in _contents(out):
         is_in_our_folder = name.partition("/")[0] in written
         if is_in_our_folder and name not in written and not name.endswith("/.DS_Store"):
-            raise SiteError(f"{out / name} would be lost, and jobkit didn't write it. Move it, then try again.")
+            raise SiteError(
+                f"The new site would delete {out / name}, which jobkit didn't write. Move it, then try again."
+            )
     return [path for path in out.iterdir() if path.name in written]
 
 
@@ -75,7 +77,7 @@ def _contents(folder: Path) -> list[str]:
 
 
 def _write_python_for_browsers(folder: Path, site: Site, report: Callable[[str], None]) -> None:
-    report("Making the lessons that run in the browser; this takes a minute or two ...")
+    report("Building the lessons that run in the browser; this takes a minute or two ...")
     try:
         lite.build(
             folder / LITE_FOLDER,

@@ -44,8 +44,8 @@ _HAS_CRASHED = (
 )
 TROUBLES = {
     "hang": (
-        "Your code didn't return, and Python had to start again, so the line isn't known. Look for one endless "
-        "step, such as sum(itertools.count()), or for a wait that nothing ends. Then press Run."
+        "Your code didn't return, so Python had to restart and can't tell which line was running. Look for a "
+        "call that never finishes, such as sum(itertools.count()), or one that waits forever. Then press Run."
     ),
     "crash without races": (
         "Python crashed on this code, so the check is inconclusive. Look for an endless recursion or a huge "
@@ -99,7 +99,7 @@ class _CautiousWorkbench(Workbench):
     def check_part_one(self) -> None:
         if self.trouble and self.file_state() is FileState.CHECKS_PART_ONE:
             raise ExerciseError(
-                "Python had to start again before part one was checked. Go to part one, and press Run."
+                "Python had to restart before part one was checked. Go to part one, and press Run."
             )
         super().check_part_one()
 

@@ -54,9 +54,9 @@ _DRAWERS = ("log", "rules", "about", "lamps", "legend", "keys")
 _NEED_PYTHON = {
     "missions.all_missions": (
         "Missions",
-        "One rule of the queue is wrong. Choose the moves that break a promise.",
+        "One of the queue's rules is flawed. Find the moves that make the queue break a promise.",
     ),
-    "free_lab.page": ("The free lab", "Set up your own workers, jobs and failures, and play them."),
+    "free_lab.page": ("The free lab", "Set up your own workers, jobs and failures, and watch what happens."),
     "files.open_form": ("Open a saved simulation", "Play a simulation that somebody saved as a file."),
 }
 """The endpoints that only say "get the kit" on a site without `--lite`, each with a title and a description."""
@@ -207,7 +207,7 @@ def path(name: str) -> str:
 @site_pages.get("/get")
 def get_the_kit() -> str:
     """Say what the kit adds to the site, and how to get it."""
-    about = "With the kit on your own machine, you change the stories and write the code."
+    about = "With the kit on your own machine, you can change the stories and write your own code."
     return render_template("site/get.html", title="Get the kit", about=about)
 
 

@@ -51,7 +51,7 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
             return
         if time.monotonic() > deadline:
             raise LessonError(
-                f"{job} hasn't ended after {_LONGEST_SECONDS} s. Does its handler have an endless loop? "
+                f"{job} hasn't finished after {_LONGEST_SECONDS} s. Does its handler have an endless loop? "
                 "Fix it, and run `worker.restart()`."
             )
         time.sleep(_POLL_SECONDS)

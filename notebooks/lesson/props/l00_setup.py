@@ -38,7 +38,9 @@ def installed() -> Shown:
     """Look for everything that the lessons need, and say what to do about what is missing."""
     findings = look()
     missing = [finding for finding in findings if finding.found is None]
-    ending = "Everything is here." if not missing else f"{len(missing)} of {len(findings)} missing: see above."
+    ending = (
+        "Everything is installed." if not missing else f"{len(missing)} of {len(findings)} missing: see above."
+    )
     text = "\n".join([*map(_line, findings), ending])
     rows = tag("table", raw="".join(map(_row, findings)), style="margin:0")
     return Shown(card([rows, tag("b", ending)], right=not missing), text, essay="")

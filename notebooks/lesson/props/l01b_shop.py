@@ -113,7 +113,7 @@ class DjangoShop:
     def _with_source(self, shown: Shown, result: dict[str, Any], outcome: str) -> ShopRun:
         """Return a run's output with a note on whether it's live, or recorded if no notice has said so yet."""
         if not why_not_live():
-            live = f"Run just now, with {result['versions']}."
+            live = f"This ran just now, with {result['versions']}."
             return ShopRun(shown.html + tag("small", live), f"{shown.text}\n{live}", outcome)
         if notice := self.notice():
             return ShopRun(notice.html + shown.html, f"{notice.text}\n{shown.text}", outcome)
@@ -125,7 +125,9 @@ class DjangoShop:
         if why := why_not_live():
             recorded: dict[str, Any] | None = _recorded().get(key)
             if recorded is None:
-                raise NoRunError(f"Only the lesson's own code, run from top to bottom, is recorded. {why}")
+                raise NoRunError(
+                    f"The recording only covers the lesson's unchanged code, run from top to bottom. {why}"
+                )
             return recorded
 
         with tempfile.TemporaryDirectory(prefix="jobkit-shop-", ignore_cleanup_errors=True) as folder:
@@ -190,11 +192,11 @@ def _learners_part(traceback: str, folder: Path) -> str:
 def why_not_live() -> str:
     """Return why the shop can't run here, or an empty string if it can."""
     if IN_BROWSER:
-        return "To run your own code, install the kit: Python in a browser can't start Django and Celery."
+        return "To run your own code, install the kit. Python in a browser can't start Django and Celery."
     if os.environ.get("JOBKIT_COMPARE") == "recorded":
-        return "Live runs are switched off here."
+        return "Live runs are turned off here."
     if find_spec("django") is None or find_spec("celery") is None:
-        return f"To run it live, and to change it, type this in a terminal: {install_command('django')}"
+        return f"To run and change the code yourself, type this in a terminal: {install_command('django')}"
     return ""
 
 

@@ -18,7 +18,7 @@ from lesson.props.l06_calls import ThreadCalls, describe_results, got_nothing, i
 from lesson.props.l06_trace import show_trace
 from lesson.scene_parts import setup
 
-_NOTHING_TO_RACE_FOR = "But every call returned None, so no job was delivered that the test could check."
+_NOTHING_TO_RACE_FOR = "But every call returned None, so the test couldn't check who got which job."
 
 
 class Race:
@@ -42,7 +42,7 @@ class Race:
         if self._failing is None and self.got_nothing:
             return message_card([f"No thread hangs in {self.tried} schedules. {_NOTHING_TO_RACE_FOR}"])
         if self._failing is None:
-            words = f"✓ No race in {self.tried} schedules. Each ended as if the calls had run one by one."
+            words = f"✓ No race in {self.tried} schedules. The calls behaved as if they had run one by one."
             return Shown(card([tag("b", words)], right=True), words)
         words = f"✗ {self.found}. The test tried {self.tried} schedules, and this one fails:"
         return show_trace(words, self._calls, self._failing, right=False)

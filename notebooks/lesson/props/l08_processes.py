@@ -65,7 +65,7 @@ class PostOffice:
             arrived = process.stdout.readline()  # blocks until `_wait_to_be_killed` prints
             process.kill()
         if arrived.strip() != "here":
-            raise RuntimeError(f"the worker process ended before it came to {what}")
+            raise RuntimeError(f"the worker process exited before it reached {what}")
 
 
 def _url(folder: Path) -> str:

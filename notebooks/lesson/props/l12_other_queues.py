@@ -53,9 +53,9 @@ class RealRun(Shown):
         journal = "\n".join(run.sentence(line) for line in run.lines)
         setup = f"{run.title}.\n{run.source}"
         origin = (
-            "A recorded run: its set-up, and how to run it live"
+            "The setup of this recorded run, and how to run it live"
             if run.why_recorded
-            else "A live run: its set-up"
+            else "The setup of this live run"
         )
         parts = [
             tag("b", _short_title(run)),
@@ -139,10 +139,13 @@ def all_real_runs() -> Shown:
     from webui.compare import driver, recorded, systems  # noqa: PLC0415
 
     table = _outcome_table(list(systems.STORIES), recorded.table())
-    safer = [f"{system.title}, safer: it {system.safer_words}." for system in systems.SYSTEMS.values()]
+    safer = [
+        f"{system.title} with the safer settings {system.safer_words}." for system in systems.SYSTEMS.values()
+    ]
     note = (
-        "Recorded runs; `jobkit compare` names the versions. *: the zombie's result replaces the new holder's. "
-        f"“Stuck”: not handed out again in the {driver.WATCH_SECONDS} s that we watched."
+        "These runs are recorded, and `jobkit compare` lists the versions that were used. "
+        "A * means that the zombie's result overwrites the second worker's result. "
+        f"“Stuck” means that the job wasn't delivered again in the {driver.WATCH_SECONDS} s that we watched."
     )
     parts = [
         tag("div", raw=table.html, style="overflow-x:auto;contain:inline-size", tabindex=0),

@@ -81,7 +81,7 @@ class Finished(Shown):
     """A finished stage: its worked answer, and below it a checkbox for each point."""
 
     def __init__(self, answer: Shown, number: int, stage: Stage) -> None:
-        how = f"Which points did you make? To tick 1 and 3, run: interview.covered({number}, 1, 3)"
+        how = f"Which points did you make? To select points 1 and 3, run: interview.covered({number}, 1, 3)"
         super().__init__(answer.html + tag("small", how), f"{answer.text}\n{how}")
         self._answer = answer
         self._stage = stage
@@ -102,7 +102,7 @@ class Finished(Shown):
 
         for box in boxes:
             box.observe(note, "value")
-        return ipywidgets.VBox([ipywidgets.HTML(tag("b", "Tick the points that you made:")), *boxes])
+        return ipywidgets.VBox([ipywidgets.HTML(tag("b", "Select the points that you made:")), *boxes])
 
     def _ipython_display_(self) -> None:
         from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
@@ -173,7 +173,7 @@ class DesignRound:
         stage = self._stage(number)
         count = len(stage.text.points)
         if not set(points) <= set(range(1, count + 1)):
-            raise WrongValueError(f"Stage {number} has the points 1 to {count}, and you gave {points}.")
+            raise WrongValueError(f"Stage {number} has the points 1 to {count}, but you passed {points}.")
         stage.covered = set(points)
         words = f"Stage {number}: {len(stage.covered)} of {count} points."
         return Shown(card([words]), words)
@@ -208,7 +208,7 @@ class DesignRound:
 def _ask_for_numbers(missing: list[str], estimates: Mapping[str, Estimate], answer: Shown) -> Shown:
     """Return a card that asks for the missing numbers, with the worked answer folded away."""
     names = " and ".join(f"`{name}`" for name in missing)
-    words = f"Put in a number for {names}, and run this cell again. A rough guess will do."
+    words = f"Enter a number for {names}, and run this cell again. A rough guess will do."
     workings = "".join(_paragraph(f"`{name}`: {estimate.working}") for name, estimate in estimates.items())
     html = card([rich(words), _folded("Skip to the worked answer", workings + answer.html)])
     return Shown(html, words, essay=card([_folded("The worked answer", workings + answer.html)]))

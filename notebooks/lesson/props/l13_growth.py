@@ -73,7 +73,7 @@ def design(
     """Draw a design, and say whether it keeps up with a load that is spread evenly over its databases."""
     for number in (jobs_per_second, workers, databases, seconds_per_job):
         if not isinstance(number, int | float) or not 0 < number < math.inf:
-            raise LessonError(f"A design needs numbers above 0, and you gave {number!r}.")
+            raise LessonError(f"A design needs numbers above 0, but you passed {number!r}.")
 
     staff = _Machines("worker", workers, workers / seconds_per_job, jobs_per_second)
     lacks_connections = not api and workers > databases * DATABASE_CONNECTIONS
@@ -85,11 +85,13 @@ def design(
 
     problems = []
     if overloaded:
-        problems.append(f"The backlog grows by {round(jobs_per_second - done, 2):,.10g} every second.")
+        problems.append(f"The backlog grows by {round(jobs_per_second - done, 2):,.10g} jobs every second.")
     elif max(staff.busy, store.busy) > _BUSY_AT_MOST:
-        problems.append(f"A part is more than {_BUSY_AT_MOST:.0%} busy, so too little is spare.")
+        problems.append(
+            f"A part is more than {_BUSY_AT_MOST:.0%} busy, which leaves too little spare capacity."
+        )
     if lacks_connections:
-        problems.append(f"Each worker needs a connection, and a database takes only {DATABASE_CONNECTIONS}.")
+        problems.append(f"Each worker needs a connection, but a database accepts only {DATABASE_CONNECTIONS}.")
     verdict = " ".join(problems) or "This design keeps up, with capacity to spare."
 
     parts, arrows = _layout(staff, store, api=api, replicas=replicas)

@@ -45,7 +45,7 @@ class Partitions(Shown):
             axis="partition",
             full=_CHART_HEIGHT_JOBS,
             says=f"Small tenants waited up to {seconds(self.longest_wait_millis)}. "
-            f"Submits refused: {self.refused}.",
+            f"Submits rejected: {self.refused}.",
         )
         super().__init__(chart.html, chart.text)
 

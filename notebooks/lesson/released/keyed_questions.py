@@ -60,11 +60,11 @@ class KeyedBox(Box):
         try:
             answer = str(self.key())
         except NameError as missing:
-            return _reply_card(self.question, f"Run the cells above first: {missing.name} is not there yet.")
+            return _reply_card(self.question, f"Run the cells above first: {missing.name} isn't defined yet.")
         if self.said is None:
             return _reply_card(self.question, f"No guess yet. The answer is {answer}.")
         if squeezed(self.said) == squeezed(answer):  # ignoring spaces and case
-            return _reply_card(self.question, f"✓ You said {self.said}, and so it is.", right=True)
+            return _reply_card(self.question, f"✓ You said {self.said}, and that's right.", right=True)
         why = self.why.get(self.said, self.why.get("", ""))
         sentences = [f"✗ You said {self.said}.", why, f"The answer is {answer}."]
         return _reply_card(self.question, " ".join(filter(None, sentences)), right=False)

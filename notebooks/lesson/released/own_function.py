@@ -38,7 +38,7 @@ def own(answer: Callable[..., Any], key: Callable[..., Any], cases: Mapping[str,
             lines = [
                 f"✗ Not yet. Case “{name}”:",
                 f"Yours: {call} {_describe(result)}.",
-                f"The queue says: {expected!r}.",
+                f"The real queue gives: {expected!r}.",
                 f"That's case {number} of {len(cases)}.",
             ]
             return message_card(lines, right=False)
@@ -55,7 +55,7 @@ def _call(answer: Callable[..., Any], arguments: tuple[Any, ...]) -> object:
 
 def _describe(result: object) -> str:
     if not isinstance(result, _Stopped):
-        return f"gives {result!r}"
+        return f"returns {result!r}"
     if error := result.stop.__cause__:
         return f"stops with {type(error).__name__}: {error}"
     return f"doesn't return. {str(result.stop).rstrip('.')}"

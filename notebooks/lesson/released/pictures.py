@@ -70,7 +70,7 @@ def parts() -> Shown:
     ]
     words = (
         "A producer submits jobs to the queue. Workers poll it, get a job with a lease, and report. "
-        "Their work has an effect on a receiver, such as a mail server or a bank."
+        "Their work affects an outside service, such as an email server or a bank."
     )
     return drawing(shapes, words, height=188)
 

@@ -69,9 +69,9 @@ async function fetchRun() {
       found = await answer.json();
     } while (`${body}` !== `${settings()}`);
     if (answer.ok) take(found);
-    else report(`${found.error} This is still the last run.`, true);
+    else report(`${found.error} The picture still shows the previous run.`, true);
   } catch {
-    report("The board didn't answer, so this is still the last run. Is it running?", true);
+    report("The board didn't respond, so this is still the previous run. Is the board running?", true);
   } finally {
     isFetching = false;
   }

@@ -40,11 +40,11 @@
 
   function pulse() {
     const why = isBehind && whyStill();
-    if (failed) say("pulse", "no answer");
-    else if (why) say("pulse", `stands still while you ${why}`);
-    else say("pulse", poll ? "asks every 3 s" : "live");
+    if (failed) say("pulse", "no response");
+    else if (why) say("pulse", `paused while you ${why}`);
+    else say("pulse", poll ? "updates every 3 s" : "live");
     const since = clockOf(shownAt);
-    say("outage", failed ? `The queue doesn't answer, so these numbers are old (${since}). Retrying…` : "");
+    say("outage", failed ? `The queue isn't responding, so these numbers are out of date (${since}). Retrying…` : "");
   }
 
   function refreshIn(millis) {

@@ -61,7 +61,7 @@ async function run() {
     if (!answer.ok) throw new Error(answer.statusText);
     replaceWith(await pageOf(answer));
   } catch {
-    byId("verdict").textContent = "The board didn't answer, so this is still the last run. Is it running?";
+    byId("verdict").textContent = "The board didn't respond, so this is still the previous run. Is the board running?";
   } finally {
     isFetching = false;
     document.body.classList.remove("computing");

@@ -124,7 +124,7 @@ function open(isOpen) {
 
 async function update() {
   open(Boolean(field.value.trim()));
-  if (!loaded) note.textContent = "Loading the search ...";
+  if (!loaded) note.textContent = "Loading the search index ...";
   try {
     const index = await (loaded ??= load());
     list.replaceChildren(...search(index, field.value.slice(0, QUERY_LETTERS)).map(option));

@@ -17,5 +17,5 @@ export function causeOf(response, text) {
   // A hub redirects only a GET, and refuses a POST.
   if (isRefusal && response.headers.has("X-JupyterHub-Version")) return NO_SESSION;
   const advice = isRefusal ? SIGN_IN : "Is the board still running? Reload the page.";
-  return `A server in front of the board has ${isRefusal ? "refused this" : "answered"}, with status ${response.status}. ${advice}`;
+  return `A server in front of the board has ${isRefusal ? "rejected this request" : "responded"} with status ${response.status}. ${advice}`;
 }

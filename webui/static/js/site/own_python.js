@@ -36,7 +36,7 @@ function show(words, share) {
 function showLoading(share) {
   const doing = share < 1 ? "Loading Python…" : "Starting Python…";
   const why = trouble === "hang" ? "Your code didn't return." : "Python has crashed.";
-  show(trouble ? `${why} Starting Python again…` : `${doing} You can write meanwhile.`, share);
+  show(trouble ? `${why} Starting Python again…` : `${doing} You can already edit your code.`, share);
 }
 
 function end() {
