@@ -57,7 +57,7 @@ def poll(queue: Driver, *, gives: str) -> None:
             got = queue.ask("poll", expected=wanted, tell=partial(_described, queue), due=[band])
             found = "-" if got is None else _band(queue, got)
             if not found:
-                queue.case.broken(wanted, f"{got!r}, which does not wait", "no job that waits")
+                queue.case.broken(wanted, f"{got!r}, which isn't waiting", "no job that waits")
             if found != band:
                 how = "nothing" if found == "-" else "a job" if band == "-" else f"{found} for {band}"
                 queue.case.broken(wanted, _described(queue, got), how)

@@ -5,7 +5,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.case import SUCCEEDED, Broken, Case
 from exercises.grader.judging.check import check
 from exercises.harness.databases.database_driver import (
     BOTH,
@@ -75,17 +75,20 @@ def claim(queue: DatabaseDriver, place: int, *actions: Any) -> tuple[bool, Any, 
 
 
 @check(
-    task=4, points=2, promise="Two workers claim at the same time: one gets the job.", needs=("others_go_on",)
+    task=4,
+    points=2,
+    promise="If two workers claim the only job at the same time, exactly one of them must get it.",
+    needs=("others_go_on",),
 )
 def one_job_two_claims(case: Case) -> None:
-    """There is one job. B claims between two SQL statements of A's claim, and only one of them can get it."""
+    """There is one job. B claims between two SQL statements of A's claim, and only one of them may get it."""
     _two_claims(case, jobs=1)
 
 
 @check(
     task=4,
     points=2,
-    promise="Two workers claim at the same time: each gets a job of its own.",
+    promise="If there are two jobs and two workers claim at the same time, each must get a different job.",
     needs=("others_go_on",),
 )
 def two_jobs_two_claims(case: Case) -> None:
@@ -110,7 +113,7 @@ def _two_claims(case: Case, jobs: int) -> None:
 @check(
     task=4,
     points=1,
-    promise="A lease names its own hand-out, even if it expires before claim returns it.",
+    promise="Each lease must have its own generation, even if it expires before claim returns it.",
     needs=("others_go_on", "dated_at_the_end"),
 )
 def claim_meets_its_end(case: Case) -> None:
@@ -118,7 +121,12 @@ def claim_meets_its_end(case: Case) -> None:
     expires_in_its_claim(case, sqlite_queue)
 
 
-@check(task=4, points=1, promise="Two submit at the same time: two jobs, two ids.", needs=("others_go_on",))
+@check(
+    task=4,
+    points=1,
+    promise="Two jobs that are submitted at the same time must get different ids.",
+    needs=("others_go_on",),
+)
 def two_submits_meet(case: Case) -> None:
     """B submits between two SQL statements of A's submit. They must get different ids."""
 
@@ -140,11 +148,11 @@ def two_submits_meet(case: Case) -> None:
 @check(
     task=4,
     points=3,
-    promise="A completes while its lease expires: either A's report counts, or the job is somebody else's.",
+    promise="If A's lease expires during complete, either A's report succeeds or B gets the job, never both.",
     needs=("too_late", "others_go_on"),
 )
 def complete_meets_the_end(case: Case) -> None:
-    """A begins to complete in time. Between two of its statements time passes, and B claims."""
+    """A calls complete just in time. Between two of A's SQL statements, the lease expires and B claims."""
 
     def story(place: int) -> bool:
         queue, held = leased(case)
@@ -165,11 +173,11 @@ def complete_meets_the_end(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="Two sweep at the same time: each lease ends once.",
+    promise="If two processes sweep at the same time, each lease must be expired only once.",
     needs=("swept", "others_go_on"),
 )
 def two_sweeps_meet(case: Case) -> None:
-    """One lease is over. B sweeps and claims between two statements of A's sweep."""
+    """One lease's time is up. B sweeps and claims between two SQL statements of A's sweep."""
 
     def story(place: int) -> bool:
         queue, _ = leased(case)
@@ -180,7 +188,7 @@ def two_sweeps_meet(case: Case) -> None:
         if reached:
             got += [one for one in others[:1] if one != WAITS]
             if sum(got) != 1:
-                case.broken("1 lease that ended, in both sweeps together", " and ".join(map(str, got)), BOTH)
+                case.broken("1 expired lease, in both sweeps together", " and ".join(map(str, got)), BOTH)
             theirs = queue.claimed("B", again=True) if others[1] == WAITS else others[1]
             queue.view("J1", status="RUNNING" if theirs is not None else "PENDING", attempts=2)
         return reached
@@ -191,11 +199,11 @@ def two_sweeps_meet(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="A lease is as long as promised, however long the claim has waited.",
+    promise="A lease must last the full lease_millis, however long claim has waited for the lock.",
     needs=("handed_out",),
 )
 def waited_and_claimed(case: Case) -> None:
-    """9 s pass before A's claim gets the write lock. The lease must count from the end of that wait."""
+    """A's claim waits 9 s for the write lock. The lease must start at the end of that wait."""
 
     def story(place: int) -> bool:
         queue = sqlite_queue(case)
@@ -213,11 +221,11 @@ def waited_and_claimed(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="A claim that has waited also hands out jobs whose leases expired meanwhile.",
+    promise="If claim has to wait for the lock, it must notice the leases that expired during the wait.",
     needs=("dated_at_the_end",),
 )
 def waited_and_expired(case: Case) -> None:
-    """B claims at 9.0 s but gets the write lock at 12.0 s. J1, ready since 11.0 s, goes before a new J2."""
+    """B claims at 9.0 s but gets the write lock at 12.0 s. J1 is ready from 11.0 s, so it must go first."""
 
     def story(place: int) -> bool:
         queue, _ = leased(case)
@@ -235,11 +243,11 @@ def waited_and_expired(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="run_at counts from when the call gets the database, not from when it starts waiting.",
+    promise="submit and fail must compute run_at from the time at which they got the write lock.",
     needs=("failed",),
 )
 def waited_and_dated(case: Case) -> None:
-    """A submits or fails J1, but gets the write lock only at 5.0 s. J1's run_at must count from then."""
+    """A submits or fails J1, but has to wait until 5.0 s for the write lock. A must use that later time."""
 
     def submits(place: int) -> bool:
         queue = sqlite_queue(case)
@@ -262,7 +270,7 @@ def waited_and_dated(case: Case) -> None:
 @check(
     task=4,
     points=2,
-    promise="A worker that waits until its lease has expired is too late.",
+    promise="If a lease expires while its report is waiting for the lock, the report must be rejected.",
     needs=("too_late",),
 )
 def waited_and_late(case: Case) -> None:
@@ -275,7 +283,7 @@ def waited_and_late(case: Case) -> None:
         act = (queue.passing(10_500), queue.writing())
         reached, others = queue.meets("A", place, lambda: heard.append(queue.reports(held, method)), *act)
         if reached and heard[0] and others[1] != WAITS and _is_to_write(queue):
-            case.broken("refused with StaleLeaseError", "accepted", "accepted")
+            case.broken("StaleLeaseError", SUCCEEDED, "accepted")
         return reached
 
     for method in ("complete", "fail"):
@@ -285,11 +293,11 @@ def waited_and_late(case: Case) -> None:
 @check(
     task=4,
     points=3,
-    promise="Whenever the power fails in a claim: all of the claim is in the file, or nothing.",
+    promise="After a power cut during claim, the file must contain all of the claim or none of it.",
     needs=("claimed_is_kept",),
 )
 def power_cut_in_a_claim(case: Case) -> None:
-    """The power fails during A's claim. This is tried before each of its SQL statements."""
+    """The power fails during A's claim. The check tries this before each of the claim's SQL statements."""
 
     def story(place: int) -> bool:
         queue = sqlite_queue(case)
@@ -308,11 +316,11 @@ def power_cut_in_a_claim(case: Case) -> None:
 @check(
     task=4,
     points=2,
-    promise="Whenever the power fails in a report or a sweep: all of it is in the file, or nothing.",
+    promise="After a power cut during fail or sweep, the file must contain all of the change or none of it.",
     needs=("failed", "claimed_is_kept", "swept"),
 )
 def power_cut_in_a_report(case: Case) -> None:
-    """The power fails while A fails its job, or sweeps. This is tried before each SQL statement."""
+    """The power fails while A calls fail or sweep. The check tries this before each SQL statement."""
 
     def story(place: int) -> bool:
         queue, held = leased(case)

@@ -120,7 +120,7 @@ def _meet(case: Case, begin: str, mine: str, theirs: tuple[str, ...], place: int
 def _require_an_order(case: Case, got: list[Any], allowed: list[list[Any]], found: str) -> None:
     """Judge the results so far, so that a trace ends as soon as no order explains them."""
     if got not in [results[: len(got)] for results in allowed]:
-        case.broken("what the calls give one after the other, in some order", found, NO_ORDER)
+        case.broken("the results of running the calls one after another", found, NO_ORDER)
 
 
 def _in_order(begin: str, mine: str, theirs: tuple[str, ...], before: int) -> list[Any]:
@@ -134,14 +134,14 @@ def _in_order(begin: str, mine: str, theirs: tuple[str, ...], before: int) -> li
 @check(
     task=4,
     points=2,
-    promise="Whatever A and B do at the same time, the result is as if one call came after the other.",
+    promise="When A and B make calls at the same time, the results must be as if one call had run first.",
     needs=(
         "one_job_two_claims", "two_jobs_two_claims", "claim_meets_its_end", "two_submits_meet",
         "complete_meets_the_end", "two_sweeps_meet", "zombie_fails", "to_the_millisecond",
     ),
 )  # fmt: skip
 def any_meeting(case: Case) -> None:
-    """Each of A's calls is stopped between two statements. In between, B claims, submits, or fails its job."""
+    """Each of A's calls is paused between two SQL statements. Meanwhile, B claims, submits or fails a job."""
     for begin, meetings in MEETINGS.items():
         for mine, theirs in meetings.items():
             each_place(case, partial(_meet, case, begin, mine, theirs))
@@ -150,7 +150,7 @@ def any_meeting(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="A sweep or a view that has waited for the lock sees the leases that expired meanwhile.",
+    promise="If sweep or view has to wait for the lock, it must notice the leases that expired meanwhile.",
     needs=("swept", "dated_at_the_end", "waited_and_late"),
 )
 def waited_and_swept(case: Case) -> None:

@@ -83,7 +83,7 @@ class Followed:
         got = self._queue.swept(self._next())
         if not len(due) <= got <= most:
             wanted = f"{len(due)}" if most == len(due) else f"{len(due)} to {most}"
-            self._case.broken(f"{wanted} ended leases", f"{got} ended leases", "wrong ended leases")
+            self._case.broken(f"{wanted} expired leases", f"{got} expired leases", "wrong ended leases")
         self._oracle.expire_due(self._now)
         self._noticed.clear()
 
@@ -119,11 +119,11 @@ class Followed:
 @check(
     task=3,
     points=1,
-    promise="A call that ends with any other error leaves no transaction open, either.",
+    promise="A method must not leave a transaction open, whatever exception it raises.",
     needs=("refused_and_closed", "any_text"),
 )
 def broken_and_closed(case: Case) -> None:
-    """A fails J1 with a text that SQLite can't encode. Then each query of each method raises in turn."""
+    """A fails J1 with a string that SQLite can't encode. Later runs make each query raise an exception."""
     queue = sqlite_queue(case)
     queue.submit(gives="J1")
     held = queue.claim("A", gives="J1")
@@ -136,7 +136,7 @@ def broken_and_closed(case: Case) -> None:
 @check(
     task=4,
     points=2,
-    promise="In any script, each answer and each view follows the rules.",
+    promise="In a random sequence of calls, every result must follow the rules.",
     needs=(
         "opened_anew", "two_submit", "equals_by_number", "to_the_millisecond", "any_text", "all_that_ended",
         "zombie_completes", "made_up", "zombie_fails", "too_late", "ended_once", "no_other_job",
@@ -144,7 +144,7 @@ def broken_and_closed(case: Case) -> None:
     ),
 )  # fmt: skip
 def any_story(case: Case) -> None:
-    """The check runs many scripts. Compare each step of this one with the rules of the task."""
+    """The check runs many sequences of calls. Compare each step of this sequence with the task's rules."""
     walk(case, DRAWN, Followed, WIDTHS, calls=40)
     for report in ("complete", "fail"):  # each can have its own copy of the expiry
         case.retell(())

@@ -5,7 +5,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.case import SUCCEEDED, Broken, Case
 from exercises.grader.judging.check import check
 from exercises.harness.databases.database_driver import HALF, closed_after_errors
 from exercises.harness.databases.database_steps import Action, each_place, expires_in_its_claim
@@ -41,9 +41,14 @@ SHORT = "short lease"
 SLACK_MILLIS = 20  # by which a time in the table can be too late
 
 
-@check(task=2, points=2, promise="Two workers claim at the same time: one gets the job.", needs=("handed_out",))
+@check(
+    task=2,
+    points=2,
+    promise="If two workers claim the only job at the same time, exactly one of them must get it.",
+    needs=("handed_out",),
+)
 def one_job_two_claims(case: Case) -> None:
-    """There is one job. B claims between two SQL statements of A's claim, and only one of them can get it."""
+    """There is one job. B claims between two SQL statements of A's claim, and only one of them may get it."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -62,22 +67,22 @@ def one_job_two_claims(case: Case) -> None:
 @check(
     task=2,
     points=3,
-    promise="Two workers claim at the same time: each gets a job at once.",
+    promise="If there are two jobs and two workers claim at the same time, each must get a job immediately.",
     needs=("handed_out",),
 )
 def two_jobs_two_claims(case: Case) -> None:
-    """There are two jobs. B claims between two SQL statements of A's claim, and must get one at once."""
+    """There are two jobs. B claims between two SQL statements of A's claim, and must not have to wait."""
     _each_gets_one(case, lambda queue: queue.claiming("B"))
 
 
 @check(
     task=3,
     points=1,
-    promise="A job that has just failed isn't ready yet, even for a claim that is under way.",
+    promise="claim must not take a job that another worker has just failed, because that job isn't ready.",
     needs=("two_jobs_two_claims", "failed"),
 )
 def fails_in_between(case: Case) -> None:
-    """B fails a job between two statements of A's claim, or just before its lease would have expired."""
+    """B fails a job between two SQL statements of A's claim, or just before B's lease would have expired."""
     _each_gets_one(case, lambda queue: queue.failing_at_once("B", "disk full"))
 
     queue = _with_a_job(case)
@@ -100,7 +105,7 @@ def _each_gets_one(case: Case, theirs: Callable[[ServerDriver], Action]) -> None
         reached, others = queue.meets("A", place, call, theirs(queue))
         if reached and others[0] == WAITS:
             queue.mark(theirs(queue))
-            case.broken("B gets a job at once", "B waits until A has claimed", WAITS_FOR_A_ROW)
+            case.broken("B gets a job immediately", "B waits until A has claimed", WAITS_FOR_A_ROW)
         if reached:
             queue.one_each(mine[0], others[0], jobs=2)
         return reached
@@ -111,11 +116,11 @@ def _each_gets_one(case: Case, theirs: Callable[[ServerDriver], Action]) -> None
 @check(
     task=2,
     points=2,
-    promise="A claim skips a row that another worker is just taking.",
+    promise="claim must skip a row that another worker has locked.",
     needs=("handed_out",),
 )
 def passed_over(case: Case) -> None:
-    """Z has locked J1's row. A must get J2 at once, and J1 once Z has released the lock."""
+    """Z has locked J1's row. A must get J2 immediately, and must get J1 once Z has released the lock."""
     queue = ServerDriver(case)
     queue.submit(gives="J1")
     queue.submit(gives="J2")
@@ -129,7 +134,7 @@ def passed_over(case: Case) -> None:
 @check(
     task=2,
     points=1,
-    promise="A claim also skips a job with an expired lease while another worker is taking it.",
+    promise="claim must skip a locked row even if that job's lease has expired.",
     needs=("handed_out_again", "passed_over"),
 )
 def passed_over_when_over(case: Case) -> None:
@@ -147,7 +152,7 @@ def passed_over_when_over(case: Case) -> None:
 @check(
     task=2,
     points=1,
-    promise="A lease names its own hand-out, even if it expires before claim returns it.",
+    promise="Each lease must have its own generation, even if it expires before claim returns it.",
     needs=("handed_out_again",),
 )
 def claim_meets_its_end(case: Case) -> None:
@@ -158,11 +163,11 @@ def claim_meets_its_end(case: Case) -> None:
 @check(
     task=2,
     points=2,
-    promise="A lease is as long as promised, however long the claim has taken until then.",
+    promise="A lease must last the full lease_millis, however long the claim has taken.",
     needs=("handed_out",),
 )
 def whole_lease(case: Case) -> None:
-    """Time passes during A's claim, before the statement that writes. The lease must count from after that."""
+    """Time passes during A's claim. The lease must start at the moment when the job's row is written."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -178,7 +183,7 @@ def whole_lease(case: Case) -> None:
                 case.broken(expected, "no lease_until", SHORT)
             if until < others[0] + 10_999:
                 length = until - others[0]
-                queue.draw_finding(f"J1's lease ends {length / 1_000} s after that moment, not 10.999 s")
+                queue.draw_finding(f"J1's lease expires {length / 1_000} s after that moment, not 10.999 s")
                 case.broken(expected, "a shorter lease: it's rounded, or counts from an earlier time", SHORT)
         return reached
 
@@ -224,11 +229,11 @@ def _require_time(queue: ServerDriver, column: str, before: int, millis: int) ->
 @check(
     task=3,
     points=1,
-    promise="A report waits for a locked row, and then goes by the row and the clock as they are.",
+    promise="A report must wait for a locked row, and then check the lease at the time when the wait ends.",
     needs=("in_every_state",),
 )
 def report_waits(case: Case) -> None:
-    """Z has J1's row when A reports. The wait can end before A's lease does, or after it."""
+    """Z has locked J1's row when A reports. In some runs, A's lease expires while A is waiting."""
     for report in (ServerDriver.complete, ServerDriver.fail):
         queue = _with_a_job(case)
         queue.claim("A", 60_000, gives="J1")
@@ -265,17 +270,17 @@ def _waits_at_its_second_statement(case: Case, method: str) -> None:
         raise
     case.glance(queue.object, "end_wait", "A")
     if reached and others[0] != WAITS and accepted[0] and queue.writes_after():
-        case.broken("refused with StaleLeaseError", "accepted", "accepted without the lock")
+        case.broken("StaleLeaseError", SUCCEEDED, "accepted without the lock")
 
 
 @check(
     task=4,
     points=1,
-    promise="cancel takes the given PENDING jobs, leaves the others alone, and commits.",
+    promise="cancel must cancel the listed PENDING jobs, leave other jobs unchanged, and commit.",
     needs=("handed_out",),
 )
 def cancelled(case: Case) -> None:
-    """J1 is A's; J2 and J3 are cancelled and never handed out. A list can be empty, or name a job twice."""
+    """A is running J1, so only J2 and J3 must be cancelled. Later lists are empty or contain an id twice."""
     queue = ServerDriver(case)
     for number in (1, 2, 3):
         queue.submit(gives=f"J{number}")
@@ -297,10 +302,13 @@ def cancelled(case: Case) -> None:
 
 
 @check(
-    task=4, points=1, promise="A cancel is one transaction, which ends even after an error.", needs=(cancelled,)
+    task=4,
+    points=1,
+    promise="cancel must be atomic, and must end its transaction even after an exception.",
+    needs=(cancelled,),
 )
 def all_at_once(case: Case) -> None:
-    """During A's cancel, a reader must see both jobs cancelled, or neither. Then each query raises in turn."""
+    """During A's cancel, a reader must see both jobs cancelled or neither. Later runs make a query fail."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -316,9 +324,11 @@ def all_at_once(case: Case) -> None:
     closed_after_errors(case, ServerDriver, "cancel")
 
 
-@check(task=4, points=1, promise="A cancel waits for a row that somebody else has locked.", needs=(cancelled,))
+@check(
+    task=4, points=1, promise="cancel must wait for a row that another worker has locked.", needs=(cancelled,)
+)
 def locked_row_cancelled(case: Case) -> None:
-    """Z locks the PENDING job J1, and then gives up or claims it. A must wait, and then look at the status."""
+    """Z locks the PENDING job J1, and then unlocks or claims it. A must wait, and then check J1's status."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -348,11 +358,11 @@ def locked_row_cancelled(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="cancel takes every PENDING job and no other, and a cancelled job never runs.",
+    promise="cancel must cancel a listed job only if it's PENDING, and a cancelled job must never run.",
     needs=(cancelled, "in_every_state"),
 )
 def cancelled_in_every_state(case: Case) -> None:
-    """J1 has succeeded, J2's lease has expired, J3 has failed, and J4 is for later."""
+    """J1 has succeeded, J2's lease has expired, J3 has failed, and J4 is scheduled for later."""
     queue = _with_a_job(case)
     queue.submit(gives=("J2", "J3"))
     queue.submit(due=60_000, gives="J4")
@@ -372,11 +382,11 @@ def cancelled_in_every_state(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="Two workers that cancel the same jobs never wait for each other in a circle.",
+    promise="Two workers that cancel the same jobs must never deadlock.",
     needs=(cancelled,),
 )
 def no_circle(case: Case) -> None:
-    """A and B cancel the same jobs at once. B can wait for A, but not while locking a row A needs."""
+    """A and B cancel the same jobs at the same time. B must not wait for A while holding a row A needs."""
     _cancel_in_both_orders(case, "J1", "J2", DEADLOCK)
 
     # One statement can lock several rows. The second race is for an order that puts the changed rows first.

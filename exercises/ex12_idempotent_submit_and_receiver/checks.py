@@ -167,7 +167,7 @@ def _tell_deliveries(case: Case, story: Sequence[Step]) -> None:
 @check(
     task=2,
     points=1,
-    promise="In any script of requests, each answer follows the rules.",
+    promise="In a random sequence of requests, every result must follow the rules.",
     needs=(
         "a_repeat_after_the_end", "a_list_of_its_own", "keys_as_they_are", "an_empty_payload",
         "a_conflict_changes_nothing", "done_and_still_bound", "another_tenants_content", "seams",
@@ -175,7 +175,7 @@ def _tell_deliveries(case: Case, story: Sequence[Step]) -> None:
     ),
 )  # fmt: skip
 def any_requests(case: Case) -> None:
-    """The check runs many scripts. Compare each step of this one with the rules of the task."""
+    """The check runs many sequences of calls. Compare each step of this sequence with the task's rules."""
     tell_drawn(case, SEEDS, _draw_requests, _tell_requests)
     tell_drawn(case, (1, 2), _draw_backlog, _tell_requests)
 
@@ -183,7 +183,7 @@ def any_requests(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="In any script of deliveries, each answer follows the rules.",
+    promise="In a random sequence of deliveries, every result must follow the rules.",
     needs=(
         "the_first_answer_later", "zero_is_an_answer", "nothing_is_paid", "names_that_are_alike",
         "another_account", "another_content", "refused_and_tried_again", "repeated_when_poor", "cut_before",
@@ -191,7 +191,7 @@ def any_requests(case: Case) -> None:
     ),
 )  # fmt: skip
 def any_deliveries(case: Case) -> None:
-    """The check runs many scripts. Compare each step of this one with the rules of the task."""
+    """The check runs many sequences of calls. Compare each step of this sequence with the task's rules."""
     tell_drawn(case, SEEDS, _draw_deliveries, _tell_deliveries)
     for shop, seam in _shops_with_seams(case):
         account = f"a{seam}1"

@@ -13,21 +13,27 @@ TASKS = {"order": 3, "leases": 3, "tokens": 4, "retries": 5, "dead letters": 5}
 KNOWN_TASK = 2
 
 
-@check(task=1, points=1, promise="At least one test asks a queue something, and passes on every correct queue.")
+@check(
+    task=1,
+    points=1,
+    promise="At least one of your tests must call a queue, and must pass on every correct queue.",
+)
 def one_sound_test(case: Case) -> None:
     """A test counts only if it calls the queue, and passes on every correct queue."""
     Trials(case, SUBJECTS).demands_a_sound_test()
 
 
-@check(task=1, points=2, promise="None of your tests fails on the correct queue.")
+@check(task=1, points=2, promise="None of your tests may fail on the correct queue.")
 def right_queue(case: Case) -> None:
-    """Your tests run on a queue that keeps every rule. One that fails here has a slip, or demands too much."""
+    """Your tests run on a correct queue. A test that fails here has a bug, or goes beyond the rules."""
     Trials(case, SUBJECTS).demands_passing(FIRST)
 
 
-@check(task=1, points=2, promise="None of your tests fails on a correct queue that is built differently.")
+@check(
+    task=1, points=2, promise="None of your tests may fail on a correct queue that is implemented differently."
+)
 def built_otherwise(case: Case) -> None:
-    """Your tests run on two more correct queues, built differently. Demand only what the rules promise."""
+    """Your tests run on two more correct queues. A test must require only what the rules promise."""
     Trials(case, SUBJECTS).demands_passing(*OTHERS)
 
 
