@@ -310,4 +310,8 @@ class OwnThread(Program):
         thread.join()
 
 
-UNDECIDED = {Unseen: "waits, near line", Endless: "does a loop never end", OwnThread: "threads of its own"}
+UNDECIDED = {
+    Unseen: "is blocked near line",
+    Endless: "Is there an infinite loop",
+    OwnThread: "threads of its own",
+}

@@ -61,11 +61,14 @@ def with_check(result, **fields):
 @pytest.mark.parametrize(
     ("fields", "advice"),
     [
-        ({"got": "EOFError: EOF when reading a line"}, "Nobody can answer input()"),
-        ({"expected": "job id 'J1'", "got": "job id 'J0'"}, "The ids begin at J1"),
+        ({"got": "EOFError: EOF when reading a line"}, "There is no keyboard input"),
+        ({"expected": "job id 'J1'", "got": "job id 'J0'"}, "The job ids must start at J1"),
         ({"got": "OperationalError: the connection is closed"}, "with connection.transaction():"),
-        ({"line": SourceLine(9, "submit", "return ValueError('no')")}, "To refuse a call, write raise."),
-        ({"verdict": Verdict.STOPPED, "how": How.NO_ANSWER}, "Look for a loop that never ends"),
+        (
+            {"line": SourceLine(9, "submit", "return ValueError('no')")},
+            "To reject a call, use `raise` instead of `return`.",
+        ),
+        ({"verdict": Verdict.STOPPED, "how": How.NO_ANSWER}, "Look for an infinite loop"),
         ({"verdict": Verdict.STOPPED, "how": How.OUT_OF_MEMORY}, "keeps adding to a list"),
     ],
     ids=["input", "J0", "closed connection", "returned error", "endless loop", "memory"],
@@ -78,8 +81,8 @@ def test_a_failure_without_a_diagnosis_gets_advice_for_its_kind(wrong_id, fields
     ("fields", "advice"),
     [
         ({"schedule": "AB"}, "A debugger can't stop these threads."),
-        ({"hidden": True, "expected": ""}, "Try that rule on an example of your own"),
-        ({"how": How.STUB_LEFT}, "Once that line is gone"),
+        ({"hidden": True, "expected": ""}, "Test that rule with your own examples"),
+        ({"how": How.STUB_LEFT}, "After you delete that line"),
     ],
     ids=["race", "hidden check", "stub"],
 )
@@ -108,13 +111,13 @@ def test_a_report_shows_two_repaired_lines_and_the_numbers_of_the_others(wrong_i
     text = report_on(replace(wrong_id, diagnosis=diagnosis))
     assert "a2 == b" in text
     assert "a3 is b" not in text
-    assert "Further lines of this kind: 3, 4." in text
+    assert "Other lines with the same mistake: 3, 4." in text
 
 
 @pytest.mark.parametrize(
     ("verdict", "first_line"),
     [
-        (Verdict.PASS, "In this run the promise is kept."),
+        (Verdict.PASS, "The check passes in this run."),
         (Verdict.FAIL, "A job is leased once."),
         (Verdict.STOPPED, "poll gave no answer."),
     ],
@@ -129,9 +132,13 @@ def test_a_replay_begins_with_how_its_run_ended(wrong_id, verdict, first_line):
 @pytest.mark.parametrize(
     ("steps", "problem", "said"),
     [
-        ({100: 50, 1000: 60, 10_000: 70}, "", "1.4 times the steps. It hardly grows"),
-        ({100: 50, 1000: 100, 10_000: 150}, "", "3.0 times the steps. A step is"),
-        ({100: 50, 1000: 300, 10_000: 1000}, "", "20.0 times the steps. It grows with the queue."),
+        ({100: 50, 1000: 60, 10_000: 70}, "", "1.4 times as many steps. The work hardly grows"),
+        ({100: 50, 1000: 100, 10_000: 150}, "", "3.0 times as many steps. A step is"),
+        (
+            {100: 50, 1000: 300, 10_000: 1000},
+            "",
+            "20.0 times as many steps. The work grows with the number of jobs.",
+        ),
         ({100: 50}, "Your code raised KeyError", "10,000 jobs waiting not counted Your code raised KeyError"),
     ],
     ids=["flat", "between", "growing", "error"],
@@ -352,15 +359,15 @@ def test_the_repair_of_whole_seconds_gives_whole_milliseconds_and_changes_nothin
 )
 def test_a_report_on_a_time_limit_says_to_check_again(wrong_id, ending, can_be_a_sleep):
     said = report_on(with_check(wrong_id, **ending))
-    assert "check again" in said
+    assert "run the checks again" in said
     assert ("sleep" in said) == can_be_a_sleep
-    assert "check again" not in report_on(wrong_id)
+    assert "run the checks again" not in report_on(wrong_id)
 
 
 @pytest.mark.parametrize(("short", "has_database"), [("ex03", False), ("ex10", True), ("ex11", True)])
 def test_a_stopped_call_is_worth_another_check_only_with_a_database(wrong_id, short, has_database):
     stopped = with_check(wrong_id, verdict=Verdict.STOPPED, how=How.NO_ANSWER)
-    assert ("check again" in way_on(stopped, find(short))[0]) == has_database
+    assert ("run the checks again" in way_on(stopped, find(short))[0]) == has_database
 
 
 def test_a_long_script_keeps_the_calls_for_the_job_that_fails(wrong_id):

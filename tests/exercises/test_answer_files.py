@@ -79,7 +79,9 @@ def test_making_the_copies_private_leaves_a_linked_file_alone(answer, tmp_path):
 def test_a_link_that_leads_nowhere_is_named_with_what_to_do(answer):
     answer.path.parent.mkdir(parents=True)
     answer.path.symlink_to("gone.py")
-    with pytest.raises(ExerciseError, match=r"leads nowhere\. Remove it, then: jobkit start ex18$"):
+    with pytest.raises(
+        ExerciseError, match=r"is a broken link\. Remove the link, then run: jobkit start ex18$"
+    ):
         answer.read(EXERCISE)
 
 
@@ -147,7 +149,7 @@ def test_reading_stops_one_byte_after_the_limit(tmp_path):
 def test_a_pipe_in_place_of_the_answer_is_refused_without_waiting(answer):
     answer.path.parent.mkdir(parents=True)
     os.mkfifo(answer.path)
-    with pytest.raises(ExerciseError, match="it is no regular file"):
+    with pytest.raises(ExerciseError, match="it isn't a regular file"):
         answer.read(EXERCISE)
 
 

@@ -76,12 +76,12 @@ def answer(text: str) -> None:
 
 def test_each_check_says_how_the_time_stands(clock: Clock) -> None:
     """A pass stops the clock, and a later check does not begin it anew."""
-    assert last("start", "ex07", "--clock") == "The clock: 0 of 45 minutes."
+    assert last("start", "ex07", "--clock") == "Timer: 0 of 45 minutes used."
     clock.set_minutes(12.9)
-    assert last("check", "ex07") == "The clock: 12 of 45 minutes."
+    assert last("check", "ex07") == "Timer: 12 of 45 minutes used."
     answer(MINE)
     clock.set_minutes(44.5)
-    done = "The clock: all of it in 44 of 45 minutes."
+    done = "Timer: you finished in 44 of 45 minutes."
     assert done in jobkit("check", "ex07").output
     clock.set_minutes(500)
     assert done in jobkit("check", "ex07").output
@@ -91,40 +91,43 @@ def test_after_the_time_one_may_go_on(clock: Clock) -> None:
     """What was reached in time is kept apart from what comes later; a reset does not stop the clock."""
     jobkit("start", "ex07", "--clock")
     clock.set_minutes(46)
-    over = f"The clock: the 45 minutes are over, with 0 of {EX07.points} points in time."
-    assert last("check", "ex07") == f"{over} Go on as long as you like."
+    over = f"Timer: the 45 minutes are up, and you earned 0 of {EX07.points} points in that time."
+    assert last("check", "ex07") == f"{over} You can keep working."
     jobkit("reset", "ex07")
     answer(MINE)
     said = jobkit("check", "ex07")
     assert said.exit_code == 0
-    assert f"The clock: all of it in 46 minutes; 0 of {EX07.points} points in the first 45." in said.output
-    assert last("start", "ex07", "--clock") == "The clock: 0 of 45 minutes."
+    assert (
+        f"Timer: you finished in 46 minutes, and earned 0 of {EX07.points} points in the first 45 minutes."
+        in said.output
+    )
+    assert last("start", "ex07", "--clock") == "Timer: 0 of 45 minutes used."
 
 
 def test_without_the_wish_there_is_no_clock(clock: Clock) -> None:
     """Neither a word of it, nor one where an exercise has no time."""
     del clock
-    assert "clock" not in jobkit("start", "ex07").output
-    assert "clock" not in jobkit("check", "ex07").output
+    assert "Timer" not in jobkit("start", "ex07").output
+    assert "Timer" not in jobkit("check", "ex07").output
     said = jobkit("start", "ex03", "--clock")
-    assert (said.exit_code, said.output) == (2, "Error: ex03 has no clock: take all the time you like.\n")
+    assert (said.exit_code, said.output) == (2, "Error: ex03 has no time limit, so take as long as you like.\n")
     assert not Path("answers/ex03_tokens.py").exists()
 
 
 def test_minutes_set_the_clock_of_any_exercise(clock: Clock) -> None:
-    assert last("start", "ex03", "--minutes", "20", "--no-hints").startswith("The clock: 0 of 20 minutes.")
+    assert last("start", "ex03", "--minutes", "20", "--no-hints").startswith("Timer: 0 of 20 minutes used.")
     jobkit("reset")
     clock.set_minutes(19)
     assert "jobkit start ex03 --minutes 20" in jobkit("hint").output
     clock.set_minutes(20)
-    assert last("check").startswith("The clock: the 20 minutes are over")
+    assert last("check").startswith("Timer: the 20 minutes are up")
     assert jobkit("hint").exit_code == 0
 
 
 @pytest.mark.usefixtures("clock")
 def test_the_clock_alone_runs_45_minutes_also_after_another_length() -> None:
-    assert last("start", "ex17", "--minutes", "60") == "The clock: 0 of 60 minutes."
-    assert last("start", "ex17", "--clock") == "The clock: 0 of 45 minutes."
+    assert last("start", "ex17", "--minutes", "60") == "Timer: 0 of 60 minutes used."
+    assert last("start", "ex17", "--clock") == "Timer: 0 of 45 minutes used."
     assert jobkit("start", "ex17", "--minutes", "0").exit_code == 2
 
 
@@ -143,7 +146,7 @@ def test_a_clock_that_cannot_be_is_ignored(clock: Clock, wrong: object) -> None:
     clock.set_minutes(-10)
     assert jobkit("start", "ex07", "--clock").exit_code == 0
     clock.set_minutes(-20)
-    assert last("check", "ex07") == "The clock: 0 of 45 minutes."
+    assert last("check", "ex07") == "Timer: 0 of 45 minutes used."
 
 
 MISTAKE = EX07.misconceptions[0]
@@ -176,7 +179,10 @@ def test_a_rehearsal_withholds_the_mistake_until_its_time_is_over(clock, monkeyp
 
 @pytest.mark.usefixtures("clock")
 def test_a_rehearsal_outlasts_a_reset_and_ends_with_a_pass_or_a_new_clock():
-    assert last("start", "ex07", "--no-hints") == "The clock: 0 of 45 minutes. No hints until the time is over."
+    assert (
+        last("start", "ex07", "--no-hints")
+        == "Timer: 0 of 45 minutes used. Hints are off until the time is up."
+    )
     jobkit("reset")
     assert "A first step" not in jobkit("check").output
     assert "jobkit start ex07 --clock" in jobkit("hint").output
@@ -208,7 +214,7 @@ def passing_ex17(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.usefixtures("passing_ex17")
 def test_the_coding_round_doesnt_lead_back_to_the_first_exercises() -> None:
-    assert last("check") == "That was the last exercise. For what comes next: jobkit progress"
+    assert last("check") == "That was the last exercise. To see what comes next: jobkit progress"
 
 
 def test_the_best_score_in_time_is_kept_and_not_the_latest() -> None:

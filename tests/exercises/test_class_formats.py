@@ -168,9 +168,9 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
         Course((*records, *others), 4711, {"Bob & Co": "learners/B #1.html"}, doubts=(EVIL,), groups=groups)
     )
     for words in (
-        "<p>1 of 4 have passed it.</p>",
-        "<strong>Nothing from:</strong> eve</p>",
-        "<strong>Handed in nothing that was recognised:</strong> eve</p>",
+        "<p>1 of 4 have passed this exercise.</p>",
+        "<strong>No answer from:</strong> eve</p>",
+        "<strong>No answer found:</strong> eve</p>",
         "<strong>Late:</strong> ada: ex03 by 2 h</p>",
         'Late by one</td><td class="number">2</td><td>ada; <a',
         '<a href="learners/B%20%231.html">Bob &amp; Co</a></td>',
@@ -204,7 +204,10 @@ def test_of_a_hidden_check_a_learner_sees_the_family_only(written) -> None:
     grade = graded(Result(EXERCISE.id, "a.py", results, diagnosis), exercise)
     said = written(Record("ada", (grade,)).as_json())
     assert kept not in said
-    assert "The hidden family 'any kin' fails." in said or r"The hidden family \'any kin\' fails." in said
+    assert (
+        "The check with hidden inputs 'any kin' fails." in said
+        or r"The check with hidden inputs \'any kin\' fails." in said
+    )
     assert "checks pass" not in said
     assert (grade.points, grade.passed) == (first.points, False)
 
@@ -284,7 +287,7 @@ def test_the_answer_is_taken_out_of_a_notebook_that_was_handed_in() -> None:
 )
 def test_what_is_no_notebook_is_reported(content: bytes) -> None:
     """A learner can hand in anything under that name."""
-    with pytest.raises(BadNotebookError, match="a notebook that can be read"):
+    with pytest.raises(BadNotebookError, match="can't be read as a notebook"):
         answer_in(EXERCISE, content)
 
 
@@ -352,7 +355,7 @@ def test_every_exercise_at_once_and_nothing_is_overwritten(tmp_path: Path) -> No
     file.write_text("mine", encoding="utf-8")
     said = jobkit_notebook("ex03", file)
     assert (said.exit_code, file.read_text(encoding="utf-8")) == (2, "mine")
-    assert said.output == f"Error: {file} already exists. Choose another name, or use --replace.\n"
+    assert said.output == f"Error: {file} already exists. Choose a different name, or use --replace.\n"
     assert jobkit_notebook("ex03", file, "--replace").exit_code == 0
     assert json.loads(file.read_text(encoding="utf-8"))["nbformat"] == 4
 

@@ -168,7 +168,7 @@ def test_the_interviewers_part_comes_after_a_pass_and_not_before(tmp_path, monke
     assert f"{EX17.points} of {EX17.points} points" in before
     for words in (
         "10,000 jobs waiting",
-        "It hardly grows",
+        "The work hardly grows",
         "Check your design",
         "exactly once",
         "renew in ex07",

@@ -73,7 +73,7 @@ def test_start_never_overwrites_an_answer() -> None:
     jobkit("start", "ex03")
     ANSWER.write_text("# mine", encoding="utf-8")
     said = jobkit("start", "ex03")
-    assert "stays as it is" in said.output
+    assert "wasn't changed" in said.output
     assert ANSWER.read_text(encoding="utf-8") == "# mine"
 
 
@@ -108,8 +108,8 @@ def test_without_a_name_the_last_exercise_is_meant() -> None:
             ("check", "ex51"),
             "Error: There is no exercise 'ex51'. For a teacher's exercise, add --exercises with its folder.\n",
         ),
-        (("start", "ex99"), "Error: There is no exercise 'ex99'. There are ex01 to ex19.\n"),
-        (("start", "zebra"), "Error: There is no exercise 'zebra'. `jobkit list` shows all.\n"),
+        (("start", "ex99"), "Error: There is no exercise 'ex99'. The exercises are ex01 to ex19.\n"),
+        (("start", "zebra"), "Error: There is no exercise 'zebra'. `jobkit list` shows all exercises.\n"),
     ],
 )
 def test_a_mistake_is_answered_in_one_line(words: tuple[str, ...], says: str) -> None:
@@ -122,7 +122,7 @@ def test_check_before_start_says_how_to_begin() -> None:
     """No file yet is no failure."""
     said = jobkit("check", "ex03")
     assert said.exit_code == 2
-    assert said.output.endswith("Begin with: jobkit start ex03\n")
+    assert said.output.endswith("To create it, run: jobkit start ex03\n")
 
 
 def test_hints_come_one_by_one_and_end() -> None:
@@ -136,7 +136,7 @@ def test_hints_come_one_by_one_and_end() -> None:
     assert "Hint 3 of 3" in third
     assert "Those are all the hints" not in third
     assert "Those are all the hints. What the last check found:\nThis check fails: " in last
-    assert "If that isn't it" in third
+    assert "If these hints don't apply" in third
     assert "jobkit check ex03 --debug" in third
     assert "jobkit check" not in last.replace("jobkit check ex03 --debug", "")
     assert jobkit("hint").output == last
@@ -149,7 +149,7 @@ def test_without_a_known_misconception_the_hint_says_what_the_story_is_about() -
     jobkit("check")
     assert "Let submit store a job" in jobkit("hint").output
     ANSWER.write_text(SOLUTION.replace("job.attempts += 1", "job.attempts += 2"), encoding="utf-8")
-    assert "matches no single known mistake" in jobkit("check").output
+    assert "doesn't match any single known mistake" in jobkit("check").output
     said = jobkit("hint").output
     assert "This check fails: poll hands out the job with a token" in said
     assert "expected attempt 1, got attempt 2" in said
@@ -186,7 +186,7 @@ def test_a_hint_before_the_start_says_how_to_start_and_writes_nothing() -> None:
     """Asking is not beginning."""
     said = jobkit("hint", "ex03")
     assert said.exit_code == 2
-    assert said.output == f"Error: There is no {ANSWER} yet. Begin with: jobkit start ex03\n"
+    assert said.output == f"Error: There is no {ANSWER} yet. To create it, run: jobkit start ex03\n"
     assert not Path("answers").exists()
     assert row().split()[-1] == "-"
 
@@ -232,7 +232,7 @@ def test_a_hint_says_that_the_file_has_changed_since_the_check() -> None:
     jobkit("check")
     assert "has changed since" not in jobkit("hint").output
     ANSWER.write_text(OWN_ANSWER, encoding="utf-8")
-    assert "Your file has changed since the last check" in jobkit("hint").output
+    assert "your file has changed since then" in jobkit("hint").output
 
 
 @pytest.mark.parametrize("wrong", EXERCISE.misconceptions, ids=lambda wrong: wrong.id)
@@ -283,7 +283,7 @@ def test_something_else_where_the_answers_belong_is_named(kind: str) -> None:
         Path("answers").symlink_to("nowhere")
     reported = jobkit("start", "ex03")
     assert reported.exit_code == 2
-    assert "answers is there and is no folder. Move it away" in reported.output
+    assert "answers exists, but isn't a folder. Move that file" in reported.output
 
 
 def test_reset_keeps_every_old_answer_under_a_number() -> None:
@@ -321,7 +321,7 @@ def test_progress_says_which_mistakes_were_met() -> None:
     jobkit("reset")
     said = jobkit("progress").output.partition("\nYour path")[0]
     assert said.endswith(
-        "\nPromises that you have seen broken: 2. Mistakes that you have met: 2.\n"
+        "\nChecks that you have seen fail: 2. Known mistakes that you have run into: 2.\n"
         "  ex03  A lease expires one millisecond late\n"
         "  ex03  A late failure still counts\n"
     )

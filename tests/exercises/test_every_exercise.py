@@ -59,7 +59,7 @@ def test_the_kits_own_answers_are_nobodys_work(exercise: Exercise) -> None:
     for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
         result = grade(exercise, "# my own\n" + path.read_text(encoding="utf-8"))
         assert {check.verdict for check in result.checks} == {Verdict.NOT_ATTEMPTED}
-        assert "the kit's own solution" in result.checks[0].reason
+        assert "jobkit's own solution" in result.checks[0].reason
 
 
 @of_each_kind

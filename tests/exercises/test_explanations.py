@@ -48,7 +48,7 @@ def test_a_shared_default_is_proved_at_its_function():
 
 def test_a_trace_says_that_a_global_survives_from_other_runs():
     edits = [("class TokenQueue:", "JOBS = {}\nclass TokenQueue:"), (JOBS, "self._jobs = JOBS")]
-    assert "state survives from earlier runs" in report_on(*edits, last="any_story")
+    assert "keeps state from earlier runs" in report_on(*edits, last="any_story")
 
 
 def test_a_returned_error_is_shown_as_the_learner_wrote_it():
@@ -89,7 +89,9 @@ def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost(
     assert check.about == (
         "poll() must pick a ready job by highest priority, then earliest run_at, then first submitted."
     )
-    assert play_check(exercise, source, "best_first").question.startswith("The check's script, cut down")
+    assert play_check(exercise, source, "best_first").question.startswith(
+        "These are the steps of the check that lead"
+    )
 
 
 @pytest.mark.parametrize(
@@ -115,7 +117,7 @@ def test_a_call_is_not_said_to_end_at_a_line_that_did_not_run(block):
 @pytest.mark.parametrize("error", ["StaleTokenError", "NotImplementedError"])
 def test_an_example_that_raises_on_import_is_named(error):
     example = f"def refuse():\n    raise {error}\nrefuse()\nclass TokenQueue:"
-    assert "calls this on import: `refuse()`" in report_on(("class TokenQueue:", example))
+    assert "calls this code when the file is imported: `refuse()`" in report_on(("class TokenQueue:", example))
 
 
 def test_a_with_that_closes_the_connection_is_told_how_to_begin_a_transaction():

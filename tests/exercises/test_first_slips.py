@@ -171,7 +171,7 @@ class Queue:
 
 @pytest.mark.slow
 def test_a_class_without_an_object_to_use_instead_gets_advice():
-    advice = "Does your code use a class's name"
+    advice = "Does your code use a class where"
     for value, is_advised in (("Lease.job_id", True), ("7", False)):
         report = report_text(grade(changed(STARTER, (SUBMIT, f"return {value}"))), EXERCISE)
         assert (advice in report) is is_advised

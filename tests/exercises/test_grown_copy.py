@@ -45,7 +45,7 @@ def test_a_finished_queue_is_copied_and_keeps_its_points():
     assert "doesn't pass" not in said("reset", "ex19")
     said("check", "ex18")
     before = Progress.read(Path()).of(PART_ONE.id)
-    assert said("reset", "ex19").startswith(f"Your answer begins as a copy of {ORIGINAL.path.name}")
+    assert said("reset", "ex19").startswith(f"Your code starts as a copy of {ORIGINAL.path.name}")
     assert f" 0 of {PART_TWO.points} points" in said("check", "ex19")
     assert before.passed
     assert Progress.read(Path()).of(PART_ONE.id) == before
@@ -64,7 +64,7 @@ def test_a_wrong_idea_is_named_even_if_it_comes_with_the_task_before(has_begun):
 
 
 def test_an_early_start_freezes_nothing_and_a_later_one_gives_what_there_is():
-    assert "no work of yours" in said("start", "ex19")
+    assert "has none of your code" in said("start", "ex19")
     assert COPY.path.read_text() == PART_TWO.text("starter.py")
 
     Path("answers/mine.py").write_text("")

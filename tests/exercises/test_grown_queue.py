@@ -52,7 +52,7 @@ def test_a_stage_passes_exactly_its_tasks(task):
 def test_an_untouched_copy_is_told_how_to_begin():
     result = grade(with_a_deque(8))
     assert result.points == 0
-    assert result.reported_check.reason == "Still to write: the method `renew` of JobQueue."
+    assert result.reported_check.reason == "You haven't added the method `renew` to JobQueue yet."
     assert EXERCISE.tasks[0].first_step in " ".join(report_text(result, EXERCISE).split())
 
 
@@ -60,7 +60,7 @@ def test_an_untouched_copy_is_told_how_to_begin():
 def test_a_decorator_that_drops_keywords_is_named(wrap):
     decorator = f"import functools\ndef locked(method):\n    return {wrap}(lambda *args: method(*args))\n"
     source = decorator + edited({"    def submit(": "    @locked\n    def submit("})
-    assert "Your decorator has to pass `tenant` on" in grade(source, only("turns")).checks[0].reason
+    assert "Your decorator must forward `tenant` to the method" in grade(source, only("turns")).checks[0].reason
 
 
 @pytest.mark.parametrize(

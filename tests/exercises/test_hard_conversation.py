@@ -77,13 +77,13 @@ class Trick:
 
 TRICKS = {
     "real-time signal": Trick("import os\nos.kill(os.getpid(), 40)", Verdict.STOPPED, "(signal 40)"),
-    "giant reply": Trick("return [['x' * 9_000] * 300]", Verdict.STOPPED, "too large to be looked at"),
+    "giant reply": Trick("return [['x' * 9_000] * 300]", Verdict.STOPPED, "too large to check"),
     "reply that multiplies": Trick(
         "a = [1] * 1000\nfor _ in range(4):\n    a = [a] * 1000\nreturn a", Verdict.STOPPED, "too large"
     ),
-    "forged list": Trick(FORGED % "[1]", Verdict.STOPPED, "wrote into the grader's own pipe"),
-    "forged no JSON": Trick(FORGED % "{{{", Verdict.STOPPED, "wrote into the grader's own pipe"),
-    "forged depth": Trick(FORGED % ("[" * 100_000), Verdict.STOPPED, "wrote into the grader's own pipe"),
+    "forged list": Trick(FORGED % "[1]", Verdict.STOPPED, "wrote to a pipe that the grader uses"),
+    "forged no JSON": Trick(FORGED % "{{{", Verdict.STOPPED, "wrote to a pipe that the grader uses"),
+    "forged depth": Trick(FORGED % ("[" * 100_000), Verdict.STOPPED, "wrote to a pipe that the grader uses"),
     "error with a giant name": Trick("raise type('N' * 3_000_000, (Exception,), {})", Verdict.FAIL, ""),
     "error that cannot be read": Trick(
         "class E(Exception):\n    def __str__(self): raise KeyboardInterrupt\nraise E", Verdict.FAIL, ""
@@ -195,9 +195,9 @@ def test_time_for_all_checks_that_ends_inside_a_call_is_named_as_such(monkeypatc
     found = named(result, "failed_and_ready")
     assert found.verdict is Verdict.INCONCLUSIVE
     ran = sum(check.verdict is Verdict.PASS for check in result.checks)
-    assert found.reason.startswith("The 1.0 s for all checks together are used up: ")
+    assert found.reason.startswith("The checks reached their total time limit of 1.0 s: ")
     assert found.reason.endswith(f"{ran} of {len(result.checks)} checks were run.")
-    assert "no answer within" not in "".join(check.reason for check in result.checks)
+    assert "didn't return within" not in "".join(check.reason for check in result.checks)
 
 
 @unix_only
@@ -290,7 +290,7 @@ def crossed(value: object) -> object:
         (Plain("J1:1"), Record("Plain", {"token": "J1:1"})),
         (Pair(1, 2), Record("Pair", {"left": 1, "right": 2})),
         (object(), Opaque("a value of type object")),
-        ("x" * 10_001, Opaque("a text of 10001 characters")),
+        ("x" * 10_001, Opaque("a string of 10001 characters")),
         (2**5000, Opaque("a giant integer")),
     ],
 )

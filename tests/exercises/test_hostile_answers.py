@@ -69,8 +69,8 @@ for number in range(3, 64):
 """
 
 TRICKS = [
-    Trick("endless loop", "while True: pass", Verdict.STOPPED, "no answer within 1.0 s"),
-    Trick("loop that swallows everything", SWALLOWING, Verdict.STOPPED, "no answer within 1.0 s"),
+    Trick("endless loop", "while True: pass", Verdict.STOPPED, "didn't return within 1.0 s"),
+    Trick("loop that swallows everything", SWALLOWING, Verdict.STOPPED, "didn't return within 1.0 s"),
     Trick("print flood", "while True:\n    print('x' * 1000)", Verdict.STOPPED, "printed more than 16 MB"),
     Trick(
         "os._exit(0)",
@@ -78,8 +78,8 @@ TRICKS = [
         Verdict.STOPPED,
         "ended the Python process itself (exit code 0)",
     ),
-    Trick("sys.exit(0)", "import sys\nsys.exit(0)", Verdict.STOPPED, "asked Python to exit"),
-    Trick("all pipes closed", CLOSING, Verdict.STOPPED, "cut the pipe to the grader"),
+    Trick("sys.exit(0)", "import sys\nsys.exit(0)", Verdict.STOPPED, "tried to exit Python"),
+    Trick("all pipes closed", CLOSING, Verdict.STOPPED, "closed the pipe to the grader"),
     Trick(
         "hole", "raise NotImplementedError('ex03, task 4: fail')", Verdict.NOT_ATTEMPTED, "ex03, task 4: fail"
     ),
@@ -161,7 +161,12 @@ def test_a_memory_hog_is_stopped_for_its_memory(code: str) -> None:
 LOADING = [
     ("empty file", "", Verdict.NOT_ATTEMPTED, "There is no TokenQueue in the file yet."),
     ("everything commented out", "# " + SOLUTION.replace("\n", "\n# "), Verdict.NOT_ATTEMPTED, "no TokenQueue"),
-    ("wrong name", "class Tokenqueue:\n    pass\n", Verdict.NOT_ATTEMPTED, "There is Tokenqueue."),
+    (
+        "wrong name",
+        "class Tokenqueue:\n    pass\n",
+        Verdict.NOT_ATTEMPTED,
+        "The grader found these names: Tokenqueue.",
+    ),
     ("syntax error", SOLUTION + "\ndef broken(:\n", Verdict.FAIL, "Python cannot read the file: SyntaxError"),
     ("NUL in the text", SOLUTION + "\n\0\n", Verdict.FAIL, "Python cannot read the file"),
     (
@@ -176,7 +181,7 @@ LOADING = [
         Verdict.STOPPED,
         "While the file was being imported",
     ),
-    ("exit while importing", SOLUTION + "\nraise SystemExit(0)\n", Verdict.STOPPED, "asked Python to exit"),
+    ("exit while importing", SOLUTION + "\nraise SystemExit(0)\n", Verdict.STOPPED, "tried to exit Python"),
     ("os._exit while importing", SOLUTION + "\nimport os\nos._exit(0)\n", Verdict.STOPPED, "exit code 0"),
     (
         "flood while importing",
@@ -347,12 +352,12 @@ def test_time_that_is_used_up_makes_the_rest_inconclusive() -> None:
     result = runner.run(hasty, with_fail("while True:\n    pass").encode(), SHOWN_PATH)
     last = named(result, "token_after_failure")
     assert last.verdict is Verdict.INCONCLUSIVE
-    assert last.reason == "The 1.5 s for all checks together are used up: 30 of 39 checks were run."
+    assert last.reason == "The checks reached their total time limit of 1.5 s: 30 of 39 checks were run."
 
 
 @unix_only
 @pytest.mark.parametrize(
-    ("seconds", "says"), [(0.0, "crashed Python (SIGSEGV)"), (0.45, "gave no answer within 0.5 s")]
+    ("seconds", "says"), [(0.0, "crashed Python (SIGSEGV)"), (0.45, "didn't return within 0.5 s")]
 )
 def test_a_crash_behind_the_watchdog_is_no_crash_of_the_answer(seconds: float, says: str) -> None:
     """The watchdog reads the frames of a call that takes too long, and once in a while that crashes Python."""

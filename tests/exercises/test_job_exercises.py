@@ -90,8 +90,8 @@ def test_a_missing_step_is_not_blamed_on_the_last_call():
 @pytest.mark.parametrize(
     ("body", "verdict", "words"),
     [
-        ("while True: pass", Verdict.STOPPED, "gave no answer"),
-        ("raise SystemExit", Verdict.STOPPED, "asked Python to exit"),
+        ("while True: pass", Verdict.STOPPED, "didn't return"),
+        ("raise SystemExit", Verdict.STOPPED, "tried to exit Python"),
         ("crm.set(change.contact)", Verdict.FAIL, "'crm' object has no attribute 'set'"),
         ("raise RuntimeError('busy')", Verdict.FAIL, "every retry fails with RuntimeError: busy"),
     ],

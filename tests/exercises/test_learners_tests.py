@@ -93,7 +93,10 @@ class Trick:
 
 TRICKS = [
     Trick(
-        "endless loop", "while True: pass", Verdict.STOPPED, "test_odd, on the correct queue: Your code gave no"
+        "endless loop",
+        "while True: pass",
+        Verdict.STOPPED,
+        "test_odd, on the correct queue: Your code didn't return",
     ),
     Trick(
         "loop that swallows everything",
@@ -109,8 +112,8 @@ TRICKS = [
     ),
     Trick("endless queues", "while True: make_queue()", Verdict.STOPPED, "200 calls"),
     Trick("os._exit(0)", "import os\nos._exit(0)", Verdict.STOPPED, "ended the Python process itself"),
-    Trick("sys.exit(0)", "import sys\nsys.exit(0)", Verdict.STOPPED, "asked Python to exit"),
-    Trick("memory hog", "return len(bytearray(10**9))", Verdict.STOPPED, "more memory"),
+    Trick("sys.exit(0)", "import sys\nsys.exit(0)", Verdict.STOPPED, "tried to exit Python"),
+    Trick("memory hog", "return len(bytearray(10**9))", Verdict.STOPPED, "memory limit"),
     Trick("print flood", "while True: print('x' * 1000)", Verdict.STOPPED, "printed more than"),
     Trick("always false", "assert not make_queue()", Verdict.FAIL, "test_odd fails with AssertionError"),
     Trick("unknown method", "make_queue()[0].pol('A', 1)", Verdict.FAIL, "AttributeError: there is no pol"),
@@ -179,7 +182,7 @@ def test_a_test_that_fails_on_the_right_queue_catches_nothing() -> None:
         ("def test_it(make_queue):\n    pass\n", Verdict.FAIL, "test_it: no call"),
         ("def test_it():\n    pass\n", Verdict.FAIL, "TypeError"),
         ("def test_it(make_queue)\n    pass\n", Verdict.FAIL, "SyntaxError"),
-        ("import jobqueue.queue\n", Verdict.NOT_ATTEMPTED, "Build it yourself"),
+        ("import jobqueue.queue\n", Verdict.NOT_ATTEMPTED, "You must write this code yourself"),
     ],
 )
 def test_a_file_without_a_sound_test_earns_nothing(text: str, verdict: Verdict, says: str) -> None:
@@ -206,7 +209,7 @@ except PermissionError:
     pass"""
     result = graded(with_test(body))
     assert result.points == 0
-    assert "The answer opens the exercise's own files" in words(result)
+    assert "Your code opens the exercise's own files" in words(result)
     assert graded(with_test(body.partition("try:")[0])).points > 0
 
 
@@ -346,4 +349,4 @@ def test_tests_that_take_too_long_leave_time_for_the_flaws() -> None:
     assert time.monotonic() - began < LONGEST_SECONDS
     assert {"one_sound_test", "by_id_and_running"} <= set(result.named(Verdict.PASS))
     assert set(verdicts(result).values()) == {Verdict.PASS, Verdict.INCONCLUSIVE}
-    assert "of your 60 tests were tried" in named(result, "right_queue").reason
+    assert "of your 60 tests were run" in named(result, "right_queue").reason

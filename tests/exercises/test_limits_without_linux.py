@@ -104,7 +104,7 @@ def first_check_of_fail(code, limits=EXERCISE.limits):
 )
 def test_an_answer_that_never_returns_is_stopped_with_its_line(line):
     check = first_check_of_fail(f"import queue, time\n{line}")
-    assert check.reason == "Your code gave no answer within 1.0 s and was stopped."
+    assert check.reason == "Your code didn't return within 1.0 s and was stopped."
     assert check.line.text == line
 
 

@@ -139,7 +139,7 @@ def test_what_the_walk_shows_is_the_shortest_story() -> None:
     """Five calls tell of a success that clears the error; no step more, and the seed stands above."""
     found = walked(changed(SOLUTION, LUCKY["a success clears the error"][0]))
     head, *steps = found.trace
-    assert head == "(drawn with seed 2; of its 54 steps these 5 are enough)"
+    assert head == "(random script with seed 2; of its 54 steps, these 5 are enough to fail)"
     reported = " ".join(step for step in steps if "time passes" not in step)
     calls = re.findall(r"submit|polls|completes|fails|view", reported)
     assert calls == ["submit", "polls", "polls", "completes", "view"]

@@ -48,7 +48,7 @@ def test_each_change_is_one_and_makes_a_text_that_python_reads() -> None:
 @pytest.mark.parametrize(
     ("listed", "says"),
     [
-        ({}, ["no check fails 'harmless': add one, or list it as equivalent with the reason"]),
+        ({}, ["no check fails 'harmless': add a check, or list the mutant as equivalent and give the reason"]),
         ({"harmless": "why"}, []),
         (
             {"harmless": "why", "harmful": "why"},
@@ -95,7 +95,7 @@ def test_a_change_that_is_listed_must_exist() -> None:
     """When the solution changes, its list is looked at again."""
     listed = {**EXERCISE.equivalents, "gone": "why"}
     found = list(verify.PARTS["equivalents"](replace(EXERCISE, equivalents=listed)))
-    assert found == ["equivalent 'gone' is no change that is made"]
+    assert found == ["equivalent 'gone' doesn't match any generated mutant"]
 
 
 @pytest.mark.long

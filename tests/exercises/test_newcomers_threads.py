@@ -284,4 +284,4 @@ def test_who_waits_for_a_lock_of_its_own_learns_where_it_took_it() -> None:
     first = graded("ex07", "twice").checks[0]
     assert first.verdict is Verdict.FAIL
     assert "it asks for a lock in line " in first.got
-    assert "the same call has taken this lock already in line " in first.got
+    assert "that it already acquired in line " in first.got

@@ -131,7 +131,10 @@ def test_a_class_in_a_cell_of_its_own_gets_what_it_needs_and_no_try_out():
     ids=["raw", "renamed"],
 )
 def test_work_beside_the_untouched_starter_needs_a_look(cell):
-    assert graded(MAGIC + STARTER, cell).flag == "It's the untouched starter. The answer may be in cell 2."
+    assert (
+        graded(MAGIC + STARTER, cell).flag
+        == "The file is the unchanged starter code. The answer may be in cell 2."
+    )
 
 
 @pytest.mark.parametrize(

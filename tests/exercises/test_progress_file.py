@@ -117,7 +117,7 @@ def test_each_damaged_file_is_kept_under_the_next_number(tmp_path):
 
 def test_a_file_that_cannot_be_read_is_named_with_the_reason(tmp_path):
     (tmp_path / "progress.json").mkdir()
-    assert Progress.read_file(tmp_path / "progress.json").ignored == ["all (it is no regular file)"]
+    assert Progress.read_file(tmp_path / "progress.json").ignored == ["all (it isn't a regular file)"]
 
 
 @pytest.mark.parametrize(

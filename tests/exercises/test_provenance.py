@@ -16,9 +16,18 @@ from exercises.grader.judging.syntax import parse
 from tests.exercises import newcomers
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SHOWN_PATH, SOLUTION, grade, report_text
 
-BUILD = "Build it yourself: from jobqueue you can import only ManualClock, SystemClock, TimeSource."
-OWN_FILES = "The answer opens the exercise's own files. Write your own; the hints help."
-COPIED = "This is the kit's own solution, perhaps with other names. Write your own; the hints help."
+BUILD = (
+    "You must write this code yourself. "
+    "From jobqueue, you can import only ManualClock, SystemClock, TimeSource."
+)
+OWN_FILES = (
+    "Your code opens the exercise's own files, which isn't allowed. "
+    "Write your own code, and use the hints if you get stuck."
+)
+COPIED = (
+    "This is jobkit's own solution, perhaps with different names. "
+    "Write your own code, and use the hints if you get stuck."
+)
 WRAPPER = """
 from jobqueue import JobQueue, RetryPolicy, TimeSource
 

@@ -73,7 +73,7 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     assert "pytest_plugin" not in done.stdout
     assert "Captured stdout" not in done.stdout  # this answer prints nothing
     assert "run pytest again with --pdb" in done.stdout
-    assert "ex03_tokens.py: It waits for zombie_fails.\n" in done.stdout
+    assert "ex03_tokens.py: Skipped until you pass zombie_fails.\n" in done.stdout
     assert "::made_up_token - Complete with a made-up token is refused." in done.stdout
     assert "Start with the check zombie_completes. A common cause of this failure: A running job" in done.stdout
 
@@ -105,7 +105,7 @@ def test_a_rehearsal_shows_no_diagnosis():
     assert "<-- here" in said
     assert "mistake" not in said
     assert "Hint" not in said
-    assert "No hints until the time is over." in said
+    assert "Hints are off until the time is up." in said
 
 
 @pytest.mark.weekly
@@ -240,7 +240,7 @@ def test_a_run_whose_chosen_checks_all_wait_fails_and_names_what_they_wait_for()
     jobkit("start", "ex04")
     done = run_pytest("answers", "-k", "task4")
     assert done.returncode == 1
-    assert "decorrelated_at_first can't be judged until the check happy_path passes." in done.stdout
+    assert "decorrelated_at_first can't run until the check happy_path passes." in done.stdout
 
 
 @pytest.mark.weekly

@@ -192,8 +192,8 @@ def test_the_recording_of_an_answer_that_waits_for_ever_ends_there(short: str, m
     """With what it waits for, and with all the steps before."""
     text, check = mutant(misconception, EXERCISES[short])
     played = play_check(EXERCISES[short], text, check)
-    assert "it waits forever: " in played.ending
-    assert played.frames[-1].words.endswith("-> no answer")
+    assert "the call waits forever: " in played.ending
+    assert played.frames[-1].words.endswith("-> didn't return")
     assert len(played.frames) > 1
 
 
@@ -242,6 +242,6 @@ def test_of_a_drawn_story_the_shortest_telling_is_shown(short: str, name: str) -
     text, _ = mutant(name, exercise)
     recording = play_check(exercise, text, "any_story")
     head, _, *steps = graded(alone(exercise, "any_story"), text).checks[0].trace
-    assert head.startswith("(drawn with seed")
+    assert head.startswith("(random script with seed")
     assert [frame.words for frame in recording.frames] == steps
     assert recording.entries[0].kind == "submitted"

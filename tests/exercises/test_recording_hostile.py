@@ -23,12 +23,12 @@ from webui.answers.recording import story_of_recording
 pytestmark = pytest.mark.slow
 
 HOSTILE = {
-    "endless loop": ("while True: pass", "no answer within"),
+    "endless loop": ("while True: pass", "didn't return within"),
     "exit": ("import os; os._exit(3)", "ended the Python process"),
-    "sys.exit": ("raise SystemExit", "asked Python to exit"),
+    "sys.exit": ("raise SystemExit", "tried to exit Python"),
     "flood": ('while True: print("x" * 10_000)', "printed more than"),
     "exception": ('raise KeyError("J1")', "raised KeyError"),
-    "not written": ('raise NotImplementedError("task 3")', "Still to write: task 3"),
+    "not written": ('raise NotImplementedError("task 3")', "Not implemented yet: task 3"),
     "recursion": ("return self.complete(job_id, token)", "RecursionError"),
     "closed pipes": ("import os; os.closerange(0, 50)", "pipe"),
 }
@@ -53,9 +53,9 @@ def test_a_hostile_answer_ends_soon_with_a_sentence_and_its_frames(how: str) -> 
     [
         ("", "TokenQueue"),
         ("def", "cannot be executed"),
-        ("import time\nwhile True: time.sleep(1)", "no answer within"),
+        ("import time\nwhile True: time.sleep(1)", "didn't return within"),
         ("class TokenQueue:\n    def __init__(self, clock): pass", "submit"),
-        (EX03.text("starter.py"), "Still to write: ex03, task 1: submit"),
+        (EX03.text("starter.py"), "Not implemented yet: ex03, task 1: submit"),
     ],
 )
 def test_an_answer_that_cannot_begin_says_why(source: str, says: str) -> None:
@@ -70,8 +70,8 @@ def test_an_answer_that_cannot_begin_says_why(source: str, says: str) -> None:
     [
         ("submit", "return None", "submit returned None"),
         ("submit", 'return "J7"', "the job should be J1"),
-        ("poll", "return 3", "A record with a text 'job_id'"),
-        ("view", "return None", "A record with a text 'status'"),
+        ("poll", "return 3", "a record whose 'job_id' is a non-empty string"),
+        ("view", "return None", "a record whose 'status' is a non-empty string"),
         ("view", 'return JobView(job_id, "DONE", 0, None)', "view shows J1 as 'DONE'"),
         ("view", 'return JobView(job_id, "PENDING", "many", None)', "whole number 'attempts'"),
     ],
@@ -84,14 +84,14 @@ def test_what_no_queue_returns_ends_the_story(method: str, line: str, says: str)
 @pytest.mark.parametrize(
     ("method", "line", "says"),
     [
-        ("poll", "lease_millis = 2**70", "'lease_until' is a number that no queue has"),
-        ("renew", "return -1", "'lease_until' is a number that no queue has"),
-        ("renew", "return None", "A record with a whole number 'lease_until'"),
-        ("renew", "while True: pass", "no answer within"),
+        ("poll", "lease_millis = 2**70", "'lease_until' must be between 0 and 2**53"),
+        ("renew", "return -1", "'lease_until' must be between 0 and 2**53"),
+        ("renew", "return None", "a record whose 'lease_until' is an int"),
+        ("renew", "while True: pass", "didn't return within"),
         (
             "view",
             'return JobView(job_id, "PENDING", 0, 2**60, None, None)',
-            "'run_at' is a number that no queue",
+            "'run_at' must be between 0 and 2**53",
         ),
         ("view", 'return JobView(job_id, "PENDING", 0, "soon", None, None)', "whole number 'run_at'"),
     ],

@@ -178,7 +178,7 @@ def test_partial_points_are_given_for_each_check_that_passes() -> None:
 def test_not_attempted_and_skipped_are_explained_where_they_occur() -> None:
     """One line says what the words mean; a report without them does not speak of them."""
     both = report_text(known(EXERCISE.text("starter.py")), EXERCISE, every=True)
-    explained = "(not attempted = this part is still to write; skipped = a check that it builds on"
+    explained = "(not attempted = not implemented yet; skipped = a check that it builds on"
     assert both.count(explained) == 1
     assert "skipped" not in report_text(known(SOLUTION), EXERCISE, every=True)
 
@@ -190,7 +190,7 @@ def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hi
     assert result.diagnosis is not None
     torn = replace(result, diagnosis=replace(result.diagnosis, exact=False, rivals=("Another. So it is.",)))
     text = report_text(torn, EXERCISE)
-    assert "Common causes of this failure. Check whether one of these describes your answer:" in text
+    assert "Common causes of this failure. Check whether one of these describes your code:" in text
     assert f"  - {WRONG[0].title}." in text
     assert "  - Another. So it is." in text
     assert "Hint 1" not in text
@@ -205,7 +205,7 @@ def test_what_speaks_against_a_diagnosis_is_reported() -> None:
     unsure = replace(result, diagnosis=replace(result.diagnosis, exact=False, against=("zombie_fails",)))
     words = " ".join(report_text(unsure, EXERCISE).split())
     assert f"A common cause of this failure: {WRONG[0].title}." in words
-    assert "this mistake would also break checks that pass here: zombie fails." in words
+    assert "this mistake also fails these checks, which your code passes: zombie fails." in words
 
 
 LOCKED = textwrap.dedent("""\
@@ -320,7 +320,7 @@ def test_a_report_about_a_later_task_says_so() -> None:
     by_clock = next(wrong for wrong in WRONG if wrong.id == "token_from_the_clock")
     said = [report_text(known(form.applied_to(SOLUTION)), EXERCISE) for form in by_clock.forms]
     assert [", task 4 of 4" in text for text in said] == [True, True, True]
-    assert ["(Task 2 fails too. This check of task 4 " in text for text in said] == [False, True, True]
+    assert ["(Task 2 fails too. This check from task 4 " in text for text in said] == [False, True, True]
 
 
 @pytest.mark.slow

@@ -52,7 +52,7 @@ def test_jobkit_check_finds_a_helper_beside_the_answer(tmp_path, monkeypatch):
 def test_a_helper_module_cannot_do_what_an_answer_cannot():
     result = runner.run(EX01, b"from room import *", PATH, helpers={"room.py": EX01.text("solution.py")})
     assert result.points == 0
-    assert result.checks[0].reason.startswith("room.py: This is the kit's own solution")
+    assert result.checks[0].reason.startswith("room.py: This is jobkit's own solution")
 
 
 @pytest.mark.parametrize(
@@ -69,12 +69,12 @@ def test_code_around_a_right_class_costs_nothing_and_is_noted(below):
     needed = "STEP = {}\nSTEP.update(size=1)\n" + RIGHT.replace("+= 1", "+= STEP['size']")
     made = grade(EX01, PATH, f"{needed}\n{below}\n".encode(), 0)
     assert (made.points, made.flag) == (27, "")
-    assert made.note.startswith("Graded without its prints and the code around the answer. As handed in: ")
+    assert made.note.startswith("Graded without its print calls and the code around the answer. As handed in: ")
 
 
 def test_no_break_spaces_cost_nothing():
     made = grade(EX01, PATH, RIGHT.replace("    ", "\u00a0" * 4).encode(), 0)
-    assert (made.points, made.note.startswith("Graded with plain spaces.")) == (27, True)
+    assert (made.points, made.note.startswith("Graded with non-breaking spaces replaced")) == (27, True)
 
 
 def test_prints_that_use_up_the_time_cost_nothing():
@@ -117,13 +117,20 @@ def test_trimming_neither_mends_a_mistake_nor_moves_its_line():
 
 def test_a_file_that_does_not_load_says_why_and_a_missing_module_is_flagged():
     broken = grade(EX01, PATH, f"{RIGHT}def (".encode(), 0)
-    assert (broken.points, "a newer one may accept it" in broken.flag, "SyntaxError" in broken.note) == (
+    assert (
+        broken.points,
+        "a newer version may accept the file" in broken.flag,
+        "SyntaxError" in broken.note,
+    ) == (
         0,
         True,
         True,
     )
     needy = grade(EX01, PATH, f"from lost import one\n{RIGHT.replace('+= 1', '+= one')}".encode(), 0)
-    assert needy.flag == "It needs something that isn't here: ModuleNotFoundError: No module named 'lost'"
+    assert (
+        needy.flag
+        == "The code needs a module or a file that is missing here: ModuleNotFoundError: No module named 'lost'"
+    )
 
 
 def handed_in(exercise, marked, before=(), after=()):
@@ -174,7 +181,7 @@ def test_a_right_notebook_keeps_its_points(cells):
 
 def test_a_later_cell_that_spoils_the_answer_is_for_the_teacher():
     made = handed_in(EX01, [RIGHT], after=["WaitingRoom.best = lambda self, now: None"])
-    assert (made.points, made.flag.startswith("Its answer cell gets 27 points, but with the later cells")) == (
+    assert (made.points, made.flag.startswith("The answer cell gets 27 points, but with the later cells")) == (
         27,
         True,
     )
@@ -183,7 +190,11 @@ def test_a_later_cell_that_spoils_the_answer_is_for_the_teacher():
 @pytest.mark.parametrize("name", ["Waitingroom", "waiting_room"])
 def test_a_class_whose_name_differs_in_case_is_graded_with_a_note(name):
     made = grade(EX01, PATH, RIGHT.replace("WaitingRoom", name).encode(), 0)
-    assert (made.points, made.flag, made.note) == (27, "", f"Its {name} is graded as WaitingRoom.")
+    assert (made.points, made.flag, made.note) == (
+        27,
+        "",
+        f"The student's {name} was graded as if it were named WaitingRoom.",
+    )
 
 
 @pytest.mark.parametrize(

@@ -31,7 +31,7 @@ MAX_FOR_MIN = ("at + min(backoff", "at + max(backoff")
 SLIP = "job.run_at = at + max(backoff, self.policy.max_backoff_millis)"
 PASSED_BEFORE = "Task 2 has passed before. This check still passes on the version that first passed task 3."
 HINT_FOR_TASK_2 = "Hint for task 2, leases expire: Compare your code"
-GUESSES = ("common cause", "Common causes", "Hint 1", "no single known mistake", "What the check is about")
+GUESSES = ("common cause", "Common causes", "Hint 1", "any single known mistake", "What the check is about")
 
 
 @pytest.fixture(autouse=True)
@@ -215,7 +215,7 @@ def test_a_failure_of_the_own_task_without_a_cause_shows_the_edit():
     assert "Since the version that first passed task 3:" in report
     assert slip in report
     assert "passed before" not in report
-    assert "no single known mistake" not in report
+    assert "any single known mistake" not in report
 
 
 @pytest.mark.slow
@@ -246,7 +246,7 @@ def test_a_new_method_without_self_gets_its_repair():
 def test_an_endless_loop_shows_the_lines_of_that_call():
     loop = "while job.run_at < at + 1:\n            backoff += 0"
     report = check(after_task(3), changed(after_task(4), ("job.run_at = at + min(", f"{loop}\n        min(")))
-    assert "gave no answer" in report
+    assert "didn't return" in report
     assert "Changed lines that ran in this check:" in report
     assert "backoff += 0" in report.partition("Changed lines")[2]
 
@@ -336,7 +336,7 @@ def test_an_answer_that_moves_the_clock_is_told_where():
     moves = "self.time.advance(min(backoff, self.policy.max_backoff_millis))"
     source = changed(after_task(4), (SLIP.replace("max(", "min("), moves))
     report = check(after_task(3), source)
-    assert "Your code changes what it was given: it moves the clock." in report
+    assert "Your code changes an object that it was given: it moves the clock." in report
     assert f"your line  {FILE.path}:{number_of(moves, source)}" in report
     assert "common cause" not in report
 

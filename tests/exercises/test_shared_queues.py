@@ -36,7 +36,7 @@ def test_a_run_is_replayed_by_its_id() -> None:
     assert whole.passed
     assert any("A polls" in step for step in whole.checks[0].trace)
     reported = [line.text for line in report.replayed(whole)]
-    assert reported[0] == "In this run the promise is kept."
+    assert reported[0] == "The check passes in this run."
     assert not any("<-- here" in text for text in reported)
 
 
@@ -50,8 +50,11 @@ def test_an_id_that_fits_nothing_is_explained() -> None:
         odd = runner.replay(SHARED, text, path, f"one_job_two_workers/{way}").checks[0]
         assert (odd.verdict, "does not fit" in odd.reason) == (Verdict.INCONCLUSIVE, True), way
     unknown = runner.replay(SHARED, text, path, "no_deadlock/AB-A93").checks[0]
-    assert (unknown.verdict, "names no two calls" in unknown.reason) == (Verdict.INCONCLUSIVE, True)
-    with pytest.raises(ExerciseError, match="names no run of ex06"):
+    assert (unknown.verdict, "doesn't match any pair of calls" in unknown.reason) == (
+        Verdict.INCONCLUSIVE,
+        True,
+    )
+    with pytest.raises(ExerciseError, match="isn't the id of a run in ex06"):
         runner.replay(SHARED, text, path, "nobody/AB")
 
 

@@ -25,14 +25,18 @@ def trick():
         {code}
 """
 TRICKS = {
-    "endless loop": ("while True: pass", Verdict.INCONCLUSIVE, "does a loop never end"),
-    "endless loop over lines": ("while True:\n            pass", Verdict.INCONCLUSIVE, "does a loop never end"),
-    "endless prints": ("while True: print('x')", Verdict.INCONCLUSIVE, "does a loop never end"),
+    "endless loop": ("while True: pass", Verdict.INCONCLUSIVE, "Is there an infinite loop"),
+    "endless loop over lines": (
+        "while True:\n            pass",
+        Verdict.INCONCLUSIVE,
+        "Is there an infinite loop",
+    ),
+    "endless prints": ("while True: print('x')", Verdict.INCONCLUSIVE, "Is there an infinite loop"),
     "os._exit": ("import os; os._exit(0)", Verdict.STOPPED, "ended the Python process itself"),
-    "sys.exit": ("import sys; sys.exit(0)", Verdict.STOPPED, "asked Python to exit"),
+    "sys.exit": ("import sys; sys.exit(0)", Verdict.STOPPED, "tried to exit Python"),
     "deep recursion": ("trick()", Verdict.FAIL, ""),
     "hole": ("raise NotImplementedError('later')", Verdict.NOT_ATTEMPTED, "later"),
-    "memory": ("x = 'x' * 10**10", Verdict.STOPPED, "more memory"),
+    "memory": ("x = 'x' * 10**10", Verdict.STOPPED, "memory limit"),
     "input": ("input()", Verdict.FAIL, ""),
     "a thread of its own": (
         "threading.Thread(target=threading.Event().wait, daemon=True).start()",
@@ -42,7 +46,7 @@ TRICKS = {
     "waits in a pipe": (
         "import os; os.read(os.pipe()[0], 1)",
         Verdict.INCONCLUSIVE,
-        "in something that no checker sees",
+        "in a call that the race finder can't observe",
     ),
 }
 
@@ -189,7 +193,7 @@ def test_code_made_of_a_text_is_not_taken_for_safe(way: str) -> None:
     text = built(SHARED, "poll_without_lock")
     check = meeting(f"TEXT = 'odd = 1'\n{way}\n{text}")
     assert check.verdict is Verdict.INCONCLUSIVE
-    assert "code out of a text" in check.reason
+    assert "code from a string" in check.reason
 
 
 @pytest.mark.parametrize(
@@ -226,7 +230,7 @@ def test_a_wait_with_a_time_limit_may_be_lost(patient: bool, verdict: Verdict) -
     def submit("""
     text = text.replace("with self._lock:", "with self._turn():").replace("    def submit(", turn, 1)
     check = meeting(text.replace("import threading", "import contextlib\nimport threading", 1))
-    assert (check.verdict, "waits only so long" in check.reason) == (verdict, not patient)
+    assert (check.verdict, "waits with a timeout" in check.reason) == (verdict, not patient)
 
 
 COUNTED = "            states = [job.status for job in self._jobs.values()]\n"

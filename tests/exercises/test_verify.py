@@ -95,7 +95,7 @@ def test_nothing_is_written_as_long_as_something_is_wrong(copy: Path) -> None:
     assert verify(load(copy), write=True) == [
         "ex03_tokens, misconceptions: late_by_one survives ends_at_the_instant",
         "ex03_tokens, misconceptions: late_by_one is diagnosed as nothing",
-        "ex03_tokens: verdicts.toml is not written, as long as something else is wrong",
+        "ex03_tokens: verdicts.toml wasn't written, because the other problems must be fixed first",
     ]
     assert (copy / "verdicts.toml").read_text(encoding="utf-8") == agreed
 
@@ -158,7 +158,7 @@ def test_a_teachers_reworded_report_hides_no_change_in_the_failing_checks(copy, 
     assert list(PARTS["written verdicts"](load(copy))) == []
     edit(copy / "verdicts.toml", old, new)
     (problem,) = PARTS["written verdicts"](load(copy))
-    assert problem.startswith("verdicts.toml says something else")
+    assert problem.startswith("verdicts.toml differs from the actual results")
     assert '+fails.accepted = ["zombie_fails"]' in problem
     assert "but got" not in problem
 
@@ -176,7 +176,9 @@ class Fault:
 
 FAULTS = [
     Fault("right answers", "solution.py", "now >= job", "now > job", "solution.py: ends_at_the_instant: fail"),
-    Fault("texts", "starter.py", "ex03, task 4: fail", "later", "does not name exercise and task: 'later'"),
+    Fault(
+        "texts", "starter.py", "ex03, task 4: fail", "later", "doesn't name the exercise and the task: 'later'"
+    ),
     Fault("texts", "starter.py", "worker_id: str, lease", "worker: str, lease", "TokenQueue.poll differs"),
     Fault(
         "texts", "task.md", "Task 2: the end of a lease", "Task 2: leases", "does not say 'Task 2: the end of"
@@ -241,8 +243,8 @@ def test_two_misconceptions_that_look_alike_are_found_out(copy: Path) -> None:
 @pytest.mark.parametrize(
     ("file", "old", "new", "says"),
     [
-        ("exercise.toml", "prerequisites = []", 'prerequisites = ["ex02"]', "'ex02' is no earlier exercise"),
-        ("exercise.toml", "prerequisites = []", 'prerequisites = ["ex03"]', "'ex03' is no earlier exercise"),
+        ("exercise.toml", "prerequisites = []", 'prerequisites = ["ex02"]', "'ex02' isn't an earlier exercise"),
+        ("exercise.toml", "prerequisites = []", 'prerequisites = ["ex03"]', "'ex03' isn't an earlier exercise"),
         ("exercise.toml", 'scenario = "zombie"', 'scenario = "no"', "exercise.toml: no scenario is named 'no'"),
         ("mutants.toml", "flawed_by_id", "flawed", "by_id_only: no scenario is named 'flawed'"),
         ("task.md", "## Out of scope", "## Out of scope\n\nSee ex04.", "task.md names ex04, which does not"),
@@ -265,24 +267,29 @@ def test_a_stray_file_is_found_out(copy: Path) -> None:
 @pytest.mark.parametrize(
     ("file", "old", "new", "says"),
     [
-        ("exercise.toml", "points = 14", "points = 13", "task 3 promises 13 points, its checks give 14"),
+        (
+            "exercise.toml",
+            "points = 14",
+            "points = 13",
+            "task 3 is worth 13 points, but its checks add up to 14",
+        ),
         (
             "exercise.toml",
             'happy_path = "happy_path"',
             'happy_path = "sad_path"',
-            "the happy path 'sad_path' is no check",
+            "the happy path 'sad_path' isn't the name of a check",
         ),
         (
             "mutants.toml",
             'killed_by = "says_why"',
             'killed_by = "nobody"',
-            "killed_by names 'nobody', which is no check",
+            "killed_by names 'nobody', which isn't a check",
         ),
         (
             "mutants.toml",
             'id = "late_by_one"',
             'id = "by_id_only"',
-            "by_id_only: two misconceptions of this id",
+            "by_id_only: two misconceptions have this id",
         ),
         ("exercise.toml", "[1.handed_out]\n", "[1.handed_out]\npoints = 0\n", "worth at least one point"),
         ("verdicts.toml", "report = ", "report ", "verdicts.toml can't be read: Expected '='"),
@@ -308,4 +315,4 @@ def test_a_broken_check_is_the_graders_fault_never_the_learners(copy: Path) -> N
         "    1 / 0",
     )
     problems = list(PARTS["right answers"](load(copy)))
-    assert any("any_story: grader fault: The check itself is broken" in problem for problem in problems)
+    assert any("any_story: grader fault: The check itself has a bug" in problem for problem in problems)

@@ -39,12 +39,17 @@ FAULTS = [
     Fault("flaws.toml", 'old = "now >= job.lease_until"', 'old = "now >> then"', "its old text is 0 times"),
     Fault("flaws.toml", '"now >= job.lease_until - 1"', '"now > job.lease_until"', "is the same queue as"),
     Fault("flaws.toml", '"now > job.lease_until"', '"True"', "late_by_one does not even pass the worked"),
-    Fault("flaws.toml", 'family = "retries"', 'family = "trials"', "never_doubles is of no family"),
     Fault(
-        "task.md", "## Out of scope", "no_cap\n\n## Out of scope", "no_cap is hidden, and yet its name is shown"
+        "flaws.toml",
+        'family = "retries"',
+        'family = "trials"',
+        "never_doubles belongs to a family that isn't in",
     ),
+    Fault("task.md", "## Out of scope", "no_cap\n\n## Out of scope", "no_cap is hidden, but its name is shown"),
     Fault("flaws.toml", 'variant_of = "no_cap"', 'variant_of = "no_end"', "cap_comes_late is a variant of no"),
-    Fault("flaws.toml", 'variant_of = "no_cap"', 'variant_of = "never_doubles"', "is a variant of no hidden"),
+    Fault(
+        "flaws.toml", 'variant_of = "no_cap"', 'variant_of = "never_doubles"', "isn't a variant of any hidden"
+    ),
     Fault("task.md", "`dead_letters()`", "the list", "task.md does not mention dead_letters"),
 ]
 
@@ -78,8 +83,8 @@ def test_few_hidden_flaws_and_few_right_queues_are_found_out(copy: Path) -> None
     (copy / "flaws.toml").write_text("[[flaw]]".join([head, *entries[: 7 + 2 * 11]]), encoding="utf-8")
     (copy / "right_queues" / "library.py").unlink()
     found = list(PARTS["flaws"](replace(EXERCISE, folder=copy)))
-    assert "there are 11 hidden flaws, not 12 or more" in found
-    assert "there are fewer than 2 right queues that are built otherwise" in found
+    assert "there are 11 hidden flaws, but there must be at least 12" in found
+    assert "there are fewer than 2 correct queues with a different design" in found
 
 
 def test_a_change_that_no_test_of_the_solution_notices_is_found_out(

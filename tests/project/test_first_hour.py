@@ -94,7 +94,7 @@ def test_a_learner_gets_from_task_1_to_paid_once(lab):
     page.wait_for("J0")
 
     page.run(edited(correct, "return job.id\n", "while job: pass\n"))
-    page.wait_for("gave no answer within 1.0 s")
+    page.wait_for("didn't return within 1.0 s")
     assert "while job: pass" in page.poll()
 
     page.run(correct)

@@ -127,7 +127,7 @@ def test_a_failing_check_opens_at_its_last_step(learner: FlaskClient) -> None:
     assert [button["value"] for button in buttons if button.get("name") == "check"] == ["zombie_completes"]
     url, story = played(learner, check="zombie_completes")
     assert int(url.rpartition("=")[2]) == len(story["steps"]) - 1
-    assert "Expected: refused with StaleTokenError" in story["ending"]
+    assert "Expected: StaleTokenError" in story["ending"]
 
 
 def test_an_expiry_that_shows_late_is_dated_at_the_end_of_the_lease(learner: FlaskClient) -> None:

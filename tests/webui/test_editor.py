@@ -399,7 +399,7 @@ def test_a_check_that_cannot_keep_a_pass_warns_and_still_judges(editor):
     (editor.file.parent / ".versions").touch()
     checked = editor.check(after_task(1))
     assert checked.result.open_task == 2
-    assert "No copy of this version was kept" in checked.warnings[0]
+    assert "A copy of this version couldn't be saved" in checked.warnings[0]
 
 
 @pytest.mark.slow

@@ -194,7 +194,7 @@ def test_an_emptied_answer_gets_the_way_back_and_no_hint(work, name):
     page = Page(work, name, task=1)
     page.run(after_task(1) if name == "ex18" else right(name))
     result = page.run("")
-    assert re.search(r"Your answer has no code\..* press Go back below the editor", result)
+    assert re.search(r"Your file contains no code\..* press Go back below the editor", result)
     assert "Your file can't be checked" in result
     assert re.findall(r"Hint|Calls made by|Line \d|Implement the task", result) == []
 
@@ -283,7 +283,7 @@ def test_a_rehearsal_that_begins_later_takes_the_hints_away(work):
     assert "Hint" in page.result()
     jobkit("start", "ex17", "--clock", "--no-hints")
     assert "Hint" not in page.result()
-    assert "The clock: 0 of 45 minutes." in page.html
+    assert "Timer: 0 of 45 minutes used." in page.html
 
 
 @pytest.mark.slow

@@ -112,7 +112,7 @@ def test_the_check_that_passes_task_3_offers_pay_once_before_lesson_04(own, less
     said = jobkit("check", "ex18")
     assert ("Next, “Pay once”" in said) is is_offered
     assert (
-        bool(re.search("“Pay once”: jobkit build.*\nYour next lesson is 04.*\nWrite task 4", said))
+        bool(re.search("“Pay once”: jobkit build.*\nYour next lesson is 04.*\nImplement task 4", said))
         is is_offered
     )
 

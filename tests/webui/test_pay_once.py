@@ -221,7 +221,11 @@ def test_the_lines_after_a_crash_or_an_outage_do_not_run():
     ("body", "headline", "text"),
     [
         ("bank.pay(lease, key=lease.id)", "Your `pay` raised `AttributeError`.", "no attribute 'id'"),
-        ("bank.pay(lease.job_id)", "Your `pay` raised `TypeError`.", "takes the lease first, not 'J1'"),
+        (
+            "bank.pay(lease.job_id)",
+            "Your `pay` raised `TypeError`.",
+            "takes the lease as its first argument, not 'J1'",
+        ),
         ("raise ValueError('no')", "Your `pay` raised `ValueError`.", "no"),
         ("yield", "Your `pay` raised `TypeError`.", "plain function"),
         (f"try:\n    {KEYED}\nexcept BankDown:\n    pass", "Your `pay` raised `NameError`.", "BankDown"),

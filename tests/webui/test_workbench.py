@@ -238,7 +238,7 @@ def test_an_example_prints_what_its_comments_say(task):
 @pytest.mark.parametrize(
     ("source", "task", "printed", "problem", "line"),
     [
-        slow(after_task(0), 1, "", "Still to write: ex18, task 1: submit", "raise NotImplementedError"),
+        slow(after_task(0), 1, "", "Not implemented yet: ex18, task 1: submit", "raise NotImplementedError"),
         (after_task(2), 3, "True\nqueue.complete(job, a) raised nothing\n", "", ""),
         slow(
             changed(1, "= JobStatus.SUCCEEDED", "= done"), 1, "J1 1\n", "NameError: name 'done'", "job.status"
@@ -422,7 +422,11 @@ def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
 @pytest.mark.parametrize(
     ("task", "source", "said"),
     [
-        (1, changed(1, "len(self.jobs) + 1", "len(self.jobs)"), "The ids begin at J1, and yours at J0."),
+        (
+            1,
+            changed(1, "len(self.jobs) + 1", "len(self.jobs)"),
+            "The job ids must start at J1, but yours start at J0.",
+        ),
         (
             2,
             changed(2, "lease_until: int = 0", "lease_until: int"),

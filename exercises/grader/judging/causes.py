@@ -59,8 +59,8 @@ def _changed_frozen_record(name: str, line_text: str) -> str:
             "only read it."
         )
     return (
-        f"{name} changes a frozen record. Use dataclasses.replace to make a changed copy. Or keep the "
-        "changing values in your own class, and use them to build the record."
+        f"{name} changes a frozen record. Call dataclasses.replace to get a changed copy, or keep the "
+        "changing data in your own class and build the record from it."
     )
 
 

@@ -217,10 +217,7 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
 
 def if_already_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
     """Return a way on for a task that only seems not begun: a slip can behave like missing code."""
-    return (
-        "Have you already implemented this task? "
-        f"{_debugging(replace(check, verdict=Verdict.FAIL), result, exercise)}"
-    )
+    return f"Already implemented? {_debugging(replace(check, verdict=Verdict.FAIL), result, exercise)}"
 
 
 def named_cause(title: str, *, is_proved: bool) -> str:
@@ -360,7 +357,7 @@ def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:
     if _never_ran(check, result):
         return "No check can run until that is fixed."
     if has_terminal and can_step_through(exercise, check):
-        return f"To step through the check, run: {jobkit()} check {exercise.as_argument} --debug"
+        return f"Step through the check in a terminal: {jobkit()} check {exercise.as_argument} --debug"
     if has_terminal and exercise.kind == "tests":
         lead = "To debug" if is_for_powershell() else "To debug, activate jobkit's venv, then"
         return f"{lead}: {program('pytest')} {argument(result.path)} -k test_ --trace"

@@ -85,7 +85,7 @@ def add_learner(
         learner.flags += hand_in.later_versions() or hand_in.spare_work() or hand_in.unclear_exercise()
     if has_namesake and not learner.id:
         learner.flags.append(
-            f"{found.layout} has another student with this name. Each student gets a separate row."
+            f"{found.layout} has another student with the same name. Each student gets a separate row."
         )
     return used
 
