@@ -45,7 +45,7 @@ def checked(name: str, items: Iterable[Any], read: Callable[[Any], T]) -> list[T
         TypeError: a value is of a wrong type.
     """
     if isinstance(items, str | Mapping) or not isinstance(items, Iterable):
-        raise TypeError(f"{name}: expected several, such as a list, found {type(items).__name__}")
+        raise TypeError(f"{name}: expected a list or another iterable, found {type(items).__name__}")
     results: list[T | ValueError] = []
     for place, item in enumerate(items):
         try:
@@ -68,7 +68,7 @@ tenant, deadline_millis, cost, request_key
     if isinstance(job, str):
         return job_request(job)
     if not isinstance(job, Mapping):
-        raise TypeError(f"expected a type, or the arguments of submit by name, found {type(job).__name__}")
+        raise TypeError(f"expected a job type, or a dict of submit's arguments, found {type(job).__name__}")
     for name in job:
         if name not in JobRequest._fields:
             raise TypeError(

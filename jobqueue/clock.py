@@ -32,7 +32,7 @@ class TimeSource(Protocol):
     """Anything that tells the time. The queue calls it inside its lock, so it must not call the queue."""
 
     def now(self) -> int:
-        """Return the present instant in milliseconds."""
+        """Return the current time in milliseconds."""
         ...
 
 
@@ -51,11 +51,11 @@ class ManualClock:
         self._lock = threading.RLock()
 
     def now(self) -> int:
-        """Return the instant at which the clock stands, in milliseconds."""
+        """Return the clock's current time in milliseconds."""
         return self._now
 
     def advance(self, millis: int) -> None:
-        """Move the clock forward by `millis`; a negative step is a `ValueError`."""
+        """Move the clock forward by `millis`. A negative value raises `ValueError`."""
         step = check_integer("millis", millis)
         if step < 0:
             raise ValueError(f"millis: expected 0 or more, found {step}; the clock can't go back")
@@ -67,7 +67,7 @@ class ManualClock:
             raise
 
     def advance_to(self, instant: int) -> None:
-        """Move the clock forward to `instant`; an earlier one is a `ValueError`."""
+        """Move the clock forward to `instant`. A time in the past raises `ValueError`."""
         target = check_integer("instant", instant)
         try:
             with self._lock:
@@ -94,7 +94,7 @@ class SystemClock:
 
 
 class MonotonicClock:
-    """Milliseconds since some past instant, for measuring durations; nobody can set it back."""
+    """A clock for measuring durations. It never goes back, even if the system's time changes."""
 
     def now(self) -> int:
         """Return the milliseconds since an arbitrary, fixed starting point."""
@@ -110,8 +110,8 @@ def check_clock(clock: object) -> None:
     if not callable(now):
         found = clock.__name__ if isinstance(clock, type) else type(clock).__name__
         raise TypeError(
-            f"time: expected a clock, such as ManualClock(), found {found}; "
-            "to leave the clock out, name the other arguments, as in policy=RetryPolicy()"
+            f"time: expected a clock, such as ManualClock(), found {found}; to use the default clock, pass "
+            "the other arguments by name, as in policy=RetryPolicy()"
         )
     # A class whose `now` is a static method or a class method is a clock as it is.
     if isinstance(clock, type) and isfunction(now) and "self" in signature(now).parameters:
@@ -126,8 +126,8 @@ def after_going_back(clock: TimeSource, latest: int, reading: int) -> int:
     if not isinstance(clock, SystemClock) or reading >= latest - LONGEST_STANDSTILL_MILLIS:
         return latest
     _logger.warning(
-        "The clock went back by %d s, and the queue follows it. Leases and retries that began while it "
-        "was ahead end that much later.",
+        "The clock went back by %d s, and so did the queue's time. Leases and backoffs that started before "
+        "the change will last that much longer.",
         (latest - reading) // 1000,
     )
     return reading
@@ -144,8 +144,8 @@ class RunAtCheck:
         if self._can_warn and 0 < run_at_millis < _YEAR_1973:
             self._can_warn = False
             _logger.warning(
-                "run_at_millis=%d looks like seconds or a delay, so the job runs at once. It's an instant, in "
-                "milliseconds since 1970: for a delay, pass SystemClock().now() + delay_millis.",
+                "run_at_millis=%d looks like seconds or a delay, so the job runs immediately. The value must "
+                "be in milliseconds since 1970. For a delay, pass SystemClock().now() + delay_millis.",
                 run_at_millis,
             )
 

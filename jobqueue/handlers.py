@@ -28,14 +28,14 @@ NEVER_RUNS = "so its body would never run; remove the `yield`, or loop over it i
 
 
 class PermanentError(Exception):
-    """Raised by a handler if a retry would be useless: the job becomes a dead letter at once."""
+    """Raise this in a handler if a retry wouldn't help. The job becomes a dead letter immediately."""
 
 
 class RetryAfter(Exception):  # noqa: N818 - it's a request, named after the HTTP header
-    """Raised by a handler to be retried after exactly `millis`, in place of the backoff; for a 429, say.
+    """Raise this in a handler to retry after exactly `millis`, for example after an HTTP 429 response.
 
-    The attempt counts like any failed one, and the job's deadline still applies. A wait is often computed
-    from a header, so a float is rounded up, and a negative wait is 0.
+    The delay replaces the backoff. The attempt counts as a failure, and the job's deadline still applies. A
+    float is rounded up, and a negative delay becomes 0.
     """
 
     def __init__(self, millis: float) -> None:
@@ -50,7 +50,7 @@ class RetryAfter(Exception):  # noqa: N818 - it's a request, named after the HTT
 
 
 class Context:
-    """What a handler gets: the job, and whether the worker still holds it."""
+    """A handler's argument. It has the job's lease, and tells the handler when to stop."""
 
     def __init__(self, held: "HeldLease", heart: "Heartbeat") -> None:
         self._held = held
@@ -66,7 +66,7 @@ class Context:
         """Return the payload, parsed as JSON.
 
         Raises:
-            PermanentError: the payload isn't JSON, which no retry can change.
+            PermanentError: the payload isn't valid JSON, so a retry wouldn't help.
         """
         try:
             return json.loads(self.lease.payload, parse_constant=_refuse_constant)
@@ -79,7 +79,7 @@ class Context:
         return self._is_stopped.is_set() or self._heart.is_lost(self._held)
 
     def checkpoint(self, text: str) -> bool:
-        """Store text that later attempts find in `lease.checkpoint`; return False if that failed."""
+        """Save a string that later attempts can read from `lease.checkpoint`. Return False if saving fails."""
         return self._heart.keep(self._held, text)
 
     def wait(self, millis: int) -> bool:
@@ -111,7 +111,7 @@ _recorded: ContextVar[Marks | None] = ContextVar("marks", default=None)
 
 
 def handler(*types: str) -> Callable[[H], H]:
-    """Mark a function, or any other callable, as the handler of these types, for `jobkit worker --handlers`.
+    """Mark a callable as the handler for these job types, so that `jobkit worker --handlers` finds it.
 
     >>> @handler("greet")
     ... def greet(context: Context) -> str:

@@ -15,9 +15,9 @@ class RetryPolicy:
     """How many times a job is attempted, and how long it backs off after each failure.
 
     Args:
-        max_attempts: attempts before the job is a dead letter; at least 1.
-        base_backoff_millis: the backoff after the first failed attempt; it doubles with each further one.
-        max_backoff_millis: the backoff never exceeds this cap; at least the base.
+        max_attempts: how many attempts a job gets before it becomes a dead letter; at least 1.
+        base_backoff_millis: the backoff after the first failed attempt. It doubles after each further failure.
+        max_backoff_millis: the longest backoff. It can't be less than the base.
     """
 
     max_attempts: int = 5
@@ -61,8 +61,8 @@ class JitterKind(StrEnum):
 class Jitter:
     """Spreads the retries of jobs that failed together, so that they don't come back together.
 
-    A draw depends only on the seed, the job and the delivery, not on earlier draws. So every store, replay and
-    branch draws the same. It stays within the cap and is never added on top.
+    Each delay depends only on the seed, the job and the delivery, so it's the same in every store and every
+    replay. The delay replaces the backoff, and never exceeds the cap.
 
     Source: Marc Brooker, "Exponential Backoff And Jitter", AWS Architecture Blog, 2015, for the three kinds.
     """
@@ -77,17 +77,17 @@ class Jitter:
 
     @classmethod
     def full(cls, seed: int = 0) -> "Jitter":
-        """Return a jitter that waits from 0 up to the whole backoff."""
+        """Return a jitter whose delays range from 0 to the full backoff."""
         return cls(JitterKind.FULL, seed)
 
     @classmethod
     def equal(cls, seed: int = 0) -> "Jitter":
-        """Return a jitter that waits at least half of the backoff."""
+        """Return a jitter whose delays range from half the backoff to the full backoff."""
         return cls(JitterKind.EQUAL, seed)
 
     @classmethod
     def decorrelated(cls, seed: int = 0) -> "Jitter":
-        """Return a jitter that waits from the base up to three times the previous wait, within the cap."""
+        """Return a jitter whose delays range from the base to three times the previous delay, up to the cap."""
         return cls(JitterKind.DECORRELATED, seed)
 
     def draw(self, job_id: str, generation: int, least: int, most: int) -> int:
@@ -132,14 +132,14 @@ class RetryRule:
 
 @dataclass(frozen=True, slots=True)
 class RetryBudget:
-    """How many retries of a type can run next to its first attempts, so that a retry storm starves nobody.
+    """Limits how many retries of a job type can run at the same time, so that they can't starve new jobs.
 
-    A retry is handed out only while its type's running retries are fewer than
-    floor + running first attempts * percent // 100. Beyond that it waits, with the hold `budget`.
+    The limit is `floor + first_attempts * percent // 100`, where `first_attempts` counts the type's running
+    first attempts. While a retry has to wait, its `JobView.hold` is `budget`.
 
     Args:
         percent: retries allowed for each hundred running first attempts.
-        floor: retries allowed in any case, so that nothing waits forever; at least 1.
+        floor: how many retries can always run; at least 1.
     """
 
     percent: int = 20

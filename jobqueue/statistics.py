@@ -14,30 +14,30 @@ from jobqueue.scheduling.interface import Schedule
 class Stats(ShownAsTable):
     """One consistent snapshot of a queue.
 
-    Jobs count while they're kept. Attempts and redrives count for the life of the store; `refused_tokens` and
-    `actual_share` only for this queue object.
+    The job counts leave out deleted jobs. Attempts and redrives are totals since the store was created.
+    `refused_tokens` and `actual_share` cover only this queue object.
 
     Attributes:
-        at: the instant.
-        by_status: jobs by status, each status named.
+        at: the time of the snapshot.
+        by_status: the number of jobs in each status.
         by_band: PENDING and RUNNING jobs by the band of their priority.
         by_tenant: PENDING and RUNNING jobs by tenant.
         by_type: PENDING and RUNNING jobs by type.
-        oldest_ready_millis_by_band: for how long the oldest ready job has been ready, by band.
-        oldest_ready_millis_by_tenant: the same by tenant.
+        oldest_ready_millis_by_band: how long the oldest ready job has been ready, by band.
+        oldest_ready_millis_by_tenant: the same, by tenant.
         running: live leases.
         attempts_started: deliveries.
-        attempts_succeeded: those that completed.
-        attempts_failed: those that were reported as failed.
-        attempts_expired: those whose lease expired.
-        attempt_amplification: attempts started for each success; None before the first.
-        dead_ages_millis: for how long each DEAD job has been dead, longest first.
+        attempts_succeeded: attempts that succeeded.
+        attempts_failed: attempts that were reported as failed.
+        attempts_expired: attempts whose lease expired.
+        attempt_amplification: attempts started per success, or None until a job succeeds.
+        dead_ages_millis: how long each DEAD job has been dead, longest first.
         refused_tokens: reports with a stale token.
-        promised_share: each band's part of the slots; empty where the scheduler promises none.
-        actual_share: each band's part of the deliveries.
+        promised_share: each band's target share of the deliveries. It's empty for strict priority.
+        actual_share: each band's actual share of the deliveries.
         redrives: how many times a dead letter was redriven.
         longest_running_id: the RUNNING job whose attempt began first; None if no job is running.
-        longest_running_millis: for how long that attempt has been running; 0 if no job is running.
+        longest_running_millis: how long that attempt has been running; 0 if no job is running.
     """
 
     at: int

@@ -47,9 +47,9 @@ def check_same(job: Job, asked: str) -> None:
     """Raise `RequestKeyConflictError` unless `asked`, a request's content hash, equals the job's."""
     if job.content_hash != asked:
         raise RequestKeyConflictError(
-            f"cannot submit with request key {job.request_key!a}: {job.id} already has it, with other "
-            f"content: {job.content_hash} instead of {asked}. If this repeats the first request, send the "
-            "same arguments, with no new UUID or time in them; use a new key only for a new request",
+            f"cannot submit with request key {job.request_key!a}: {job.id} already has that key, with "
+            f"different content: {job.content_hash} instead of {asked}. If this repeats the first request, "
+            "send the same arguments, with no new UUID or time in them; use a new key only for a new request",
             job_id=job.id,
             operation="submit_once",
             status=job.status,
@@ -58,7 +58,7 @@ def check_same(job: Job, asked: str) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Submission:
-    """What `submit_once` returns: the job, and whether it was there already."""
+    """The result of `submit_once`. `replayed` is True if the job already existed."""
 
     job_id: str
     replayed: bool
@@ -116,7 +116,10 @@ def check_deadline(deadline: int, now: int, run_at: int) -> None:
     """Refuse a deadline that leaves no time to start."""
     start = max(now, run_at)
     if deadline <= start:
-        raise ValueError(f"deadline_millis: {deadline} is not later than {start}, when the job can start")
+        raise ValueError(
+            f"deadline_millis: {deadline} is not later than {start}, the earliest time at which the job can "
+            "start"
+        )
 
 
 def job_request(  # noqa: PLR0917 - in the order of the signature of submit

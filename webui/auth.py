@@ -47,7 +47,7 @@ class Grant:
     @property
     def tenant(self) -> str:
         """The one tenant of a producer."""
-        assert self.tenants is not None, "a producer has one tenant"  # noqa: S101 - for the type checker
+        assert self.tenants is not None, "a producer's token must have exactly one tenant"  # noqa: S101 - for the type checker
         return next(iter(self.tenants))
 
 

@@ -15,22 +15,27 @@ class ErrorText(NamedTuple):
 
 _WORDS = {
     400: ErrorText(
-        "This request can't be read", "Something in it isn't as this page expects. Go back and try again."
+        "This request can't be read",
+        "It contains something that this page doesn't expect. Go back and try again.",
     ),
     401: ErrorText("Sign in first", "These pages need an operator's token."),
-    403: ErrorText("This isn't allowed from here", "Open the page by its own address and try again."),
-    404: ErrorText("There's nothing here", "No page has this address. Check it, or go on from one of these:"),
+    403: ErrorText(
+        "This isn't allowed from here", "Open the page directly, not from another site, and try again."
+    ),
+    404: ErrorText(
+        "There's nothing here", "No page has this address. Check the address, or try one of these pages:"
+    ),
     405: ErrorText("This address can't do that", "Go back and use the button on the page."),
     408: ErrorText("This took too long", "The request didn't arrive in time. Try again."),
-    409: ErrorText("Somebody was faster", "This has changed meanwhile. Go back, load the page again and look."),
-    410: ErrorText("This is no longer here", "It was dropped to make room, or the program was restarted."),
-    413: ErrorText("This is too large", "The form holds more than is read. Shorten it, then send it again."),
-    414: ErrorText("This address is too long", "Open the page without what was added to its address."),
-    415: ErrorText("This format can't be read", "Send it as the form on the page does."),
-    422: ErrorText("This can't be done", "A value isn't as expected. Go back and correct it."),
+    409: ErrorText("Somebody else changed this", "Go back and reload the page to see the change."),
+    410: ErrorText("This is no longer here", "It was deleted to free up memory, or the board was restarted."),
+    413: ErrorText("This is too large", "The form contains too much data. Shorten it, then send it again."),
+    414: ErrorText("This address is too long", "Remove the extra text from the address, and try again."),
+    415: ErrorText("This format can't be read", "Use the form on the page to send it."),
+    422: ErrorText("This can't be done", "One of the values is invalid. Go back and correct it."),
     429: ErrorText("Too many requests", "Wait a moment, then try again."),
     500: ErrorText(
-        "The kit made a mistake",
+        "The kit has a bug",
         "It isn't your fault, and other pages still work. The board's terminal shows the details.",
     ),
     503: ErrorText("This can't be done just now", "Try again in a moment."),
@@ -49,7 +54,7 @@ def words_of(error: HTTPException) -> ErrorText:
     """
     title, text = _WORDS.get(error.code or 500, _OTHER)
     if isinstance(error, MethodNotAllowed) and error.valid_methods:
-        text = f"It answers to {' and '.join(sorted(error.valid_methods))} only. {text}"
+        text = f"It accepts only {' and '.join(sorted(error.valid_methods))} requests. {text}"
     if has_own_description(error) and error.description:
         text = error.description
     return ErrorText(title, text)

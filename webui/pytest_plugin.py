@@ -99,7 +99,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         result = checked.result
         score = f"{exercise.short} {exercise.title}: {result.points} of {result.possible} points."
         if result.passed:
-            score += f" Why it works, and what comes next: {jobkit()} check {exercise.as_argument}"
+            score += f" To see why it works, and what comes next: {jobkit()} check {exercise.as_argument}"
         elif checked.has_finished_a_task:
             terminalreporter.line(tasks.done_line(exercise, result.open_task).text, green=True)
             score += f" The next task: {jobkit()} start {exercise.as_argument}"

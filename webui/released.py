@@ -34,7 +34,10 @@ def _lab(lab_id: str, part: str = "") -> Response | BaseResponse:  # noqa: ARG00
     """Redirect an old `/labs` URL to the simulation, or to its download, that the URL's state describes."""
     state = request.args.get("s") or request.form.get("state")
     if not state:
-        words = "This address names a simulation that a server kept in memory. Open it again from the stories."
+        words = (
+            "This link points to a simulation that existed only in a server's memory. Open it again from the "
+            "stories."
+        )
         return problem(410, "This simulation is no longer here", words)
     board = url_for("pages.board", code=encode(decode(state)))
     is_action = request.method == "POST" and part in VERBS

@@ -23,7 +23,7 @@ def _refuse_other_names() -> Response | None:
     if allowed is None or _name_of(request.host) in allowed:
         return None
     # Not a page of ours: its links would carry the foreign name.
-    text = f"This program does not answer to the name {request.host[:80]!a}, only to {', '.join(allowed)}.\n"
+    text = f"This server doesn't accept the host name {request.host[:80]!a}, only {', '.join(allowed)}.\n"
     if "service" in current_app.extensions:
         text += "Behind a proxy, start it with --token-file and --prefix, which can be /.\n"
     return Response(text, 400, mimetype="text/plain")
@@ -51,13 +51,13 @@ def _refuse_other_origins() -> None:
     is_other_site = fetch_site is not None and fetch_site not in {"same-origin", "none"}
     is_other_origin = origin is not None and _host_of(origin) != request.host
     if is_other_site:
-        abort(403, "This change was asked for by a page of another site, so it was not made.")
+        abort(403, "This request came from a page of another site, so nothing was changed.")
     if is_other_origin:
         abort(
             403,
-            "This change seems to come from a page of another site, so it was not made: its Origin and Host "
-            "headers differ. A proxy must pass on the browser's Host header, with its port. "
-            "In nginx: proxy_set_header Host $http_host;",
+            "This request seems to come from a page of another site, because its Origin and Host headers "
+            "differ. Nothing was changed. A proxy must pass on the browser's Host header, with its port. In "
+            "nginx: proxy_set_header Host $http_host;",
         )
 
 

@@ -124,13 +124,13 @@ def read_tenants(role: Role, given: str | Sequence[str]) -> frozenset[str] | Non
     """
     if given in (ALL, [ALL]):
         if role is Role.PRODUCER:
-            raise ValueError("tenants: a producer's token has one tenant, not all")
+            raise ValueError("tenants: a producer's token must have one tenant, not *")
         return None
     names = [given] if isinstance(given, str) else list(given)
     tenants = frozenset(check_name("tenants", name) for name in names)
     most = 1 if role is Role.PRODUCER else MOST_TENANTS
     if not 1 <= len(tenants) <= most:
-        raise ValueError(f"tenants: a {role}'s token has 1 to {most} of them, or * for all")
+        raise ValueError(f"tenants: a {role}'s token must have 1 to {most} tenants, or * for all")
     return tenants
 
 

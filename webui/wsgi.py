@@ -88,7 +88,7 @@ def _open_queue(queue_name: str | None, rules: Rules) -> JobQueue:
         return queue
     url = os.environ["JOBKIT_DB"]
     if url == "memory:":
-        raise ValueError("JOBKIT_DB: with memory: each process would have its own queue; name a database")
+        raise ValueError("JOBKIT_DB: with memory:, each process would have its own queue; use a database URL")
     return open_shared(url, rules)
 
 

@@ -77,7 +77,7 @@ class JsonObject(dict[str, Any]):
 
 def _bad_answer(what: str) -> StoreError:
     """Return the error for a response that isn't the API's, such as a proxy's."""
-    return StoreError(f"the answer {what}: is it from a board? {PERHAPS_DONE}")
+    return StoreError(f"the response {what}; check that the URL points to a board; {PERHAPS_DONE}")
 
 
 def from_wire(kind: type[T], value: Any) -> T:

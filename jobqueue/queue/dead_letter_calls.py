@@ -60,12 +60,12 @@ class DeadLetterCalls(CoreQueue):
         """Redrive a DEAD job, with a record of who did it and why.
 
         Args:
-            job_id: which job; it keeps its id and its request key.
+            job_id: the job's id, which stays the same, as does its request key.
             actor: who redrives it.
-            note: the reason, for the audit.
+            note: the reason for the redrive.
             payload: a corrected payload; None keeps the old one.
-            deadline_millis: a new deadline; one that has passed must be replaced.
-            unchanged: redrive a job after a permanent failure although nothing was corrected.
+            deadline_millis: a new deadline. It's required if the old deadline has passed.
+            unchanged: set this to retry a permanent failure without correcting its payload.
             expected_redrive_generation: the job's `redrive_generation` when you read it. If somebody has
                 redriven the job since, this call raises `IllegalStateError`. None skips the check.
         """
@@ -100,17 +100,17 @@ class DeadLetterCalls(CoreQueue):
         first_run_at_millis: int | None = None,
         expected_redrive_generations: Mapping[str, int] | None = None,
     ) -> list[RedriveRow]:
-        """Redrive the given jobs, each once, in submission order; one row for each id has the outcome.
+        """Redrive the given jobs in submission order, and return one row per job with its outcome.
 
         Args:
-            ids: which jobs. In a database, jobs that another transaction has locked come last.
+            ids: the jobs' ids. In a database, jobs that another transaction has locked come last.
             actor: who redrives them.
-            note: the reason, for the audit.
-            spread_millis: how much later each starts than the one before, to spread the load.
-            first_run_at_millis: when the first job starts; now, if that's later. To keep the spacing across
-                several calls, pass the previous call's last `run_at` plus `spread_millis`.
-            expected_redrive_generations: by id, a job's `redrive_generation` when you read it. A dead letter
-                that has another one now is skipped as `changed`.
+            note: the reason for the redrive.
+            spread_millis: the delay between one job's start and the next, to spread the load.
+            first_run_at_millis: when the first job starts. A time in the past means now. To keep the spacing
+                across several calls, pass the previous call's last `run_at` plus `spread_millis`.
+            expected_redrive_generations: maps each job id to the `redrive_generation` that you last read. If a
+                job's value has changed since then, the job is skipped with the reason `changed`.
         """
         asked = each_once(ids)
         actor = check_name("actor", actor)
@@ -139,11 +139,11 @@ class DeadLetterCalls(CoreQueue):
         return sorted(rows, key=by_place)
 
     def redrivable(self, ids: Iterable[str], *, spread_millis: int = 0) -> list[Redrivable]:
-        """Say which of these jobs `redrive_many` would redrive at this instant; it changes nothing.
+        """Check which of these jobs `redrive_many` would redrive right now, without changing anything.
 
         Returns:
-            One row for each id, as `redrive_many` orders them: `(job_id, reason)`. The reason is None if the
-            job can be redriven, else the one for which it would be skipped.
+            One `(job_id, reason)` row per job, in the order of `redrive_many`. The reason says why the job
+            would be skipped, or is None if the job can be redriven.
         """
         asked = each_once(ids)
         spread_millis = check_integer("spread_millis", spread_millis, low=0)

@@ -27,13 +27,13 @@ class KeyCalls(CoreQueue):
         cost: int = 1,
         connection: object = None,
     ) -> Submission:
-        """Submit a job, or find the one that the same request already made.
+        """Submit a job, unless an earlier request with the same key already created it.
 
-        The key belongs to the tenant and is bound to the content. It's kept as long as its job. The other
-        arguments are those of `submit`.
+        Each tenant has its own keys. The queue remembers a key for as long as it keeps the job. The other
+        arguments are the same as for `submit`.
 
         Raises:
-            RequestKeyConflictError: the key was used with other content.
+            RequestKeyConflictError: the key was already used for a job with different content.
         """
         request_key = check_name("request_key", request_key)
         request = job_request(

@@ -50,7 +50,7 @@ class OperatorCalls(CoreQueue):
             return self._find(job_id).payload
 
     def traceback(self, job_id: str) -> str | None:
-        """Return the traceback of the job's last reported failure; None if that report had none."""
+        """Return the traceback of the job's last reported failure, or None."""
         job_id = check_string("job_id", job_id)
         with self._delivery, self._queue_lock, self._transaction(Access(job_id, "traceback", reads=True)):
             self._read_clock_and_expire()
@@ -62,7 +62,7 @@ class OperatorCalls(CoreQueue):
         return self._lifecycle.retry.policy.max_attempts
 
     def history(self, job_id: str) -> list[Attempt]:
-        """Return one record for each time the job was handed out, oldest first."""
+        """Return one record for each delivery of the job, oldest first."""
         job_id = check_string("job_id", job_id)
         with self._delivery, self._queue_lock, self._transaction(Access(job_id, "history", reads=True)):
             self._read_clock_and_expire()
@@ -84,11 +84,12 @@ class OperatorCalls(CoreQueue):
             status: only jobs in this state.
             type: only jobs of this type.
             tenant: only jobs of this tenant.
-            q: only jobs with this text in their id, type, tenant, request key, or the first 1,000 characters
-                of their last error, ignoring the case of ASCII letters. Only the newest 10,000 jobs that match
-                the other filters are searched. A whole id finds that job alone, however old it is.
-            after: the id of the last job of the page before; that job need not exist any more.
-            limit: how many jobs at most, 1 to 1,000.
+            q: only jobs with this text in their id, type, tenant, request key, or the first 1,000 characters of
+                their last error, ignoring the case of ASCII letters. Only the newest 10,000 jobs that match the
+                other filters are searched. If `q` is a complete id, only that job is returned, however old it
+                is.
+            after: the id of the last job on the previous page, even if that job has been deleted.
+            limit: the page size, from 1 to 1,000.
         """
         wanted = Search(
             status=None if status is None else check_status(status),
@@ -115,22 +116,22 @@ class OperatorCalls(CoreQueue):
             return self._store.versions(search)
 
     def stats(self) -> Stats:
-        """Return statistics, all from the same instant. In memory it looks at every job."""
+        """Return a consistent snapshot of the statistics. An in-memory queue reads every job to compute it."""
         with self._delivery, self._queue_lock, self._transaction(COUNTING):
             self._read_clock_and_expire()
             return self._store.stats(self._recorder.counts, self._now)
 
     def next_up(self, n: int) -> list[str]:
-        """Return the ids that n polls of all types at this instant would hand out; it changes nothing."""
+        """Return the ids of the jobs that the next `n` polls would get right now, without leasing them."""
         n = check_integer("n", n, low=0)
         with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()
             return [id_of(number) for number in self._store.next_up(n, self.max_attempts)]
 
     def waiting_until(self, n: int) -> list[int]:
-        """Return the instants at which the next n jobs become ready: delayed ones, and those that back off.
+        """Return the times at which the next `n` delayed or backing-off jobs become ready.
 
-        A database looks only at the next 2000 instants at which time changes something.
+        A queue in a database reads only the next 2,000 scheduled changes, so it can return fewer times.
         """
         n = check_integer("n", n, low=0)
         with self._delivery, self._queue_lock, self._transaction(READING):
@@ -138,7 +139,7 @@ class OperatorCalls(CoreQueue):
             return self._store.waiting_until(n, self._now)
 
     def why_not(self, job_id: str) -> str:
-        """Return in one sentence why a job is not being handed out, or that it is next."""
+        """Return a sentence that explains why `poll` wouldn't return this job now, or that the job is next."""
         job_id = check_string("job_id", job_id)
         with (
             self._delivery,
@@ -166,11 +167,11 @@ class OperatorCalls(CoreQueue):
     # -- pausing and cleaning up ---------------------------------------------------------------------------
 
     def pause(self, type: str) -> None:
-        """Stop handing out jobs of a type until it is resumed; everything else continues."""
+        """Stop delivering jobs of a type until you call `resume`."""
         self._set_paused(type, paused=True)
 
     def resume(self, type: str) -> None:
-        """Hand out jobs of a type again."""
+        """Resume delivering jobs of a type."""
         self._set_paused(type, paused=False)
 
     def paused(self) -> list[str]:
@@ -180,17 +181,17 @@ class OperatorCalls(CoreQueue):
             return self._store.paused()
 
     def sweep(self) -> int:
-        """Expire what is due and do nothing else; return how many leases and deadlines expired."""
+        """Expire the leases and deadlines that have passed, and return how many there were."""
         with self._delivery, self._queue_lock, self._transaction(CHANGING):
             self._read_clock()
             return self._expire_due()
 
     def prune(self, *, keep: int, dead: bool = False) -> int:
-        """Delete finished jobs beyond the newest `keep`, oldest first; return how many.
+        """Delete all but the newest `keep` finished jobs, and return how many were deleted.
 
         Args:
             keep: how many finished jobs to keep.
-            dead: also delete DEAD jobs beyond the newest `keep`.
+            dead: also delete all but the newest `keep` DEAD jobs.
         """
         keep = check_integer("keep", keep, low=0)
         check_flag("dead", dead)

@@ -20,16 +20,15 @@ LONGEST_CYCLE = 10_000
 
 @dataclass(frozen=True, slots=True)
 class WeightedBands:
-    """A scheduler that shares deliveries between priority bands: each takes one slot of a cycle.
+    """A scheduler that shares deliveries between priority bands, which take turns in a repeating cycle.
 
-    A slot whose band has nothing eligible is skipped, so nothing is idle while anything could be done. What is
-    *not* promised: a latency (jobs may be of any length), or a bound on waiting while more comes in than goes
-    out. The place in the cycle, the turns and the credits belong to one queue object: several processes on one
-    store each keep their own, so shares hold for what each of them hands out.
+    If a band has no job that can run, its slot is skipped. The scheduler guarantees each band a share of the
+    deliveries, but not a maximum waiting time. Each queue object keeps its own position in the cycle, so the
+    shares apply to each process separately.
 
     Args:
-        cycle: the slots in order, letters of H (priority > 0), N (0) and L (< 0).
-        tenants: which tenant of a band is next: `RoundRobin()`, the default, or `DeficitRoundRobin(...)`.
+        cycle: one letter per slot: H (priority > 0), N (0) and L (< 0).
+        tenants: how the tenants in a band take turns: `RoundRobin()` (the default) or `DeficitRoundRobin(...)`.
         aging_millis: a job moves up one band each time it has been ready for this long; None for no aging.
     """
 
@@ -45,7 +44,7 @@ class WeightedBands:
             raise ValueError(f"cycle: has {len(self.cycle)} slots, expected 1 to {LONGEST_CYCLE}")
         unknown = set(self.cycle) - set(BANDS)
         if unknown:
-            raise ValueError(f"cycle: {min(unknown)!a} is not a band, expected letters of {BANDS}")
+            raise ValueError(f"cycle: {min(unknown)!a} is not a band, expected only the letters {BANDS}")
         if isinstance(self.tenants, type) or not hasattr(self.tenants, "begin"):
             raise TypeError(
                 f"tenants: expected RoundRobin() or DeficitRoundRobin(), found {self.tenants!a:.60}"
@@ -57,7 +56,7 @@ class WeightedBands:
     def from_weights(
         cls, *, tenants: TenantOrder | None = None, aging_millis: int | None = None, **weights: int
     ) -> "WeightedBands":
-        """Return bands with these weights, divided by their greatest common divisor, highest band first.
+        """Return a scheduler with the shortest cycle that has these weights, with the highest band first.
 
         >>> WeightedBands.from_weights(H=6, N=4, L=2).cycle
         'HHHNNL'
@@ -70,7 +69,7 @@ class WeightedBands:
         if sum(weights.values()) // common > LONGEST_CYCLE:
             raise ValueError(f"weights: the cycle would have more than {LONGEST_CYCLE} slots")
         if not any(weights.values()):
-            raise ValueError("weights: expected at least one that is more than 0, such as H=3, N=2, L=1")
+            raise ValueError("weights: expected at least one weight above 0, such as H=3, N=2, L=1")
         cycle = "".join(band * (weights.get(band, 0) // common) for band in BANDS)
         return cls(cycle, RoundRobin() if tenants is None else tenants, aging_millis)
 

@@ -23,13 +23,13 @@ FEW_TENANTS = 32
 
 @dataclass(frozen=True, slots=True)
 class DeficitRoundRobin:
-    """Gives tenants equal shares of cost: each turn adds a quantum to the credit that pays for their jobs.
+    """Gives tenants equal shares of the total job cost. Each turn earns a tenant credit to spend on jobs.
 
     Source: M. Shreedhar and G. Varghese, "Efficient Fair Queuing using Deficit Round Robin", SIGCOMM 1995.
 
     Args:
-        quantum: credit for each turn, in the unit of the jobs' cost. About the cost of a usual job is best: a
-            much larger one makes long turns, a much smaller one many turns in which nobody can pay.
+        quantum: the credit per turn, in the same unit as `cost`. Choose about the cost of a typical job. A much
+            larger quantum makes turns long, and a much smaller one wastes many turns.
     """
 
     quantum: int = 10

@@ -18,12 +18,12 @@ RETRY_AFTER_MILLIS = 1000
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """How many jobs can wait, and how many can run at once; None for no limit.
+    """Limits on how many jobs can wait, and how many can run at the same time. None means no limit.
 
-    Queued means PENDING, delayed jobs too; running means a valid lease, so a crashed worker's slot is free
-    again when its lease expires. Only submits are refused, never retries, releases or redrives.
-    The limits per band map band letters to numbers, such as `{"L": 2}`. A queued job counts in the band of its
-    own priority, also after it has aged.
+    Every PENDING job counts as queued, even if it's delayed. A job counts as running until its lease expires,
+    even if its worker has crashed. A full queue rejects submits, but never retries, releases or redrives. The
+    per-band limits are dicts such as `{"L": 2}`. A queued job counts toward its original band, even after it
+    has aged.
     """
 
     max_queued: int | None = None
@@ -63,7 +63,7 @@ class Limits:
             raise _too_many(f"tenant {tenant}", waiting, self.max_queued_per_tenant)
 
     def admit_to_band(self, priority: int, queued: Callable[[str], int]) -> None:
-        """Refuse a submit if the band of its priority already has as many waiting jobs as allowed.
+        """Raise `AdmissionError` if the band for this priority already has its maximum of waiting jobs.
 
         Args:
             priority: the job's priority.
@@ -94,15 +94,13 @@ def _too_many(owner: str, waiting: int, most: int) -> AdmissionError:
 
 @dataclass(frozen=True, slots=True)
 class DispatchLimit:
-    """An adaptive limit on how many jobs of one type can run at once.
+    """An adaptive limit on how many jobs of one type can run at the same time.
 
-    A failure halves the limit; as many successes in a row as the limit raise it by one. Permanent failures say
-    something about the job, not the load, and releases say nothing: both are ignored and don't break a streak
-    of successes.
+    A failure halves the limit. A limit of N rises by one after N successes in a row. Permanent failures and
+    releases are ignored, because they say nothing about the load.
 
     Each queue object has its own limit, and counts the running jobs of all processes against it. Other
-    processes' jobs can move it too, but their rare failures are tolerated, and don't halve it. See
-    "The dispatch limit" in docs/rules.md.
+    processes' jobs can change the limit too, but their occasional failures don't halve it.
 
     Source: D. Chiu and R. Jain, "Analysis of the Increase and Decrease Algorithms for Congestion Avoidance in
     Computer Networks", 1989, for additive increase and multiplicative decrease.
@@ -110,8 +108,8 @@ class DispatchLimit:
     Args:
         ceiling: the initial and highest limit.
         floor: the lowest limit; at least 1.
-        tolerant: whether to tolerate rare failures of this queue object's own jobs too. Use it for a real
-            service, where some calls fail at any load.
+        tolerant: if True, occasional failures of this queue object's own jobs don't lower the limit either. Use
+            it in production, where some calls fail at any load.
     """
 
     ceiling: int

@@ -47,7 +47,7 @@ class TenantOrder(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class RoundRobin:
-    """One job per turn: next is the tenant whose name follows that of the last one served, wrapping around."""
+    """Tenants take turns in the order of their names, and each gets one job per turn."""
 
     def begin(self) -> "RoundRobinTurns":
         """Return new turn state for the tenants of one band."""

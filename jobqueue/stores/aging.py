@@ -61,7 +61,7 @@ class Aging:
         stored_millis = self._session.ranking.stored_aging
         if stored_millis != self._own_millis and not self._has_warned:
             self._has_warned = True
-            _warn("Another program that polls has changed", self._own_millis, stored_millis)
+            _warn("Another worker process has changed", self._own_millis, stored_millis)
 
     def _set(self, *, polls: bool) -> None:
         """Store this queue's aging, and have the ready jobs ranked with it."""
@@ -92,7 +92,7 @@ class Aging:
 def _warn(who_changes: str, old_millis: int | None, new_millis: int | None) -> None:
     old, new = ("none" if millis is None else f"{millis / 1000:g} s" for millis in (old_millis, new_millis))
     _logger.warning(
-        "%s the store's aging from %s to %s. Give every program that polls the same --aging, or aging_millis.",
+        "%s the store's aging from %s to %s. Give every worker process the same --aging, or aging_millis.",
         who_changes,
         old,
         new,

@@ -123,7 +123,7 @@ class SecondaryIndexes:
             except StoreError as error:
                 if not self._next_try:
                     _logger.warning(
-                        "No index for %s yet, so that is slower: %s", need, error.__cause__ or error
+                        "No index for %s yet, so those queries are slower: %s", need, error.__cause__ or error
                     )
                 self._next_try = self._clock.now() + _MILLIS_BETWEEN_TRIES
                 return

@@ -51,8 +51,8 @@ class WaitLimit:
         while not lock.acquire(timeout=seconds):
             if can_give_up and self._timed_out_at > began:
                 raise StoreError(
-                    f"cannot begin: blocked calls kept the connection busy for {self._timeout_millis} ms; "
-                    f"{NOT_DONE}"
+                    "cannot begin a transaction: blocked calls kept the connection busy for "
+                    f"{self._timeout_millis} ms; {NOT_DONE}"
                 )
             seconds = _SLACK_SECONDS
         self._began = began

@@ -78,7 +78,7 @@ def by_type(handlers: Handlers) -> dict[str, Handler]:
     for type_, function in _pairs_in(handlers):
         check_name("a type", type_)
         if not callable(function):
-            raise TypeError(f"handlers[{type_!a}] is no function")
+            raise TypeError(f"handlers[{type_!a}] is not callable")
         body = _body_of(function)
         if inspect.isgeneratorfunction(body) or inspect.isasyncgenfunction(body):
             raise TypeError(f"{_name_of(function)} is a generator function, {NEVER_RUNS}")
@@ -96,7 +96,7 @@ def _pairs_in(handlers: Handlers) -> Iterator[tuple[str, Handler]]:
             continue
         types = marked_types(item)
         if not types:
-            raise TypeError(f"handlers: {_name_of(item)} has no type; mark it with @handler")
+            raise TypeError(f"handlers: {_name_of(item)} has no job type; mark it with @handler")
         for type_ in types:
             yield type_, item
 
@@ -138,9 +138,10 @@ def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
         has_rivals = any(its_type == type_ and other is not function for its_type, other in marks)
         if not reached or (has_rivals and function not in reached):
             warnings.append(
-                f"{_name_of(function)} is marked for type {type_!a}, but won't run: the module has no name for "
-                "it. Put @handler above other decorators, give each function its own name, import one from "
-                "another module by name, and list a method in the mapping `handlers`."
+                f"{_name_of(function)} is marked for type {type_!a}, but won't run, because no name in the "
+                "module refers to it. Put @handler above other decorators, and give each function its own "
+                "name. If the handler is in another module, import it by name. If it's a method, add it to "
+                "the mapping `handlers`."
             )
     return warnings
 

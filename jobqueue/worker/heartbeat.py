@@ -124,7 +124,7 @@ class Heartbeat:
             try:
                 millis = min(self.beat(), LOOK_MILLIS)
             except Exception:
-                _logger.exception("a renewal failed; the next one is tried")
+                _logger.exception("a renewal failed; the worker will try again")
             rest.wait(millis / 1000)
 
     def beat(self) -> int:

@@ -153,7 +153,7 @@ def test_an_argument_of_the_wrong_type_refuses_the_whole_batch(
     queue.submit("mail")
     queue.poll("w", 1000)
     before, events = everything(queue, 2), len(log.events)
-    place = r"\[1\]" if isinstance(items, list) else "expected several"
+    place = r"\[1\]" if isinstance(items, list) else "expected a list or another iterable"
     with pytest.raises(TypeError, match=place):
         getattr(queue, call)(items)
     assert (everything(queue, 2), len(log.events)) == (before, events)

@@ -77,7 +77,7 @@ def test_a_statement_names_what_it_was_decided_for(place, clock, by) -> None:
     wrong = {"was_generation": 0} if by == "generation" else {"was_status": "PENDING"}
     text = queue._database.dialect.update(("cost",), finishes=False, keeps_past=False)
     values = {"was_number": 1, "was_generation": 1, "was_status": "RUNNING", "cost": 5}
-    with pytest.raises(StoreError, match="changed by somebody else"), queue._session(CHANGING):
+    with pytest.raises(StoreError, match="another process changed the job"), queue._session(CHANGING):
         queue._database.write_last(text, {**values, **wrong})
     with queue._session(CHANGING):
         queue._database.write_last(text, values)
@@ -96,7 +96,7 @@ def test_of_many_writes_at_once_all_or_none_are_made(postgres, clock) -> None:
                 queue._database.write_last(write, row)
 
     rows = [{"was_number": n, "was_generation": 0, "was_status": "PENDING", "cost": n + 5} for n in (1, 2, 3)]
-    with pytest.raises(StoreError, match="changed by somebody else"):
+    with pytest.raises(StoreError, match="another process changed the job"):
         write_all(*rows[:2], {**rows[2], "was_generation": 1})
     costs = COLUMNS.index("cost")
     assert [row_of(queue, number)[costs] for number in (1, 2, 3)] == [1, 1, 1]

@@ -52,7 +52,7 @@ def test_a_silent_connection_is_given_up_and_replaced(database, clock, monkeypat
         queue._database._limit_millis = 1000
         monkeypatch.setattr(postgres_connection, "FRESH_MILLIS", 10**6)
         silence()
-        with pytest.raises(StoreError, match="no answer for 1000 ms; it may have gone through"):
+        with pytest.raises(StoreError, match="didn't respond for 1000 ms; it may have gone through"):
             queue.submit("mail")
         assert queue.view("J1").status == "PENDING"
         silence()

@@ -248,7 +248,7 @@ def test_a_log_that_began_later_does_not_pretend_to_know_what_was_before(
     submitted(place.open(clock, POLICY))
     log = EventLog()
     place.open(clock, POLICY, log=log).cancel("J1")
-    with pytest.raises(ValueError, match="had jobs before this log"):
+    with pytest.raises(ValueError, match="jobs that existed before it began"):
         log.replay()
 
 
@@ -280,7 +280,7 @@ def test_jobs_of_a_producer_with_default_options_age_for_the_workers(place: Plac
 
 
 @pytest.mark.parametrize(
-    ("name", "advice"), [("no/jobs.db", "a folder that exists"), ("notes.txt", "a new one")]
+    ("name", "advice"), [("no/jobs.db", "folder exists"), ("notes.txt", "a new file name")]
 )
 def test_a_path_that_cannot_work_says_what_to_change(tmp_path, name, advice):
     (tmp_path / "notes.txt").write_text("not a database " * 100)

@@ -105,7 +105,7 @@ def test_a_database_of_somebody_else_is_left_as_it_is(tmp_path: Path, clock: Man
         connection.execute("CREATE TABLE songs (name TEXT)")
     connection.close()
     before = path.read_bytes()
-    with pytest.raises(StoreError, match="not one of a job queue"):
+    with pytest.raises(StoreError, match="doesn't belong to a job queue"):
         open_queue(f"sqlite:///{path}", clock, POLICY)
     assert path.read_bytes() == before
 
@@ -117,7 +117,7 @@ def test_a_schema_of_somebody_else_is_left_as_it_is(postgres: Place, clock: Manu
     with psycopg.connect(postgres_url(), autocommit=True) as connection:
         connection.execute("CREATE SCHEMA foreign_things CREATE TABLE songs (name text)")
         try:
-            with pytest.raises(StoreError, match="aren't those of a job queue"):
+            with pytest.raises(StoreError, match="don't belong to a job queue"):
                 open_queue(postgres.url, clock, POLICY, schema="foreign_things")
         finally:
             connection.execute("DROP SCHEMA foreign_things CASCADE")
@@ -161,7 +161,7 @@ def test_a_store_of_a_newer_version_is_refused(place: Place, clock: ManualClock)
     place.open(clock, POLICY).close()
     run_in(databases(place)(), set_version(place, 99))
     try:
-        with pytest.raises(StoreError, match=rf"version 99.*knows {NEWEST}"):
+        with pytest.raises(StoreError, match=rf"version 99.*up to version {NEWEST}"):
             open_queue(place.url, clock, POLICY, **place.options)
     finally:
         run_in(databases(place)(), set_version(place, NEWEST))
@@ -269,7 +269,7 @@ def test_a_refused_wal_is_said_once_and_the_queue_works(tmp_path, clock, monkeyp
         with open_queue(f"sqlite:///{tmp_path}/x.db", clock, POLICY) as queue:
             assert queue.submit("mail") == job_id
     (warning,) = caplog.messages
-    assert re.search(r"refused WAL mode for .*x\.db.*network folder.*local disk", warning)
+    assert re.search(r"couldn't enable WAL mode for .*x\.db.*network folder.*local disk", warning)
 
 
 def test_a_wal_index_that_fails_is_explained(tmp_path, clock, monkeypatch):
@@ -327,7 +327,7 @@ def test_a_schema_name_that_sql_would_misread_is_refused(
     postgres: Place, clock: ManualClock, name: str
 ) -> None:
     """Before anything is made."""
-    with pytest.raises(ValueError, match="choose a name without"):
+    with pytest.raises(ValueError, match="name can't contain"):
         open_queue(postgres.url, clock, ONE_TRY, schema=name)
 
 

@@ -96,7 +96,7 @@ def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> 
     assert said.exit_code == 1
     assert "No grade: cy_ex03.ipynb: No cell of the notebook defines TokenQueue.\n" in said.output
     assert (
-        "Recognised: 4 submissions of 4 learners.\n  not graded: notes.txt: no Python file and no notebook\n"
+        "Recognized: 4 submissions from 4 students.\n  not graded: notes.txt: no Python file and no notebook\n"
         in said.output
     )
     assert "\nada    39 of 39    ex03 39/39\n" in said.output
@@ -214,7 +214,7 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     ("words", "says"),
     [
         (("nowhere",), "Error: There is no folder nowhere."),
-        (("empty",), "Error: No submission in empty was recognised."),
+        (("empty",), "Error: No submission in empty was recognized."),
         (("full", "--out", "full"), "Error: full holds other files. Choose an empty or new folder with --out."),
         (("full", "--only", "zebra"), "Error: There is no exercise 'zebra'."),
     ],
@@ -286,9 +286,9 @@ def test_an_isolated_answer_reaches_no_classmate_network_or_environment(folder, 
         answer = spy + RIGHT.replace('"J"', '("J" if all(IS_ISOLATED) else str(IS_ISOLATED[::2]))')
         (folder / "spy_ex01.py").write_text(answer, encoding="utf-8")
         inside, outside = jobkit_grade(folder), jobkit_grade(folder, "--no-isolation", "--out", "outside")
-    assert "Answers run isolated by bubblewrap" in inside.output
+    assert "Students' code runs isolated by bubblewrap" in inside.output
     assert "\nspy    27 of 27" in inside.output
-    assert "not isolated: it was turned off." in outside.output
+    assert "isn't isolated: it was turned off." in outside.output
     assert "[False, False]" in Path("outside/learners/spy.json").read_text(encoding="utf-8")
 
 
@@ -307,7 +307,7 @@ def test_without_bubblewrap_the_class_is_graded_and_the_summary_says_so(folder, 
     monkeypatch.setenv("PATH", "")
     (folder / "ada_ex01.py").write_text(RIGHT, encoding="utf-8")
     said = jobkit_grade(folder)
-    assert (said.exit_code, "Answers run with your rights, not isolated: " in said.output) == (0, True)
+    assert (said.exit_code, "your permissions, and isn't isolated: " in said.output) == (0, True)
 
 
 def disguised(source):

@@ -75,7 +75,7 @@ def test_it_stops_in_the_call_marked_here_and_saves_nothing():
 def test_a_breakpoint_stops_only_in_the_script_that_the_report_shows(line: str):
     hooks = sys.breakpointhook, pdb.set_trace, list(sys.path)
     said = debug("ex03", with_line(TRUSTS_ZOMBIES, line), "p job.token", "continue")
-    assert "It stops at your breakpoint." in said
+    assert "The debugger stops at your breakpoint." in said
     assert said.count("(Pdb) ") == 2
     assert "(Pdb) 'J1:2'" in said
     assert (sys.breakpointhook, pdb.set_trace, sys.path) == hooks
@@ -198,5 +198,5 @@ def test_if_a_look_at_the_table_is_marked_it_stops_in_the_call_before():
     need_server_for(exercise)
     answer = built(exercise, "fail_without_the_number")
     said = debug("ex11", answer, "continue")
-    assert "It stops at the start of the last call of your code." in said
+    assert "The debugger stops at the start of the last call to your code." in said
     assert ")fail()\n" in said

@@ -483,7 +483,7 @@ def test_a_folder_that_only_has_the_name_of_jobkits_is_graded(tmp_path, files):
 )
 def test_one_learner_is_not_silently_given_a_classmates_file(tmp_path, files, needs_a_look):
     done = jobkit("grade", downloaded(tmp_path, files), "--learner", "ada", "--dry-run")
-    assert (done.exit_code == 1) == ("leave --learner out" in done.output) == needs_a_look
+    assert (done.exit_code == 1) == ("leave out --learner" in done.output) == needs_a_look
 
 
 ON_TIME, TOO_LATE = PLACES["Blackboard"]

@@ -301,8 +301,8 @@ def test_all_are_verified_in_processes_of_their_own(monkeypatch: pytest.MonkeyPa
 @pytest.mark.parametrize(
     ("out", "err", "says"),
     [
-        ("", "Traceback\nMemoryError", "ex01_who_is_next: the verification broke off: MemoryError"),
-        ("{}", "", "ex01_who_is_next: the verification broke off: it said nothing"),
+        ("", "Traceback\nMemoryError", "ex01_who_is_next: the verification ended unexpectedly: MemoryError"),
+        ("{}", "", "ex01_who_is_next: the verification ended unexpectedly: it printed no error"),
     ],
 )
 def test_a_process_that_breaks_off_is_a_problem(

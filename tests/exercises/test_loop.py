@@ -75,7 +75,10 @@ def test_open_prints_both_paths_and_never_waits_where_there_is_no_terminal(
     assert jobkit("open", "ex03").exit_code == 2
     jobkit("start", "ex03")
     paths = f"The task:     {ANSWER.with_suffix('.md')}\nYour answer:  {ANSWER}\n"
-    assert jobkit("open").output == paths + "To open both at once, set $VISUAL or $EDITOR to your editor.\n"
+    assert (
+        jobkit("open").output
+        == paths + "To open both files with this command, set $VISUAL or $EDITOR to your editor.\n"
+    )
     monkeypatch.setenv("EDITOR", f"{sys.executable} -c 'input()'")
     assert jobkit("open").output == paths
 
@@ -98,11 +101,11 @@ def test_on_a_terminal_open_starts_the_editor_with_both_files(monkeypatch: pytes
     monkeypatch.setenv("EDITOR", "nothere")
     said = jobkit("open")
     assert said.exit_code == 2
-    assert said.output.splitlines()[-1].startswith("Error: There is no editor 'nothere'. Set $VISUAL")
+    assert said.output.splitlines()[-1].startswith("Error: The editor 'nothere' wasn't found. Set $VISUAL")
     monkeypatch.setenv("VISUAL", "vim -n")
     assert jobkit("open").exit_code == 0
     assert started == [["/bin/vim", "-n", "-O", str(ANSWER.with_suffix(".md")), str(ANSWER)]]
-    assert jobkit("open").output.endswith("Error: vim ended with code 1.\n")
+    assert jobkit("open").output.endswith("Error: vim exited with code 1.\n")
     monkeypatch.setenv("VISUAL", 'ed "')
     assert "isn't a command" in jobkit("open").output
 
@@ -129,7 +132,7 @@ def test_after_passing_the_solution_and_the_others_can_be_read() -> None:
     progress.write()
     said = jobkit("solution", "ex03")
     assert (said.exit_code, said.stdout) == (0, SOLUTION)
-    assert said.stderr.startswith("Others, built differently: jobkit solution ex03 --other 1")
+    assert said.stderr.startswith("For a solution with a different design: jobkit solution ex03 --other 1")
     assert jobkit("solution", "ex03", "--other", "1").stdout == EXERCISE.alternatives()[0].read_text(
         encoding="utf-8"
     )

@@ -58,7 +58,7 @@ def test_progress_goes_out_and_comes_back_whole() -> None:
     assert f"Written: {FILE}" in jobkit("progress", "--export", str(FILE)).output
     Path("answers/progress.json").unlink()
     said = jobkit("progress", "--import", str(FILE))
-    assert said.output.startswith(f"Taken from {FILE}: 1 new, 0 better, 0 as before.\n")
+    assert said.output.startswith(f"Imported from {FILE}: 1 new, 0 better, 0 as before.\n")
     assert Path("answers/progress.json").read_bytes() == before
 
 

@@ -171,7 +171,7 @@ def test_a_dry_run_lists_learners_files_and_matches(tmp_path):
         "  ex01: Wei Lark/ex01.py",
         "Wei Lark",
         "  handed in nothing",
-        "Needs a look: Wei Lark: In class.txt this learner fits Wei Lark or Wei Lark.",
+        "Flagged for review: Wei Lark: In class.txt this learner fits Wei Lark or Wei Lark.",
     ]
     assert (said.exit_code, sorted(path.name for path in tmp_path.iterdir())) == (1, ["class.txt", "class.zip"])
 
@@ -260,7 +260,7 @@ def test_a_class_of_120_goes_from_download_to_upload(tmp_path, layout):
         "--column",
         column,
     )
-    assert (said.exit_code, "Points for 120 of 121 learners" in said.output) == (0, True)
+    assert (said.exit_code, "Points for 120 of 121 students" in said.output) == (0, True)
     wanted = [
         {name: row[name] for name in head if name not in {"Quiz (7)", "Final Score"}}
         for row in table_in(export)
@@ -373,7 +373,7 @@ def test_the_roster_tells_learners_from_sections_and_projects(tmp_path, folders)
     assert (alone.exit_code, "Pass a --roster" in alone.output) == (1, True)
     said = jobkit("grade", download, "--roster", tmp_path / "class.txt", "--dry-run")
     assert said.exit_code == 0
-    assert {"ada", "bo", "cy", "Skipped as a title in class.txt: Class List"} <= {*said.output.splitlines()}
+    assert {"ada", "bo", "cy", "Skipped as a heading in class.txt: Class List"} <= {*said.output.splitlines()}
 
 
 def test_a_starter_alone_gets_a_note_and_no_flag(tmp_path):
@@ -393,7 +393,7 @@ def test_a_maximum_that_is_no_number_is_named(tmp_path):
 def test_one_learners_extra_exercise_lowers_nobodys_grade(tmp_path):
     files = {f"{name}/ex01.py": STARTER for name in ("ada", "bo", "cy")} | {"ada/ex04.py": "x = 1"}
     said, _ = filled(tmp_path, [[*CANVAS, "HW (7)"], ["Ada Quill", 1, "A", ""]], files=files)
-    assert (said.exit_code, "Only 1 of 3 learners handed in ex04. Was it assigned?" in said.output) == (2, True)
+    assert (said.exit_code, "Only 1 of 3 students handed in ex04. Was it assigned?" in said.output) == (2, True)
 
 
 @pytest.mark.usefixtures("asked_for")
@@ -837,7 +837,7 @@ def test_a_row_that_two_submissions_fit_gets_the_points_of_neither(tmp_path):
 def test_a_wrong_only_suggests_the_right_one(tmp_path, others, code):
     download = downloaded(tmp_path, {"ada/ex01.py": RIGHT, "bo/ex01.py": RIGHT, **others})
     said = jobkit("grade", download, "--only", "ex02", "--dry-run")
-    assert (said.exit_code, "2 learners handed in ex01. Did you mean --only ex01?" in said.output) == (
+    assert (said.exit_code, "2 students handed in ex01. Did you mean --only ex01?" in said.output) == (
         code,
         True,
     )

@@ -116,7 +116,7 @@ def test_an_editor_may_replace_the_file_and_a_deleted_one_may_come_back(
 
     said = watched(scene)
     assert said.output.count("Python cannot read the file") == 2
-    assert said.output.count(f"{ANSWER} is gone. It is checked when it comes back.") == 1
+    assert said.output.count(f"{ANSWER} is gone. It will be checked when it comes back.") == 1
 
 
 def test_a_save_during_a_check_is_checked_afterwards(watched: Callable[[Scene], Result]) -> None:
@@ -166,7 +166,7 @@ def test_the_next_exercise_does_not_begin_unasked(watched: Callable[..., Result]
         yield
 
     said = watched(scene, typed=typed)
-    assert "Go on with ex04, " in said.output
+    assert "Continue with ex04, " in said.output
     assert said.output.endswith("Later: jobkit start ex04\n")
     assert [path.name for path in Path("answers").glob("ex*.py")] == ["ex03_tokens.py"]
 

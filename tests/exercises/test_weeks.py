@@ -241,7 +241,7 @@ def test_a_failure_in_an_assigned_task_still_skips_what_builds_on_it():
 def test_a_report_speaks_only_of_the_assigned_tasks():
     passed, failed = (dict(graded(after_task(stage), 2, 3).report) for stage in (3, 2))
     assert "All 18 checks pass. Build your own queue, tasks 2-3: done." in passed
-    assert "Why it works" not in passed
+    assert "why it works" not in passed.lower()
     assert re.fullmatch(r"ex18 Build your own queue, tasks 2-3 +\d+ of 18 points", next(iter(failed)))
 
 
@@ -271,7 +271,7 @@ def test_work_on_the_assigned_tasks_that_never_ran_gets_no_silent_zero(source):
 
 
 def test_the_autograder_grades_only_its_tasks(tmp_path):
-    assert "assignment of 18 points" in jobkit("autograder", "ex18", "--tasks", "2-3").output
+    assert "assignment worth 18 points" in jobkit("autograder", "ex18", "--tasks", "2-3").output
     with zipfile.ZipFile("ex18-tasks-2-3-autograder.zip") as archive:
         archive.extractall("source")
     Path("submission").mkdir()

@@ -16,12 +16,7 @@ TOKENS = {"producer": "producer:default", "worker": "worker", "operator": "opera
 
 
 def token_for(operation):
-    roles = (
-        operation.get("description", "For a token of the role operator.")
-        .split("role ")[1]
-        .strip(".")
-        .split(" or ")
-    )
+    roles = operation.get("description", "Required role: operator.").split("role: ")[1].strip(".").split(" or ")
     return TOKENS[roles[-1]]
 
 

@@ -118,8 +118,8 @@ def test_a_bad_file_says_what_is_wrong(tmp_path: Path, text) -> None:
 @pytest.mark.parametrize(
     ("role", "tenants", "words"),
     [
-        ("producer", "*", "one tenant, not all"),
-        ("producer", "a,b", "has 1 to 1"),
+        ("producer", "*", "must have one tenant"),
+        ("producer", "a,b", "must have 1 to 1"),
         ("worker", "", "blank"),
         ("boss", "*", "Invalid value"),
     ],

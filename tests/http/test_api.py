@@ -176,7 +176,7 @@ def test_a_store_that_fails_is_a_503_and_a_fault_is_no_page(
     expected = (503, "1") if isinstance(error, StoreError) else (429, "3")
     assert (answer.status_code, answer.headers["Retry-After"]) == expected
     # This token is a tenant's, and a store's own words can name its file or host.
-    words = "the store does not answer" if isinstance(error, StoreError) else str(error)
+    words = "the store failed" if isinstance(error, StoreError) else str(error)
     assert words in answer.json["detail"]
 
 
@@ -283,4 +283,4 @@ def test_a_board_without_a_live_queue_names_the_command_for_one(path, method):
 
 def test_the_apis_own_address_leads_to_its_routes(api):
     assert "/api/v1/openapi.json" in api.get("/").json["detail"]
-    assert "the board's address without that" in api.get("/api/v1/jobs").json["detail"]
+    assert "the board's URL without that" in api.get("/api/v1/jobs").json["detail"]

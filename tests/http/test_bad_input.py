@@ -189,7 +189,7 @@ def test_an_empty_id_is_a_404_in_the_words_of_the_api(api: Api, path: str) -> No
     """It redirects to no other act: `/dlq//redrive` is not the redrive of many."""
     answer = api.post(path, "operator") if path != "/jobs/" else api.get(path)
     assert (answer.status_code, answer.mimetype) == (404, "application/problem+json")
-    assert answer.json["detail"].startswith("the API has nothing at this address")  # type: ignore[index]
+    assert answer.json["detail"].startswith("the API has no route at this URL")  # type: ignore[index]
 
 
 @pytest.mark.parametrize("job_id", ["J0", "J01", "j1", "J1 ", "J" + "9" * 300, "%00", "..", "%F0%9F%A7%9F"])

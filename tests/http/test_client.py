@@ -189,7 +189,7 @@ def test_nobody_there_is_a_store_error() -> None:
     """A port at which nobody listens."""
     with closing(socket.create_server(("127.0.0.1", 0))) as server:
         port = server.getsockname()[1]
-    with pytest.raises(StoreError, match=r"no answer from 127\.0\.0\.1") as nobody:
+    with pytest.raises(StoreError, match=r"no response from 127\.0\.0\.1") as nobody:
         QueueClient(f"http://127.0.0.1:{port}/", "token").poll("w", 1000)
     assert "may have gone through" not in str(nobody.value)
 
@@ -274,15 +274,15 @@ def test_an_answer_of_somebody_else_is_a_store_error(answer: str) -> None:
         client.dead_letters,
     )
     for call in calls:
-        with pytest.raises(StoreError, match="is it from a board"):
+        with pytest.raises(StoreError, match="points to a board"):
             call()
 
 
 @pytest.mark.parametrize(
     ("status", "error", "words"),
     [
-        (413, ValueError, "a proxy refuses the body as too large"),
-        (502, StoreError, "answered 502, but not with"),
+        (413, ValueError, "a proxy rejected the body as too large"),
+        (502, StoreError, "has status 502, but its body"),
     ],
 )
 def test_a_proxys_error_page_is_a_store_error_unless_retrying_cannot_help(status, error, words):
@@ -321,7 +321,7 @@ def test_an_answer_that_is_too_large_is_a_store_error(api, monkeypatch):
 
 @pytest.mark.parametrize(
     ("url", "token", "words"),
-    [("http://test/", "secret\n", "token: it contains a line break"), ("http://ann:secret/", "t", "url: ")],
+    [("http://test/", "secret\n", "token: contains a line break"), ("http://ann:secret/", "t", "url: ")],
 )
 def test_a_malformed_token_or_address_is_refused_without_quoting_it(url, token, words):
     with pytest.raises(ValueError, match=words) as refusal:

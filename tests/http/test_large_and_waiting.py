@@ -64,7 +64,7 @@ def test_a_job_that_no_answer_has_room_for_fails_with_the_reason(api: Api, lette
     assert [lease.job_id for lease in worker.poll_many("w", 1000, 1)] == ["J2"]
     job = api.store.view("J1")
     assert (job.status, job.dead_reason, job.attempts) == ("DEAD", "permanent", 1)
-    assert "bytes as JSON, the API hands out at most" in job.last_error
+    assert "bytes as JSON, but the API delivers at most" in job.last_error
 
 
 @pytest.mark.slow
@@ -89,7 +89,7 @@ def test_a_job_that_is_larger_than_any_answer_is_refused_to_be_shown(api: Api) -
     api.store.submit("mail", "x" * 70 * MEGABYTE)
     operator = api.client_of("operator")
     assert len(operator.payload("J1")) == 30 * MEGABYTE
-    with pytest.raises(ValueError, match="read it where the queue is"):
+    with pytest.raises(ValueError, match="open the queue directly"):
         operator.payload("J2")
 
 
@@ -107,7 +107,7 @@ def test_a_body_that_is_too_large_is_not_even_sent(api, verb) -> None:
         "renew": lambda: client.renew("J1", lease.token, 1000, large),
         "submit": lambda: client.submit("mail", large),
     }
-    with pytest.raises(ValueError, match="at most 262144"):
+    with pytest.raises(ValueError, match="the limit is 262144"):
         calls[verb]()
     assert sent == []
 

@@ -199,7 +199,7 @@ def test_the_finished_own_queue_offers_pay_once_and_without_a_board_links_to_the
     report = in_the_lab.exercise("ex18", f"{after_task(8)}\nMINE = True\n")
     assert "Next, “Pay once”: jobkit build" in report.text
     assert re.findall(r'href="(.*?)"', report.html) == ["02b_heartbeats.ipynb"]
-    assert "Compare it" not in report.html + report.text
+    assert "Compare your code" not in report.html + report.text
 
 
 @pytest.mark.slow

@@ -21,12 +21,12 @@ from webui.cli.jobkit import GROUPS as CLI
 
 DOCS = Path(__file__).parents[2] / "docs"
 STATUSES = {
-    "207": "Some items of a batch were refused; each row has its own outcome.",
+    "207": "Some items of a batch were rejected. Each row has its own outcome.",
     "400": "The body isn't JSON, a value has the wrong type, or the query string is wrong.",
     "401": "The token is missing or unknown.",
-    "403": "The token doesn't allow this. Pausing needs an operator's token for `*`.",
-    "404": "There's no such job among the token's tenants.",
-    "409": "The job is in the wrong state, or the generation is stale. A completion's exact repeat gets 200.",
+    "403": "The token doesn't allow this. Pausing needs an operator's token that covers all tenants.",
+    "404": "The job doesn't exist, or the token doesn't cover its tenant.",
+    "409": "The job is in the wrong state, or the generation is stale.",
     "413": "The body is [too large](../limits.md#http).",
     "422": "A value in the body is out of range.",
     "429": "The queue is full. See `Retry-After`.",
@@ -100,7 +100,7 @@ def _python() -> str:
     return _joined(
         "# Python API",
         "Import these names from `jobqueue`, unless the entry names another module.\n"
-        "Instants and durations are integer milliseconds.",
+        "Times and durations are integer milliseconds.",
         table(("Topic", "Names"), contents),
         *parts,
     )
@@ -207,7 +207,8 @@ def _commands() -> str:
     return _joined(
         "# Commands",
         table(("Group", "Commands"), [(title, _links(list(group), "jobkit-")) for title, group in CLI.items()]),
-        "Each command has `--help`. These options come before the command's name:",
+        "Each command has `--help`. These options come before the command's name.\n"
+        "Commands that work with exercises also accept `--exercises` after their name.",
         _options(main),
         *(_command(name, main.commands[name]) for name in sorted(main.commands)),
     )
@@ -230,7 +231,8 @@ def _options(command: click.Command) -> str:
     """Return a table of the options. Click's own lines aren't used: they differ between its versions."""
     rows = []
     for one in command.params:
-        if isinstance(one, click.Option) and not one.hidden:
+        is_explained_at_top = command is not main and one.name == "exercises"
+        if isinstance(one, click.Option) and not one.hidden and not is_explained_at_top:
             value = "" if one.is_flag else f" {_value(one)}"
             words = [one.help or "", "Required." * one.required]
             has_default = isinstance(one.default, str | int | float | Path)  # else None, or click's sentinel
@@ -267,12 +269,12 @@ def _http() -> str:
     ]
     return _joined(
         "# HTTP API",
-        "`jobkit board` serves these routes, and `/metrics` and `/healthz` also at the root.\n"
-        "Send the token as `Authorization: Bearer TOKEN`. A refusal is a [Problem](#problem),\n"
-        "as `application/problem+json`.\n"
+        "`jobkit board` serves these routes. `/metrics` and `/healthz` also work without `/api/v1`.\n"
+        "Send the token as `Authorization: Bearer TOKEN`. An error response is a [Problem](#problem),\n"
+        "with the content type `application/problem+json`.\n"
         "[Running a queue](../running.md#over-http) has examples.\n"
         "A field that isn't required can be left out or null.\n"
-        "Instants are integer milliseconds, or ISO 8601 with an offset.",
+        "Times are integer milliseconds, or ISO 8601 with an offset.",
         table(("Status", "Meaning"), list(STATUSES.items())),
         *(_operation(title, operation) for title, operation in operations),
         "## Records",
@@ -304,9 +306,9 @@ def _operation(title: str, operation: dict) -> str:
             answers.append(f"{status} {_type(content['schema'])}")
     return _joined(
         f"## {title}",
-        f"{operation['summary']} {operation.get('description', 'It needs no token.')}",
+        f"{operation['summary']} {operation.get('description', 'No token is required.')}",
         table(("Field", "Type", "Meaning"), rows),
-        f"Answers: {', '.join(answers)}. Refusals: {', '.join(refusals)}. Id: `{operation['operationId']}`.",
+        f"Responses: {', '.join(answers)}. Errors: {', '.join(refusals)}. Id: `{operation['operationId']}`.",
     )
 
 

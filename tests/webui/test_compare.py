@@ -154,7 +154,7 @@ def test_without_the_system_a_recorded_run_is_shown_and_marked():
         ("crash --on sidekiq", "Choose from: celery, rq"),
         ("crash --on celery --set acks_late=true", "Did you mean task_acks_late?"),
         ("crash --on celery --set task_acks_late=1", "must be true or false"),
-        ("crash --on celery --set visibility_timeout", "write NAME=true"),
+        ("crash --on celery --set visibility_timeout", "as in NAME=true"),
         ("crash --on celery --set visibility_timeout=5", "No run with these settings is recorded"),
         ("crash --on jobkit --set lease=0", "from 1 to"),
         ("--safer", "need an experiment and a system"),

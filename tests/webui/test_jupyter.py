@@ -350,7 +350,7 @@ def test_the_site_opens_on_the_first_lesson(tmp_path: Path) -> None:
 def test_what_is_missing_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Without npm one reads what it is for, and no half-made site is left."""
     monkeypatch.setenv("PATH", "")
-    with pytest.raises(lite.LiteFailedError, match="comes from npm"):
+    with pytest.raises(lite.LiteFailedError, match="npm is not installed"):
         lite.build(tmp_path / "site")
     assert not (tmp_path / "site").exists()
 
@@ -388,7 +388,7 @@ def test_the_python_of_browsers_runs_the_lessons(tmp_path: Path) -> None:
     assert "which Python in a browser doesn't have" in failed["06_exactly_one_worker"][0]
 
 
-@pytest.mark.parametrize(("status", "cause"), [(None, "no answer within 0 seconds"), (1, "its last words")])
+@pytest.mark.parametrize(("status", "cause"), [(None, "no response within 0 seconds"), (1, "its last words")])
 def test_jupyters_log_is_quoted_only_if_it_has_ended(tmp_path, monkeypatch, status, cause):
     monkeypatch.setattr("webui.jupyter.lab._LONGEST_START_SECONDS", 0)
     log = tmp_path / "log"

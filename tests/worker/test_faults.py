@@ -100,7 +100,7 @@ def test_a_listener_that_raises_ends_nothing(
     worker.run()
     assert [queue.view(f"J{n}").status for n in (1, 2, 3)] == ["SUCCEEDED", "SUCCEEDED", "PENDING"]
     assert {record.message for record in caplog.records if record.name == "jobqueue.worker"} == {
-        "a listener of a worker raised; the worker goes on"
+        "a worker's listener raised an exception; the worker continues"
     }
 
 

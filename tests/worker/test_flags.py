@@ -65,7 +65,7 @@ def test_a_worker_over_http_leaves_the_rules_to_the_board():
         ["worker", "--url", "http://127.0.0.1:9/", "--token", "t", "--max-attempts", "2"],
     )
     assert result.exit_code == 2
-    assert "give the flag to `jobkit board`" in result.output
+    assert "pass the option to `jobkit board`" in result.output
 
 
 @pytest.mark.parametrize(("is_fair", "order"), [(True, "HHHLH"), (False, "HHHHL")])

@@ -140,7 +140,7 @@ def test_the_mixture_has_everything_in_it(monkeypatch: pytest.MonkeyPatch) -> No
     for _ in range(2):
         result = CliRunner().invoke(main, ["demo-load", "--db", "memory:", "--jobs", "300"])
         assert result.exit_code == 0, result.output
-    for word in ("ready at once", "delayed", "with a deadline", "bound to fail"):
+    for word in ("ready now", "delayed", "with a deadline", "bound to fail"):
         assert word in result.output
     jobs = store.list_jobs(limit=1000)
     assert len(jobs) == 600
@@ -192,11 +192,11 @@ def test_what_the_readme_shows_works(tmp_path: Path) -> None:
         ("def", "own_{n} can't be imported: SyntaxError: "),
         ("raise SystemExit(3)", "own_{n} can't be imported: SystemExit: 3"),
         ("x = 1", "own_{n} has no handlers; mark a function with @handler"),
-        ("handlers = 5", "own_{n}.handlers is no mapping"),
-        ("handlers = {'mail': 5}", "own_{n}: handlers['mail'] is no function"),
+        ("handlers = 5", "own_{n}.handlers must be a mapping"),
+        ("handlers = {'mail': 5}", "own_{n}: handlers['mail'] is not callable"),
         ("handlers = {5: print}", "own_{n}: a type: expected"),
         ("def broken():\n    1 / 0\nbroken()", 'own_{n}.py", line 2, in broken'),
-        ("handlers = {'mail': print}", "--types: expected some of mail, found 'fax'"),
+        ("handlers = {'mail': print}", "--types: expected one or more of mail, found 'fax'"),
     ],
 )
 def test_a_module_without_handlers_is_refused_with_the_reason(
@@ -220,7 +220,7 @@ def test_a_module_without_handlers_is_refused_with_the_reason(
 def test_a_path_in_place_of_a_module_is_refused_with_the_way_out(path):
     reported = CliRunner().invoke(main, ["worker", "--handlers", path, "--db", "memory:"])
     assert reported.exit_code == 2
-    assert "not by its path: for shop/tasks.py, write shop.tasks" in reported.output
+    assert "not its path: for shop/tasks.py, write shop.tasks" in reported.output
 
 
 @pytest.fixture

@@ -105,7 +105,7 @@ def test_a_worker_outlives_a_restart_of_the_board(board) -> None:
     board.process.communicate(timeout=PATIENCE)
     lines = board.serve("--port", board.url.rsplit(":", 1)[1].strip("/"))
     assert not any(line.startswith("  ") for line in lines)
-    assert "the ones shown when" in lines[-1]
+    assert "were shown when" in lines[-1]
     until(lambda: board.status() == "SUCCEEDED")
     assert [a.outcome for a in board.operator.history("J1")] == ["succeeded"]
 

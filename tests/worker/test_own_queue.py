@@ -132,7 +132,7 @@ def test_a_worker_over_http_leaves_the_variable_to_the_board_but_never_runs_the_
         ("shop:text", "of type str"),
         ("shop:forgets", "of type NoneType"),
         ("shop:greet", "calling shop:greet failed: TypeError"),
-        ("shop:unsupported", "names no store"),
+        ("shop:unsupported", "isn't a supported store"),
         ("shop:later", "is async"),
         ("shop:manual", "has a ManualClock"),
         ("shop:queue --db memory:", "combined with --db"),

@@ -40,7 +40,7 @@ def test_a_worker_does_the_work(board) -> None:
     assert code == 0
     assert output.endswith("w: stopped\n")
     assert "w: J1 leased: mail, attempt 1, token J1:1\nw: J1 done\n" in output
-    assert "w: J3 failed: PermanentError: 'nobody' is no mail address (now a dead letter)" in output
+    assert "w: J3 failed: PermanentError: 'nobody' is not an email address (now a dead letter)" in output
     folder = board.folder / "jobkit-out"
     assert sorted(path.name for path in folder.iterdir()) == ["invoice-J2.html", "mail-J1.eml"]
     assert "Subject: Hello" in (folder / "mail-J1.eml").read_text()
@@ -148,7 +148,9 @@ def test_without_a_board_a_worker_waits_for_one(tmp_path: Path) -> None:
         command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
     ) as process:
         assert untimed(process.stdout.readline()).startswith("w: works on")  # type: ignore[union-attr]
-        assert "w: unanswered: POST /api/v1/leases/claim: no answer from 127.0.0.1" in process.stdout.readline()  # type: ignore[union-attr]
+        assert (
+            "w: unanswered: POST /api/v1/leases/claim: no response from 127.0.0.1" in process.stdout.readline()
+        )  # type: ignore[union-attr]
         code, output = ends_with(process, signal.SIGTERM)
     assert (code, output.splitlines()[-1]) == (0, "w: stopped")
 
@@ -161,8 +163,8 @@ def test_a_bad_token_ends_a_worker_with_one_line(board) -> None:
     output, _ = worker.communicate(timeout=PATIENCE)
     assert worker.returncode == 1
     assert output.startswith(
-        "Error: the board does not accept this worker's token: this is for a token of the role worker, and "
-        "yours is for operator. Start the worker again with a token for workers"
+        "Error: the board does not accept this worker's token: this route needs a token with the role worker, "
+        "but yours has the role operator. Restart the worker with a token that has the worker role"
     )
     assert output.count("\n") == 1
 

@@ -257,7 +257,7 @@ def test_the_log_says_an_outage_once_and_its_end(capsys):
         log.tell(word, None, "down")
     assert untimed(capsys.readouterr().out).splitlines() == [
         "w: unanswered: down (the worker keeps trying)",
-        "w: the queue answers again",
+        "w: the queue is responding again",
     ]
 
 

@@ -81,7 +81,7 @@ def test_a_second_ctrl_c_releases_the_jobs_as_the_grace_periods_end_would(tmp_pa
             assert "press Ctrl-C twice" in says(process, "stopping")
         process.send_signal(CTRL_C)
         line = says(process, "stopping")
-        assert re.search(r"waits up to 3\d{3}\.\d s for J1 \(polite\), J2 \(deaf\); press Ctrl-C again", line)
+        assert re.search(r"waiting up to 3\d{3}\.\d s for J1 \(polite\), J2 \(deaf\); press Ctrl-C again", line)
         code, output = ends_with(process, CTRL_C)
         assert code == 0
         assert "stopping now" in output

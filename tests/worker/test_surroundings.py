@@ -160,7 +160,7 @@ def test_a_handler_that_holds_the_gil_past_its_lease_is_named_as_the_cause(caplo
     queue.submit("solve")
     Worker(queue, {"solve": lambda _: ctypes.PyDLL(None).sleep(1)}, worker_id="w", lease_millis=900).run_once()
     (warning,) = caplog.messages
-    assert warning.startswith("J1 lost its lease: the process stood still for ")
+    assert warning.startswith("J1 lost its lease: the process was stalled for ")
     assert "GIL" in warning
 
 

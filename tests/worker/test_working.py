@@ -39,7 +39,7 @@ def test_a_worker_takes_a_list_of_marked_handlers_and_refuses_an_unmarked_one(qu
     queue.submit_many(["mail", "fax"])
     Worker(queue, [send], worker_id="w", lease_millis=60_000, batch=2, time=ManualClock()).run_once()
     assert [view.result for view in queue.list_jobs()] == ["fax sent", "mail sent"]
-    with pytest.raises(TypeError, match=r"unmarked.* has no type; mark it with @handler"):
+    with pytest.raises(TypeError, match=r"unmarked.* has no job type; mark it with @handler"):
         Worker(queue, [send, unmarked], worker_id="w", lease_millis=60_000)
 
 

@@ -42,7 +42,9 @@ def read_fields(fields: tuple[Field, ...], given: Mapping[str, Any]) -> dict[str
     for name in given:
         if name not in known:
             shown = ascii(name[:40])
-            raise ProblemError(400, f"{shown} is not known here, only {', '.join(known)}", name[:40])
+            raise ProblemError(
+                400, f"{shown} is not a known field, expected one of {', '.join(known)}", name[:40]
+            )
 
     values = {}
     for field in fields:

@@ -164,7 +164,7 @@ class Instant:
             instant = datetime.fromisoformat(value.upper())
             return (instant - _EPOCH) // timedelta(milliseconds=1)
         except ValueError as error:
-            raise TypeError(f"{name}: {value[:40]!a} is no instant: {error}") from error
+            raise TypeError(f"{name}: {value[:40]!a} is not a valid time: {error}") from error
 
     def schema(self) -> Schema:
         """Return the JSON Schema that allows an integer or a date-time string."""

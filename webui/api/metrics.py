@@ -36,17 +36,17 @@ class _Collector:
 def _gauges_with_labels(stats: Stats) -> Iterator[Metric]:
     band_ages = {band: stats.oldest_ready_millis_by_band.get(band, 0) / 1000 for band in stats.by_band}
     tenant_ages = {name: millis / 1000 for name, millis in stats.oldest_ready_millis_by_tenant.items()}
-    yield _gauge_by("status", "jobs", "Jobs that are remembered, by status", stats.by_status)
+    yield _gauge_by("status", "jobs", "Stored jobs, by status", stats.by_status)
     yield _gauge_by("band", "waiting_or_running", "PENDING and RUNNING jobs, by band", stats.by_band)
     yield _gauge_by("band", "ready_age_seconds", "Age of the oldest ready job, by band", band_ages)
     yield _gauge_by(
         "tenant",
         "tenant_ready_age_seconds",
-        f"Age of the oldest ready job, the {MOST_TENANTS} longest waiting tenants by name",
+        f"Age of the oldest ready job, for the {MOST_TENANTS} tenants that have waited longest",
         largest(tenant_ages),
     )
-    yield _gauge_by("band", "share_promised", "Part of the hand-outs promised to a band", stats.promised_share)
-    yield _gauge_by("band", "share_actual", "Part of the hand-outs that a band had", stats.actual_share)
+    yield _gauge_by("band", "share_promised", "A band's target share of the deliveries", stats.promised_share)
+    yield _gauge_by("band", "share_actual", "A band's actual share of the deliveries", stats.actual_share)
 
 
 def _single_gauges(stats: Stats, paused_types: int) -> Iterator[Metric]:
@@ -61,11 +61,11 @@ def _single_gauges(stats: Stats, paused_types: int) -> Iterator[Metric]:
 
 
 def _counters(stats: Stats) -> Iterator[Metric]:
-    ended = CounterMetricFamily("jobkit_attempts_ended", "Attempts that ended, by how", labels=["outcome"])
+    ended = CounterMetricFamily("jobkit_attempts_ended", "Attempts that ended, by outcome", labels=["outcome"])
     ended.add_metric(["succeeded"], stats.attempts_succeeded)
     ended.add_metric(["failed"], stats.attempts_failed)
     ended.add_metric(["expired"], stats.attempts_expired)
-    yield _counter("attempts_started", "Hand-outs", stats.attempts_started)
+    yield _counter("attempts_started", "Deliveries", stats.attempts_started)
     yield ended
     yield _counter("redrives", "Dead letters that were redriven", stats.redrives)
     yield _counter("refused_tokens", "Reports that came with a stale token", stats.refused_tokens)

@@ -42,7 +42,7 @@ def _operation(route: Route, schemas: RecordSchemas) -> dict[str, Any]:
     }
     if route.roles:
         operation["security"] = [{"token": []}]
-        operation["description"] = f"For a token of the role {' or '.join(sorted(route.roles))}."
+        operation["description"] = f"Required role: {' or '.join(sorted(route.roles))}."
     if route.body:
         operation["requestBody"] = {
             "required": True,

@@ -77,13 +77,13 @@ def problem_of(error: Exception) -> Response:
             response = problem(400, f"the body {error}")
         case NotFound() if request.path.startswith("/api/v1/api/v1/"):
             response = problem(
-                404, "the client adds /api/v1/ by itself: give it the board's address without that"
+                404, "the client adds /api/v1/ by itself, so pass it the board's URL without that part"
             )
         case NotFound() if not has_own_description(error):  # no route fits
             response = problem(
                 404,
-                "the API has nothing at this address: is an id or a name in it empty? "
-                "Its routes are listed at /api/v1/openapi.json.",
+                "the API has no route at this URL; check whether an id or a name in the URL is empty. The "
+                "routes are listed at /api/v1/openapi.json.",
             )
         case HTTPException():
             headers = {name: value for name, value in error.get_headers() if name != "Content-Type"}
@@ -100,7 +100,7 @@ def problem_of(error: Exception) -> Response:
 def _server_fault(error: Exception) -> Response:
     # The details go only to the log: a stack trace would tell a stranger about the server.
     _logger.error("the API failed", exc_info=error)
-    return problem(500, "this is a fault of the server; its log says more")
+    return problem(500, "internal server error; see the server's log for details")
 
 
 def _refusal(error: JobQueueError) -> Response:

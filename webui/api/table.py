@@ -50,35 +50,35 @@ EVERY_ROLE = frozenset(Role)
 _REFUSALS = frozenset({400, 401, 403, 503})
 _BATCH = {200: BatchRows, 207: BatchRows}
 
-_GENERATION = Field("generation", Integer(low=1), "of the lease that is meant", required=True)
-_LEASE = Field("leaseMillis", Integer(low=1), "for how long from now", required=True)
-_NOTE = Field("note", Text(), "why", required=True)
-_TYPE = Field("type", Name(), "any name: in a body nothing decodes or tidies it", required=True)
+_GENERATION = Field("generation", Integer(low=1), "the lease's generation, from the claim", required=True)
+_LEASE = Field("leaseMillis", Integer(low=1), "the lease's duration, counted from now", required=True)
+_NOTE = Field("note", Text(), "the reason for the redrive", required=True)
+_TYPE = Field("type", Name(), "the job type; use this route for names that a URL can't hold", required=True)
 _JOB = (
     Field(
         "type",
         Name(),
-        "what kind of work; required without a payloadRef",
+        "the job type; required unless you send a payloadRef",
         default="default",
         required_without="payloadRef",
     ),
-    Field("payload", Document(), "for the worker; an object is stored as JSON text, keys sorted"),
-    Field("payloadRef", Text(LONGEST_REF), "where the worker finds the payload, if it is not here"),
-    Field("priority", Integer(), "higher goes first", default=0),
-    Field("runAt", Instant(), "not before; left out, now"),
-    Field("deadline", Instant(), "given up if nobody has started it by then"),
-    Field("cost", Integer(1, HIGHEST_COST), "in a unit of your choice", default=1),
-    Field("requestKey", Name(), "the same request twice makes one job"),
+    Field("payload", Document(), "the job's input; an object is stored as JSON with sorted keys"),
+    Field("payloadRef", Text(LONGEST_REF), "where the worker can find a payload that is stored elsewhere"),
+    Field("priority", Integer(), "higher priorities run first", default=0),
+    Field("runAt", Instant(), "the earliest time to start; defaults to now"),
+    Field("deadline", Instant(), "if the job is still PENDING at this time, it becomes a dead letter"),
+    Field("cost", Integer(1, HIGHEST_COST), "the job's size, in a unit of your choice", default=1),
+    Field("requestKey", Name(), "duplicate requests with this key create only one job"),
     Field("tenant", Name(), "must match the token's tenant"),
 )
 _FAILURE = (
     Field("error", AnyText(), "what went wrong"),
-    Field("permanent", Flag(), "trying again is useless", default=False),
-    Field("retryAfterMillis", Integer(low=0), "retry after exactly this long, in place of the backoff"),
-    Field("traceback", AnyText(), "where it failed; shown on the job's page"),
+    Field("permanent", Flag(), "if true, the job isn't retried", default=False),
+    Field("retryAfterMillis", Integer(low=0), "a delay that replaces the backoff"),
+    Field("traceback", AnyText(), "shown on the job's page"),
 )
-_RESULT = Field("result", Document(), "to be kept with the job")
-_JOB_ID = Field("jobId", AnyText(), "which job", required=True)
+_RESULT = Field("result", Document(), "stored with the job")
+_JOB_ID = Field("jobId", AnyText(), "the job's id", required=True)
 _SUCCESS_ITEM = Item((_JOB_ID, _GENERATION, _RESULT))
 _FAILURE_ITEM = Item((_JOB_ID, _GENERATION, *_FAILURE))
 _FILTERS = (
@@ -87,11 +87,11 @@ _FILTERS = (
     Field(
         "q",
         Text(LONGEST_SEARCH),
-        "text in id, type, tenant, request key or the last error's beginning; the newest 10,000 jobs that fit "
-        "otherwise are searched; for the rest, pass the response's `unsearched` as `after`",
+        "text to find in the id, type, tenant, request key or start of the last error. One request searches "
+        "10,000 jobs. To search older jobs, pass the response's `unsearched` as `after`.",
     ),
-    Field("after", JobId(), "the `next` of the page before"),
-    Field("limit", Integer(1, LARGEST_PAGE), "jobs on a page", default=50),
+    Field("after", JobId(), "the previous page's `next` value"),
+    Field("limit", Integer(1, LARGEST_PAGE), "the page size", default=50),
 )
 
 ROUTES = (
@@ -99,7 +99,7 @@ ROUTES = (
         method="POST",
         path="/jobs",
         name="submit",
-        summary="Add a job. With a request key, the same request again finds the same job.",
+        summary="Submit a job. If you repeat a request with the same request key, you get the same job.",
         handler=producers.submit,
         roles=PRODUCERS,
         responses={201: Submitted, 200: Submitted},
@@ -110,18 +110,19 @@ ROUTES = (
         method="POST",
         path="/jobs/batch",
         name="submit_many",
-        summary="Add jobs in one transaction, each with its own outcome. A malformed job refuses them all.",
+        summary="Submit jobs in one transaction. Each job gets its own outcome, but if any job is malformed, "
+        "the whole request is rejected.",
         handler=batches.submit,
         roles=PRODUCERS,
         responses=_BATCH,
-        body=(Field("jobs", Several(Item(_JOB), MOST_IN_BATCH), "in this order", required=True),),
+        body=(Field("jobs", Several(Item(_JOB), MOST_IN_BATCH), "submitted in this order", required=True),),
         problems=_REFUSALS | {413, 422},
     ),
     Route(
         method="GET",
         path="/jobs",
         name="list_jobs",
-        summary="One page of jobs, newest first, without payloads.",
+        summary="List jobs, newest first, without their payloads.",
         handler=producers.list_jobs,
         roles=EVERY_ROLE,
         responses={200: JobPage},
@@ -132,7 +133,7 @@ ROUTES = (
         method="GET",
         path="/jobs/<job_id>",
         name="look",
-        summary="One job with payload, attempts and redrives.",
+        summary="Get a job with its payload, attempts and redrives.",
         handler=producers.look,
         roles=EVERY_ROLE,
         responses={200: JobDetail},
@@ -152,19 +153,19 @@ ROUTES = (
         method="POST",
         path="/leases/claim",
         name="claim",
-        summary="Get jobs to work on, the best first.",
+        summary="Lease the next ready jobs.",
         handler=claims.claim,
         roles=WORKERS,
         responses={200: Claimed},
         body=(
-            Field("workerId", Name(), "who asks; left out, the API token's name"),
+            Field("workerId", Name(), "the worker's name; defaults to the API token's name"),
             replace(_LEASE, required=False, default=DEFAULT_LEASE_MILLIS),
-            Field("capabilities", Several(Name(), MOST_TYPES), "only these types; left out, all"),
-            Field("limit", Integer(1, MOST_CLAIMED), "how many at most", default=1),
+            Field("capabilities", Several(Name(), MOST_TYPES), "the job types to accept; defaults to all"),
+            Field("limit", Integer(1, MOST_CLAIMED), "the maximum number of jobs", default=1),
             Field(
                 "waitMillis",
                 Integer(0, LONGEST_WAIT),
-                "if there is no job, wait this long for one; not if too many claims are waiting already",
+                "how long to wait if no job is ready; ignored if too many claims are already waiting",
                 default=0,
             ),
         ),
@@ -174,18 +175,22 @@ ROUTES = (
         method="POST",
         path="/jobs/<job_id>/renew",
         name="renew",
-        summary="Extend a lease, to leaseMillis from now.",
+        summary="Extend a lease to `leaseMillis` from now.",
         handler=workers.renew,
         roles=WORKERS,
         responses={200: HandedOut},
-        body=(_GENERATION, _LEASE, Field("checkpoint", Document(), "for later attempts to go on from")),
+        body=(
+            _GENERATION,
+            _LEASE,
+            Field("checkpoint", Document(), "progress that a later attempt can resume from"),
+        ),
         problems=_REFUSALS | {404, 409, 413, 422},
     ),
     Route(
         method="POST",
         path="/jobs/<job_id>/complete",
         name="complete",
-        summary="Report success. The same report again is answered like the first, with replayed true.",
+        summary="Report success. A duplicate report also succeeds, with `replayed` set to true.",
         handler=workers.complete,
         roles=WORKERS,
         responses={200: Completed},
@@ -207,7 +212,7 @@ ROUTES = (
         method="POST",
         path="/jobs/<job_id>/release",
         name="release",
-        summary="Release a job, started or not; the attempt doesn't count.",
+        summary="Return a job to the queue. The attempt doesn't count.",
         handler=workers.release,
         roles=WORKERS,
         responses={200: JobAnswer},
@@ -222,7 +227,7 @@ ROUTES = (
         handler=batches.complete,
         roles=WORKERS,
         responses=_BATCH,
-        body=(Field("items", Several(_SUCCESS_ITEM, MOST_IN_BATCH), "in this order", required=True),),
+        body=(Field("items", Several(_SUCCESS_ITEM, MOST_IN_BATCH), "applied in this order", required=True),),
         problems=_REFUSALS | {413, 422},
     ),
     Route(
@@ -233,14 +238,14 @@ ROUTES = (
         handler=batches.fail,
         roles=WORKERS,
         responses=_BATCH,
-        body=(Field("items", Several(_FAILURE_ITEM, MOST_IN_BATCH), "in this order", required=True),),
+        body=(Field("items", Several(_FAILURE_ITEM, MOST_IN_BATCH), "applied in this order", required=True),),
         problems=_REFUSALS | {413, 422},
     ),
     Route(
         method="GET",
         path="/dlq",
         name="list_dead",
-        summary="One page of dead letters, newest first.",
+        summary="List dead letters, newest first.",
         handler=operators.list_dead,
         roles=OPERATORS,
         responses={200: JobPage},
@@ -258,12 +263,14 @@ ROUTES = (
         body=(
             _NOTE,
             Field("payload", Document(), "a corrected payload"),
-            Field("deadline", Instant(), "a new deadline; one that has passed must be replaced"),
-            Field("unchanged", Flag(), "although it failed for good and nothing is corrected", default=False),
+            Field("deadline", Instant(), "a new deadline; required if the old one has passed"),
+            Field(
+                "unchanged", Flag(), "retry a permanent failure without correcting its payload", default=False
+            ),
             Field(
                 "expectedRedriveGeneration",
                 Integer(low=0),
-                "the job's `redriveGeneration` when you read it; 409 if it has another one now",
+                "the `redriveGeneration` that you last read; if it has changed, the response is 409",
             ),
         ),
         problems=_REFUSALS | {404, 409, 413, 422},
@@ -272,15 +279,15 @@ ROUTES = (
         method="POST",
         path="/dlq/redrive",
         name="redrive_many",
-        summary="Redrive exactly these dead letters, each once, in submission order.",
+        summary="Redrive the given dead letters in submission order.",
         handler=operators.redrive_many,
         roles=OPERATORS,
         responses={200: RedriveRows},
         body=(
-            Field("ids", Several(JobId(), MOST_REDRIVEN), "which", required=True),
+            Field("ids", Several(JobId(), MOST_REDRIVEN), "the jobs to redrive", required=True),
             _NOTE,
-            Field("spreadMillis", Integer(low=0), "how much later each starts than the last", default=0),
-            Field("firstRunAt", Instant(), "when the first starts, to follow an earlier request's jobs"),
+            Field("spreadMillis", Integer(low=0), "the delay between one job's start and the next", default=0),
+            Field("firstRunAt", Instant(), "when the first job starts"),
         ),
         problems=_REFUSALS | {413, 422},
     ),
@@ -288,7 +295,7 @@ ROUTES = (
         method="POST",
         path="/types/pause",
         name="pause_by_body",
-        summary="Hand out no jobs of a type until it is resumed.",
+        summary="Stop delivering jobs of a type until it is resumed.",
         handler=operators.pause,
         roles=OPERATORS,
         responses={200: PausedTypes},
@@ -299,7 +306,7 @@ ROUTES = (
         method="POST",
         path="/types/<name:type>/pause",
         name="pause",
-        summary="Hand out no jobs of a type until it is resumed.",
+        summary="Stop delivering jobs of a type until it is resumed.",
         handler=operators.pause,
         roles=OPERATORS,
         responses={200: PausedTypes},
@@ -309,7 +316,7 @@ ROUTES = (
         method="POST",
         path="/types/resume",
         name="resume_by_body",
-        summary="Hand out jobs of a type again.",
+        summary="Resume delivering jobs of a type.",
         handler=operators.resume,
         roles=OPERATORS,
         responses={200: PausedTypes},
@@ -320,7 +327,7 @@ ROUTES = (
         method="POST",
         path="/types/<name:type>/resume",
         name="resume",
-        summary="Hand out jobs of a type again.",
+        summary="Resume delivering jobs of a type.",
         handler=operators.resume,
         roles=OPERATORS,
         responses={200: PausedTypes},
@@ -330,7 +337,7 @@ ROUTES = (
         method="GET",
         path="/stats",
         name="stats",
-        summary="Statistics from one instant, at most a second old.",
+        summary="Get the queue's statistics, which are at most a second old.",
         handler=operators.stats,
         roles=OPERATORS,
         responses={200: Figures},
@@ -340,7 +347,7 @@ ROUTES = (
         method="GET",
         path="/metrics",
         name="metrics",
-        summary="The statistics in Prometheus's format.",
+        summary="Get the statistics in Prometheus's format.",
         handler=operators.metrics,
         roles=OPERATORS,
         responses={200: str},
@@ -350,7 +357,7 @@ ROUTES = (
         method="GET",
         path="/healthz",
         name="healthz",
-        summary="Whether the queue can serve (if not, 503), and what is wrong.",
+        summary="Check the queue's health. The status is 503 if the queue can't serve requests.",
         handler=operators.healthz,
         roles=ANYBODY,
         responses={200: HealthAnswer, 503: HealthAnswer},

@@ -29,10 +29,13 @@ def growth(
         places["PostgreSQL"] = new_database
     for name, place in places.items():
         rates = {batch: _rate(Race("", [kit()], place, jobs, batch=batch), rounds) for batch in BATCHES}
-        yield (f"{name}: jobs claimed and completed per second, by size of the batch", rates)
+        yield (f"{name}: jobs claimed and completed per second, by batch size", rates)
 
         rates = _rates_by_size(_with_waiting_rows, ROWS, place, jobs, rounds)
-        yield (f"{name}: the same one by one, by the number of other jobs that are due later", rates)
+        yield (
+            f"{name}: jobs claimed and completed per second without batches, by the number of delayed jobs",
+            rates,
+        )
 
     if new_database is not None:
         races = {workers: Race("", [kit()], new_database, jobs, workers=workers) for workers in WORKERS}

@@ -114,7 +114,9 @@ def timestamp() -> str:
 
 
 def _say_dropped(count: int) -> None:
-    say_if_open(f"{timestamp()} nobody read this log, so it skips {plural(count, 'line')}", sys.stderr)
+    say_if_open(
+        f"{timestamp()} the log skips {plural(count, 'line')} here, because nothing was reading it", sys.stderr
+    )
 
 
 BACKLOG = Backlog(_say_dropped)

@@ -35,21 +35,34 @@ _ENOUGH_WAITS = 60
         "jobkit bench",
         "jobkit bench memory sqlite --rounds 9",
         "jobkit bench --json bench.json",
-        note=f"The other queues are measured if they are installed: {pip_install()} --group bench",
+        note=f"To measure the other queues too, install them: {pip_install()} --group bench",
     )
 )
 @click.argument("parts", nargs=-1, type=click.Choice(PARTS))
-@click.option("--jobs", default=300, show_default=True, type=click.IntRange(2, 100_000), help="Per round.")
+@click.option(
+    "--jobs",
+    default=300,
+    show_default=True,
+    type=click.IntRange(2, 100_000),
+    help="How many jobs to run in each round.",
+)
 @click.option(
     "--rounds", default=7, show_default=True, type=click.IntRange(1, 1000), help="How many rounds to measure."
 )
-@click.option("--postgres", "server", metavar="URL", help="A PostgreSQL server; by default a new one.")
-@click.option("--json", "file", type=click.File("w", "utf-8", lazy=False), help="Also write the figures here.")
+@click.option(
+    "--postgres",
+    "server",
+    metavar="URL",
+    help="The PostgreSQL server to use. By default, a new one is started.",
+)
+@click.option(
+    "--json", "file", type=click.File("w", "utf-8", lazy=False), help="Also write the results to this file."
+)
 def bench(parts: tuple[str, ...], jobs: int, rounds: int, server: str | None, file: TextIO | None) -> None:
-    """Compare jobkit with other queues: the same jobs in the same run, taking turns.
+    """Compare jobkit's speed with that of other queues, on the same jobs.
 
-    "jobkit's speed" next to a queue is the median of all rounds: 2.00 x means that jobkit is twice as fast. A
-    queue that loses a job, does one twice or breaks the order gets no figures.
+    The column "jobkit's speed" shows the median of all rounds: 2.00 x means that jobkit is twice as fast. A
+    queue gets no result if it loses a job, runs a job twice, or runs jobs out of order.
     """
     parts = parts or PARTS
     report: dict[str, Any] = {**races.machine(), "jobs": jobs, "rounds": rounds}
@@ -82,7 +95,10 @@ def _start_server() -> str | None:
     """Start PostgreSQL and return its URL. If it isn't installed, say so and return None."""
     url = races.new_server()
     if url is None:
-        say(f"PostgreSQL is left out: no server. Name one with --postgres, or: {install_command('postgres')}")
+        say(
+            "Skipping PostgreSQL, because there is no server. Pass --postgres URL, or install one: "
+            f"{install_command('postgres')}"
+        )
     return url
 
 

@@ -38,17 +38,19 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # as Python words it
 @click.command(
     epilog=examples(
         "jobkit check ex03",
-        "jobkit check --json          the exercise touched last",
+        "jobkit check --json          the exercise that you worked on last",
         "jobkit check ex03 --debug    step through the call that fails",
         note=NO_SANDBOX,
     )
 )
 @click.argument("name", required=False)
-@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON, for machines.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @click.option("--all", "every", is_flag=True, help="Show every check, and every call of a long script.")
 @click.option("--replay", metavar="ID", help="Replay the thread schedule from a report.")
 @click.option(
-    "--debug", is_flag=True, help="Run the failing check under a debugger, without time limits or points."
+    "--debug",
+    is_flag=True,
+    help="Run the failing check in a debugger. No time limits apply, and you earn no points.",
 )
 @click.option("--in-cell", is_flag=True, hidden=True)  # for `%%exercise`, which says itself what comes next
 @click.option("--as-feedback", is_flag=True, hidden=True)  # and which renders the report itself
@@ -66,10 +68,10 @@ def check(
     in_cell: bool,
     as_feedback: bool,
 ) -> None:
-    """Check your answer.
+    """Check your code for an exercise.
 
-    Without NAME, it checks the exercise you worked on last. The exit code is 0 only if all checks pass;
-    with --debug, if the debugger ran.
+    Without NAME, it checks the exercise you worked on last. The exit code is 0 if all checks pass. With
+    --debug, it's 0 if the debugger ran.
     """
     if debug and (as_json or replay is not None):
         raise click.UsageError("--debug can't be combined with --json or --replay.")
@@ -165,7 +167,9 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
     elif commands:
         failed = checked.result.reported_check
         if failed and failed.trace:  # no stub was reached, so nothing shows whether the task is written
-            yield Line(f"If you have written task {number} already, check again to see what fails.", "quiet")
+            yield Line(
+                f"If you've already written task {number}, run the check again to see what fails.", "quiet"
+            )
         if exercise.id in QUEUE_IDS.values():
             yield from _before_task(checked, number)
         yield Line(f"Write task {number}, then: {jobkit()} check {exercise.as_argument}", "strong")
@@ -205,7 +209,9 @@ def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
     if line := own_queue_line(checked.exercise, checked.answer):
         yield Line(line, "link")
     if commands:
-        yield Line(f"Compare it with the kit's answer: {jobkit()} solution {checked.exercise.as_argument}")
+        yield Line(
+            f"Compare your code with the kit's solution: {jobkit()} solution {checked.exercise.as_argument}"
+        )
 
 
 def _interview(checked: Checked, *, pauses: bool) -> Iterator[Line]:

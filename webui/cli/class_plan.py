@@ -145,17 +145,17 @@ def _flag_classmates(download: SortedDownload, listing: Listing, exercises: Mapp
     first, second, *_ = by_names.learners
     for learner in download.learners.values():
         learner.flags.append(
-            f"The files may be several people's, such as {first}'s and {second}'s, but --learner takes them "
-            "all for one person's. To grade a class, leave --learner out."
+            f"These files may belong to several students, such as {first} and {second}, but --learner treats "
+            "them as one student's work. To grade a class, leave out --learner."
         )
 
 
 def _nothing_to_grade(folder: Path, download: SortedDownload) -> ExerciseError:
     if advice := class_report.other_exercise(download):
         assigned = " or ".join(map(short_name, download.assigned))
-        return ExerciseError(f"No submission in {folder} answers {assigned}. {advice}")
+        return ExerciseError(f"No submission in {folder} is for {assigned}. {advice}")
     names = "ada/ex03_tokens.py or ada_ex03.py"
-    return ExerciseError(f"No submission in {folder} was recognised. Name them like {names}.")
+    return ExerciseError(f"No submission in {folder} was recognized. Use file names like {names}.")
 
 
 def _match_learners(
@@ -202,6 +202,6 @@ def _refuse_rare_exercises(book: Gradebook, download: SortedDownload) -> None:
             # If the column's maximum equals its exercises' points, they were all meant to count.
             if is_rare and column.maximum != book.total(column):
                 raise ExerciseError(
-                    f"Only {counts[name]} of {usual} learners handed in {short_name(name)}. Was it assigned? "
-                    "Name each exercise that counts with --only."
+                    f"Only {counts[name]} of {usual} students handed in {short_name(name)}. Was it assigned? "
+                    "Pass --only for each exercise that counts."
                 )

@@ -43,7 +43,7 @@ def listed(title: str, items: Sequence[str], tone: str = "bad", *, whole: bool =
 def recognised(download: SortedDownload, *, whole: bool) -> Iterator[Line]:
     """Say what the download holds, and which files aren't graded. `whole` is for a dry run."""
     submissions = plural(len(download.submissions), "submission")
-    yield Line(f"Recognised: {submissions} of {plural(len(download.learners), 'learner')}.", "strong")
+    yield Line(f"Recognized: {submissions} from {plural(len(download.learners), 'student')}.", "strong")
 
     not_graded = dict(download.strays)  # the reason for each file; a stray belongs to no learner
     are_listed_by_learner = whole and download.submissions  # by `who_is_who`
@@ -66,7 +66,7 @@ def skipped_titles(rosters: Sequence[Roster]) -> Iterator[Line]:
     """Name each line of a roster that was taken for a title, because it may be a person."""
     for roster in rosters:
         for title in roster.titles:
-            yield Line(f"Skipped as a title in {roster.path.name}: {title}", "quiet")
+            yield Line(f"Skipped as a heading in {roster.path.name}: {title}", "quiet")
 
 
 def assigned(download: SortedDownload, exercises: Mapping[str, Exercise], *, is_given: bool) -> Iterator[Line]:
@@ -75,7 +75,11 @@ def assigned(download: SortedDownload, exercises: Mapping[str, Exercise], *, is_
     work = ", ".join(
         f"{assignment_name(exercises[name])} ({counts[name]} handed in)" for name in download.assigned
     )
-    advice = "" if is_given or len(download.assigned) <= 1 else " If one wasn't, name the others with --only."
+    advice = (
+        ""
+        if is_given or len(download.assigned) <= 1
+        else " If one of these wasn't assigned, name the others with --only."
+    )
     yield Line(f"Assigned: {work or 'nothing'}.{advice}")
     if suggestion := other_exercise(download):
         yield Line(suggestion)
@@ -90,7 +94,7 @@ def other_exercise(download: SortedDownload) -> str:
     if learner_count <= min(download.counts[name] for name in download.assigned):
         return ""
     short = short_name(most_common)
-    return f"{plural(learner_count, 'learner')} handed in {short}. Did you mean --only {short}?"
+    return f"{plural(learner_count, 'student')} handed in {short}. Did you mean --only {short}?"
 
 
 def lateness(download: SortedDownload, due: datetime | None) -> Iterator[Line]:
@@ -100,7 +104,7 @@ def lateness(download: SortedDownload, due: datetime | None) -> Iterator[Line]:
     yield Line(f"Late means after {due.isoformat(' ', 'seconds')}.")
     if download.undated:
         count = plural(download.undated, "submission")
-        yield Line(f"For {count} the download doesn't say when they came, so --due can't mark them.")
+        yield Line(f"The download has no submission time for {count}, so --due can't mark them as late.")
 
 
 def who_is_who(download: SortedDownload, matches: Matches | None) -> Iterator[Line]:
@@ -119,7 +123,7 @@ def who_is_who(download: SortedDownload, matches: Matches | None) -> Iterator[Li
         for exercise in learner.late:
             yield Line(f"  late: {exercise}")
 
-    yield from listed("Needs a look", download.doubts + download.flags, whole=True)
+    yield from listed("Flagged for review", download.doubts + download.flags, whole=True)
 
 
 def _identity(label: str, learner: Learner, matches: Matches | None) -> Iterator[Line]:
@@ -137,10 +141,15 @@ def _identity(label: str, learner: Learner, matches: Matches | None) -> Iterator
 def isolation(pool: WorkerPool, exercises: Sequence[Exercise]) -> str:
     """Say whether the answers run isolated."""
     if pool.obstacle:
-        return f"Answers run with your rights, not isolated: {pool.obstacle}."
+        return f"Students' code runs with your permissions, and isn't isolated: {pool.obstacle}."
     outside = ", ".join(exercise.short for exercise in exercises if not pool.isolates(exercise))
-    exception = f" Those to {outside} don't: they need the server in JOBKIT_PG_DSN." if outside else ""
-    return f"Answers run isolated by bubblewrap: no network, no other learner's files.{exception}"
+    exception = (
+        f" Code for {outside} isn't isolated, because it needs the server in JOBKIT_PG_DSN." if outside else ""
+    )
+    return (
+        "Students' code runs isolated by bubblewrap, with no access to the network or to other students' "
+        f"files.{exception}"
+    )
 
 
 # -- after grading ---------------------------------------------------------------------------------------
@@ -170,8 +179,8 @@ def summary(run: Run) -> Iterator[Line]:
     yield from listed("Mostly skipped", skipped, "plain", whole=True)  # grades.csv doesn't say so
     yield from listed("No grade", [f"{grade.file}: {grade.problem}" for _, grade in run.ungraded])
     yield from listed("Undecided", [f"{grade.file}: {grade.undecided}" for grade in run.undecided])
-    yield from listed("Needs a look", run.found.doubts, whole=True)  # grades.csv has no row for these
-    yield from listed("Needs a look", flags)
+    yield from listed("Flagged for review", run.found.doubts, whole=True)  # grades.csv has no row for these
+    yield from listed("Flagged for review", flags)
 
 
 def _points(record: Record) -> str:
@@ -217,7 +226,7 @@ def gradebook(filled: Filled, path: Path, learner_count: int) -> Iterator[Line]:
     yield from listed("Not in the gradebook", left, whole=True)  # no file has these lines
     yield from listed("Replaced", filled.replaced, "plain", whole=True)
     replaced = f" They replace {plural(len(filled.replaced), 'earlier grade')}." if filled.replaced else ""
-    yield Line(f"Points for {filled.rows} of {learner_count} learners are in {path}.{replaced}", "strong")
+    yield Line(f"Points for {filled.rows} of {learner_count} students are in {path}.{replaced}", "strong")
 
 
 def last_line(run: Run) -> Line:

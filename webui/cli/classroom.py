@@ -48,7 +48,9 @@ def _parse_deadline(_context: click.Context, _option: click.Parameter, text: str
         with suppress(ValueError):
             due = datetime.strptime(date_and_time, f"%Y-%m-%d {form}")  # noqa: DTZ007
             return due if due.tzinfo else due.astimezone()  # without an offset, it's this machine's time
-    raise click.BadParameter(f'{text!r} is no deadline. Write 2026-03-02, or "2026-03-02 18:00".')
+    raise click.BadParameter(
+        f'{text!r} isn\'t a valid deadline. Write it like 2026-03-02, or "2026-03-02 18:00".'
+    )
 
 
 def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float | None) -> float | None:
@@ -59,75 +61,93 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
 
 @click.command(
     epilog=examples(
-        "jobkit grade submissions.zip --dry-run     who is who, and which files count",
+        "jobkit grade submissions.zip --dry-run     list the students and their files",
         "jobkit grade submissions.zip --only ex18 --tasks 2-3 --gradebook export.csv",
         'jobkit grade handed_in --roster class.xlsx --due "2026-03-02 18:00"',
-        "jobkit grade handed_in --learner ada       the folder is one learner's",
-        note="Answers run isolated where bubblewrap works (Linux). Elsewhere they run with your rights.",
+        "jobkit grade handed_in --learner ada       grade one student's folder",
+        note="Where bubblewrap works (Linux), students' code is isolated. Elsewhere, it runs with your "
+        "permissions.",
     )
 )
 @click.argument("folder", type=click.Path(path_type=Path))
 @click.option(
     "--out",
     type=click.Path(path_type=Path),
-    help="Where results go. By default FOLDER-grades, beside it; with --tasks, like FOLDER-grades-ex18-task-1.",
+    help="The folder for the results. Defaults to FOLDER-grades, or with --tasks to a name like "
+    "FOLDER-grades-ex18-task-1.",
 )
 @click.option(
     "--only",
     multiple=True,
     metavar="NAME",
-    help="An exercise that was assigned; may be repeated. By default each one that somebody handed in.",
+    help="Grade only this exercise. You can repeat the option. By default, every exercise that was handed in "
+    "is graded.",
 )
 @click.option(
     "--tasks", metavar="NUMBERS", help="Grade only these tasks of the exercise in --only, like 2, 1-3 or 1,3."
 )
-@click.option("--learner", help="The whole folder is this learner's.")
-@click.option("--format", "formats", multiple=True, type=click.Choice(FORMATS), help="By default all of them.")
-@click.option("--jobs", type=click.IntRange(1, 64), help="How many at once; by default one for each processor.")
+@click.option("--learner", help="Treat the whole folder as this student's work.")
+@click.option(
+    "--format",
+    "formats",
+    multiple=True,
+    type=click.Choice(FORMATS),
+    help="Write the results only in this format.",
+)
+@click.option(
+    "--jobs",
+    type=click.IntRange(1, 64),
+    help="How many submissions to grade at the same time. Defaults to one per processor.",
+)
 @click.option(
     "--roster",
     type=EXISTING_FILE,
-    help="Who is in the class, as text, CSV or .xlsx. Shows who handed in nothing.",
+    help="The class list, as text, CSV or .xlsx. The results then show who handed in nothing.",
 )
 @click.option(
     "--gradebook",
     type=EXISTING_FILE,
-    help="An export from Canvas, Moodle, Blackboard or Brightspace. The results get it with the points.",
+    help="A gradebook export from Canvas, Moodle, Blackboard or Brightspace. The results include a copy with "
+    "the points filled in.",
 )
-@click.option(
-    "--column", metavar="TITLE", help="The gradebook's column for the points, in a table of any kind."
-)
+@click.option("--column", metavar="TITLE", help="The gradebook column to write the points to.")
 @click.option(
     "--max-points",
     type=click.FloatRange(0.01, 1_000_000),
     metavar="N",
     callback=_refuse_nan,
-    help="Scale full marks to N: in a gradebook that gives no maximum, and in a last column of grades.csv.",
+    help="Scale the points so that a full score is N. This applies to an extra column in grades.csv, and to "
+    "a gradebook that has no maximum.",
 )
 @click.option(
     "--due",
     metavar="DATE",
     callback=_parse_deadline,
-    help="The deadline, in this machine's time unless it ends like +01:00. A date alone means 23:59:59.",
+    help="The deadline, in local time unless you add an offset like +01:00. A date without a time means "
+    "23:59:59.",
 )
 @click.option(
     "--seed",
     type=click.IntRange(0, LARGEST_SEED - 1),
-    help="Use the hidden inputs of an earlier run, for an appeal. Its class.html shows the seed.",
+    help="Reuse the hidden inputs of an earlier run, such as for an appeal. That run's class.html shows the "
+    "seed.",
 )
-@click.option("--no-isolation", is_flag=True, help="Run answers without bubblewrap, with your rights.")
-@click.option("--dry-run", is_flag=True, help="Only list learners, files and roster matches.")
+@click.option(
+    "--no-isolation", is_flag=True, help="Run students' code with your permissions, without bubblewrap."
+)
+@click.option(
+    "--dry-run", is_flag=True, help="List the students, their files and their roster entries, without grading."
+)
 @own_exercises
 @click.pass_context
 @one_line_errors
 def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
     """Grade a folder of submissions, or a zip file of them.
 
-    It reads the downloads of Canvas, Moodle, Blackboard, Brightspace and Gradescope, and one file, folder or
-    zip file for each learner. In the results, class.html shows common mistakes, how many pass each check, and
-    who lacks points, and who is late, missing or alike.
+    FOLDER can be a download from Canvas, Moodle, Blackboard, Brightspace or Gradescope. It can also contain one
+    file, folder or zip file per student. For an overview of the results, open class.html.
 
-    The exit code is 0 if the points can be taken as they are, and 1 if something needs your decision.
+    The exit code is 1 if something is flagged for review, and 0 otherwise.
     """
     options = GradeOptions(**parsed, tasks=() if tasks is None else task_numbers(tasks))
     if options.column and not options.gradebook:
@@ -148,7 +168,7 @@ def _exercises(options: GradeOptions) -> dict[str, Exercise]:
     """Return all exercises by id. With --tasks, the assigned one has only those tasks."""
     working, problems = load_working(folders())
     if problems and not options.only:  # answers to that exercise wouldn't be recognised
-        raise ExerciseError(f"{problems[0]} Repair that, or name the exercises to grade with --only.")
+        raise ExerciseError(f"{problems[0]} Fix that exercise, or name the exercises to grade with --only.")
     for name in options.only:
         find(name)  # it raises for an exercise that doesn't load
     for problem in problems:

@@ -27,17 +27,16 @@ _WIDTH = 96
 )
 @click.argument("story", required=False)
 @click.option("--on", "system", metavar="SYSTEM", help=f"The queue to run on: {', '.join(SYSTEMS)}.")
-@click.option(
-    "--safer", is_flag=True, help="Use the settings that people usually choose so as not to lose jobs."
-)
+@click.option("--safer", is_flag=True, help="Use the settings that people usually choose to avoid losing jobs.")
 @click.option(
     "--set", "changes", metavar="NAME=VALUE", multiple=True, help="Change one of the system's settings."
 )
 def compare(story: str | None, system: str | None, changes: tuple[str, ...], *, safer: bool) -> None:
-    """Run a failure experiment on a real queue. STORY names it: crash, zombie, slow, delayed or poison.
+    """Run a failure experiment on a real queue. STORY is crash, zombie, slow, delayed or poison.
 
-    With STORY and --on, it starts two real workers on this machine and takes up to about 20 seconds. If the
-    system isn't installed, it shows a recorded run. Without both, it prints the table of all recorded runs.
+    With STORY and --on, the command starts two workers on this machine, and takes up to about 20 seconds. If
+    that queue isn't installed, it shows a recorded run instead. Without STORY or --on, it prints a table of
+    recorded runs.
     """
     try:
         if story and system:
@@ -64,7 +63,9 @@ def _settings(changes: tuple[str, ...]) -> Settings:
         elif text.lower() in {"true", "false"}:
             settings[name] = text.lower() == "true"
         else:
-            raise ValueError(f"--set {change}: write NAME=true, NAME=false or NAME= and a whole number.")
+            raise ValueError(
+                f"--set {change}: the value must be true, false or a whole number, as in NAME=true."
+            )
     return settings
 
 
@@ -108,7 +109,7 @@ def _show_legend(stories: Mapping[str, str], runs: Iterable[Run]) -> None:
     outcomes = {run.outcome for run in runs}
     legend = dict(stories)
     legend |= {word: text for word, text in OUTCOMES.items() if word in outcomes}
-    legend["*"] = "the zombie's result replaces the new holder's"
+    legend["*"] = "the zombie's result overwrites that of the worker that took over"
     for word, text in legend.items():
         say(f"{word:14}{text}")
 
@@ -119,7 +120,8 @@ def _describe_system(name: str, runs: Iterable[Run]) -> None:
     versions = next(run.versions for run in runs if run.system == name)
     safer = ", ".join(f"{setting}={value}" for setting, value in system.safer.items())
     _paragraph(
-        f"{system.title}: recorded with {versions}. Safer: it {system.safer_words} ({safer}). {system.caveat}"
+        f"{system.title}: recorded with {versions}. With the safer settings, it {system.safer_words} "
+        f"({safer}). {system.caveat}"
     )
 
 

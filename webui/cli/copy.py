@@ -15,20 +15,17 @@ from webui.cli.terminal import examples, say
 
 @click.command(
     epilog=examples(
-        "jobkit copy ex03               into the folder ex03_tokens here",
-        'jobkit copy ex03 "my notes"    into a folder of yours',
+        "jobkit copy ex03               into ./ex03_tokens",
+        'jobkit copy ex03 "my notes"    into a folder that you choose',
     )
 )
 @click.argument("name")
 @click.argument("folder", required=False, type=click.Path(path_type=Path, file_okay=False))
-@click.option("--replace", is_flag=True, help="Write over files of the same names; each is named.")
+@click.option("--replace", is_flag=True, help="Overwrite existing files.")
 @own_exercises
 @one_line_errors
 def copy(*, name: str, folder: Path | None, replace: bool) -> None:
-    """Copy an exercise and your answer to a folder.
-
-    The task, the starter and, if there is one, your answer; it overwrites nothing unless a flag allows it.
-    """
+    """Copy an exercise's task, its starter code and your answer to a folder."""
     exercise = named_or_last(name)
     target = folder if folder is not None else Path(exercise.id)
     answer = AnswerFile.of(exercise, workplace())
@@ -56,7 +53,7 @@ def copy(*, name: str, folder: Path | None, replace: bool) -> None:
         write_whole(path, text)
         say(f"{path}{note}")
     if not answer.path.exists():
-        say(f"You have no answer yet. Begin with: {jobkit()} start {exercise.as_argument}")
+        say(f"You haven't started this exercise yet. Begin with: {jobkit()} start {exercise.as_argument}")
 
 
 def _has_content(path: Path, text: bytes) -> bool:

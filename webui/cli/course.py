@@ -48,7 +48,7 @@ from webui.course.questions import missed_questions
         "jobkit progress",
         "jobkit progress --path interview      to choose a path through the course",
         "jobkit progress --export mine.json    to continue on another machine",
-        "jobkit progress --import mine.json    on that machine",
+        "jobkit progress --import mine.json    on the other machine",
     )
 )
 @click.option(
@@ -64,18 +64,18 @@ from webui.course.questions import missed_questions
     "--import",
     "source",
     type=click.Path(path_type=Path),
-    help="Add the progress in a file. The better result counts.",
+    help="Merge in the progress from this file. For each exercise, the better result is kept.",
 )
 @own_exercises
 @one_line_errors
 def progress(target: Path | None, source: Path | None, path: str | None = None) -> None:
-    """Show how far you are, and where to go on."""
+    """Show your progress and your next step."""
     saved = Progress.read(workplace())
     if source is not None:
         merged = portable.take_in(saved, source)
         saved.write()
         counts = f"{len(merged.new)} new, {len(merged.better)} better, {len(merged.same)} as before"
-        say(f"Taken from {source}: {counts}.")
+        say(f"Imported from {source}: {counts}.")
     if path is not None:
         saved.course.path = path
         saved.write()
@@ -109,7 +109,7 @@ def _lessons(saved: Progress, ahead: Outlook) -> Iterator[Line]:
         yield Line(title, "strong")
         yield from (_lesson_line(lesson, saved) for lesson in lessons)
     if missed_questions(standing):
-        yield Line(f"If you like, try a few guesses again: {jobkit()} review")
+        yield Line(f"To retry the questions that you got wrong: {jobkit()} review")
 
 
 def _lesson_line(lesson: Idea, saved: Progress) -> Line:
@@ -168,7 +168,7 @@ def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
 
 def _path_done(ahead: Outlook) -> Iterator[Line]:
     if ahead.path is RELEASED_FIRST:
-        yield Line(f"The path above has replaced the one that you took. To try it: {jobkit()} build")
+        yield Line(f"The path above has replaced the path that you took. To try the new path: {jobkit()} build")
         yield Line(f"Your path is done: “{ahead.path.title}”. You can now:", "good")
     else:
         yield Line("Your path is done. You can now:", "good")

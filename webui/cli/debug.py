@@ -26,7 +26,7 @@ def debug_answer(exercise: Exercise, answer: AnswerFile, text: bytes) -> None:
 def debug_check(session: Session, plan: Plan) -> bool:
     """Run one check under the debugger. Return False if the learner quit."""
     say()
-    show([Line(f"Debugging {plan.check.name}, without time limits and without points.", "strong")])
+    show([Line(f"Debugging {plan.check.name}. No time limits apply, and you earn no points.", "strong")])
     say(_where_it_stops(plan))
     if not has_editor_debugger():
         show([Line(_PDB_KEYS, "quiet")])
@@ -45,11 +45,13 @@ def _announce(call: str) -> None:
 
 def _where_it_stops(plan: Plan) -> str:
     if plan.stop_at is None:
-        return "It stops at your breakpoint."
+        return "The debugger stops at your breakpoint."
     if plan.is_job:
-        return "It stops at the start of each attempt of your job."
+        return "The debugger stops at the start of each attempt of your job."
     if plan.check.trace and not plan.is_marked:
-        return "It stops at the start of the last call of your code. To stop earlier, add breakpoint()."
+        return (
+            "The debugger stops at the start of the last call to your code. To stop earlier, add breakpoint()."
+        )
     if plan.check.trace:
-        return 'It stops at the start of the call marked "here". To stop earlier, add breakpoint().'
-    return "It stops at the start of its first call."
+        return 'The debugger stops at the start of the call marked "here". To stop earlier, add breakpoint().'
+    return "The debugger stops at the start of the check's first call."

@@ -40,12 +40,12 @@ _MISTAKES = {"mail": {"to": "nobody"}, "invoice": {"lines": "none"}, "resize": {
 class _Kind(StrEnum):
     """What the summary counts a job as, in the summary's order."""
 
-    READY = "ready at once"
+    READY = "ready now"
     DELAYED = "delayed"
     WITH_DEADLINE = "with a deadline"
     BAD_PAYLOAD = "bound to fail"
     OUTAGE = "failing until redriven"
-    REFUSED = "refused"
+    REFUSED = "rejected"
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,16 +61,18 @@ class _DemoJob:
 @click.command("demo-load", epilog=examples("jobkit demo-load --jobs 500"))
 @explicit_queue_flag
 @queue_options
-@click.option("--jobs", default=200, show_default=True, type=click.IntRange(1, 100_000), help="How many.")
-@click.option("--seed", default=1, show_default=True, help="Draws the mixture.")
+@click.option(
+    "--jobs", default=200, show_default=True, type=click.IntRange(1, 100_000), help="How many jobs to submit."
+)
+@click.option("--seed", default=1, show_default=True, help="The random seed for the mix of jobs.")
 def demo_load(
     db: str | None, url: str | None, token: str | None, jobs: int, seed: int, *, queue_name: str | None = None
 ) -> None:
-    """Submit a mixture of jobs for workers to do.
+    """Submit a mix of demo jobs for workers to run.
 
-    Several tenants and priorities, some delayed, some with a deadline, and a few that become dead letters:
-    some have a bad payload, and some meet an outage and succeed once you redrive them.
-    Over HTTP, all of them belong to the token's tenant.
+    The jobs differ in tenant, priority, delay and deadline. A few become dead letters, because of a bad payload
+    or a simulated outage. Those that hit the outage succeed when you redrive them. With --url, all jobs belong
+    to the token's tenant.
     """
     queue = open_chosen_queue(db, url, token) if queue_name is None else load_queue(queue_name, is_shared=True)
     random = Random(seed)  # noqa: S311 - a mixture, no secret

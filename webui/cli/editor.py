@@ -39,8 +39,8 @@ SIDE_BY_SIDE = {"vim": "-O", "nvim": "-O", "gvim": "-O", "vi": "-O", "view": "-O
 def open_(name: str | None) -> None:
     """Open the task and your answer in your editor.
 
-    It uses the editor in $VISUAL or $EDITOR. Without one, or if the output isn't a terminal, it prints the two
-    paths.
+    Set $VISUAL or $EDITOR to your editor. If neither is set, or the output isn't a terminal, the command only
+    prints the two paths.
     """
     exercise = named_or_last(name)
     answer = AnswerFile.of(exercise, workplace())
@@ -49,7 +49,7 @@ def open_(name: str | None) -> None:
     say(f"Your answer:  {answer.path}")
     editor = os.environ.get("VISUAL") or os.environ.get("EDITOR") or ""
     if not editor.strip():
-        say("To open both at once, set $VISUAL or $EDITOR to your editor.")
+        say("To open both files with this command, set $VISUAL or $EDITOR to your editor.")
     elif sys.stdin.isatty() and sys.stdout.isatty():
         _edit(editor_command(editor, [answer.task, answer.path], windows=os.name == "nt"))
 
@@ -81,8 +81,9 @@ def _edit(command: list[str]) -> None:
     program = shutil.which(command[0])  # on Windows, `subprocess` alone wouldn't find code.cmd
     if program is None:
         raise ExerciseError(
-            f"There is no editor {command[0]!r}. Set $VISUAL or $EDITOR to one, or open the files."
+            f"The editor {command[0]!r} wasn't found. Set $VISUAL or $EDITOR to your editor, or open the "
+            "files yourself."
         )
     ended = subprocess.run([program, *command[1:]], check=False)  # noqa: S603  the learner's own choice
     if ended.returncode != 0:
-        raise ExerciseError(f"{command[0]} ended with code {ended.returncode}.")
+        raise ExerciseError(f"{command[0]} exited with code {ended.returncode}.")

@@ -17,26 +17,26 @@ from webui.cli.terminal import examples, say
 
 @click.command(
     epilog=examples(
-        "jobkit notebook ex03 ex03.ipynb            to hand out",
+        "jobkit notebook ex03 ex03.ipynb            for students",
         "jobkit notebook --all FOLDER               every exercise",
         "jobkit notebook ex03 source/ex03.ipynb --source    for `nbgrader generate_assignment`",
     )
 )
 @click.argument("names", nargs=-1, required=True, metavar="[NAME] FILE")
-@click.option("--all", "everything", is_flag=True, help="Every exercise, into the folder FILE.")
-@click.option("--source", is_flag=True, help="With nbgrader's marks around what the learner writes.")
-@click.option("--replace", is_flag=True, help="Write over a file that is there.")
+@click.option("--all", "everything", is_flag=True, help="Write every exercise. FILE is then a folder.")
+@click.option("--source", is_flag=True, help="Add nbgrader's solution markers around the student's code.")
+@click.option("--replace", is_flag=True, help="Overwrite an existing file.")
 @own_exercises
 @one_line_errors
 def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace: bool) -> None:
     """Write an exercise as a notebook for nbgrader.
 
-    A cell for the answer, and a locked one that checks it in a fresh process and gives the points. The kernel
-    that runs it (yours, each learner's, nbgrader's) needs jobkit installed; without it that cell says so.
+    The notebook has a cell for the student's code, and a locked cell that checks the code and awards the
+    points. Every kernel that runs the notebook, including nbgrader's, needs jobkit installed.
     """
     if len(names) != (1 if everything else 2):
         raise ExerciseError(
-            f"Give a name and a file ({jobkit()} notebook ex03 ex03.ipynb), or --all and a folder."
+            f"Pass an exercise and a file ({jobkit()} notebook ex03 ex03.ipynb), or --all and a folder."
         )
     target = Path(names[-1])
     if everything:
@@ -56,26 +56,28 @@ def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace:
 @click.option(
     "--out",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="By default like ex03-autograder.zip, or ex18-tasks-2-3-autograder.zip.",
+    help="The zip file to write. Defaults to a name like ex03-autograder.zip.",
 )
-@click.option("--replace", is_flag=True, help="Write over a file that is there.")
+@click.option("--replace", is_flag=True, help="Overwrite an existing file.")
 @own_exercises
 @one_line_errors
 def autograder(*, names: tuple[str, ...], tasks: str | None, out: Path | None, replace: bool) -> None:
     """Write an autograder for Gradescope.
 
-    The zip file holds setup.sh, run_autograder and the kit. Upload it to a programming assignment.
+    Upload the zip file to a programming assignment. It includes the kit.
     """
     by_id = {exercise.id: exercise for exercise in map(find, names)}  # two names can mean the same exercise
     exercises = list(by_id.values())
     if tasks is not None:
         if len(exercises) > 1:
-            raise ExerciseError("--tasks needs exactly one exercise. Write an autograder for each.")
+            raise ExerciseError(
+                "--tasks needs exactly one exercise. Write a separate autograder for each exercise."
+            )
         exercises = [with_tasks(exercises[0], task_numbers(tasks))]
 
     name = " ".join(map(assignment_name, exercises)).replace(" ", "-")
     path = out or Path(f"{name}-autograder.zip")
     write_autograder(exercises, path, replace=replace)
     points = sum(exercise.points for exercise in exercises)
-    say(f"{path}: upload it to a programming assignment of {points} points.")
-    say(f"Learners hand in {', '.join(f'{exercise.id}.py' for exercise in exercises)}, or a notebook.")
+    say(f"{path}: upload it to a programming assignment worth {points} points.")
+    say(f"Students hand in {', '.join(f'{exercise.id}.py' for exercise in exercises)}, or a notebook.")

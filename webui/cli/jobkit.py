@@ -68,19 +68,19 @@ GROUPS = {
 # The commands that `jobkit --help` explains. It lists the others by name, to fit a terminal of 24 lines.
 _FOR_NEWCOMERS = {
     "lab": "Begin here: open the board and the notebooks in your browser.",
-    "build": "Build your own queue, and break it in the picture.",
+    "build": "Build your own queue in the browser, and try to break it.",
     "list": "List all exercises.",
-    "start": "Start an exercise: write answers/NAME.py.",
-    "check": "Check your answer.",
-    "hint": "Show one more hint for what the last check found.",
+    "start": "Start an exercise by creating answers/NAME.py.",
+    "check": "Check your code for an exercise.",
+    "hint": "Show the next hint about what the last check found.",
     "worker": "Run your own jobs from a live queue.",
 }
 
 # Commands that people try, and what to do instead. Click would suggest by spelling: `reset` for `test`.
 _INSTEAD = {
-    "serve": "`jobkit lab` serves the lessons, and `jobkit board` a live queue with its HTTP API.",
-    "run": "`jobkit lab` runs the lessons, `jobkit check` your answer, and `jobkit worker` your jobs.",
-    "test": "`jobkit check` tests your answer to an exercise. In a clone, `make test` tests the kit.",
+    "serve": "`jobkit lab` serves the lessons, and `jobkit board` serves a live queue with its HTTP API.",
+    "run": "`jobkit lab` runs the lessons, `jobkit check` checks code, and `jobkit worker` runs your jobs.",
+    "test": "`jobkit check` tests your code for an exercise. In a clone, `make test` tests the kit.",
     "submit": (
         'Submit a job from Python: jobqueue.open_queue("sqlite:///jobs.db").submit("mail", "Hello"). '
         "To hand in an exercise, run `jobkit check`, and give your teacher the file in answers/."
@@ -105,7 +105,8 @@ _INSTEAD = {
         ("manual", "docs", "glossary"), "`jobkit lab` serves the manual: choose Manual on the board."
     ),
     **dict.fromkeys(
-        ("load", "load-lab", "free-lab"), "`jobkit lab` serves both labs: choose More on the board."
+        ("load", "load-lab", "free-lab"),
+        "`jobkit lab` serves the load lab and the free lab: choose More on the board.",
     ),
     "missions": "`jobkit mission` lists the missions, and `jobkit mission zombie` plays one.",
     "tour": "`jobkit lab` serves the tour: choose Play on the board.",

@@ -15,22 +15,22 @@ from webui.server import PortTakenError, listen, serving
 from webui.stopping import stop_politely, wait_for_stop
 
 
-@click.command("lite", epilog=examples("jobkit lite", "jobkit lite --again    after a change of the kit"))
-@click.option("--again", is_flag=True, help="Make the site again.")
+@click.command("lite", epilog=examples("jobkit lite", "jobkit lite --again    after the kit has changed"))
+@click.option("--again", is_flag=True, help="Rebuild the site.")
 @click.option(
-    "--port", type=click.IntRange(1, 65535), help="Where to listen; by default 8000, or any free port."
+    "--port", type=click.IntRange(1, 65535), help="The port to listen on. Defaults to 8000, or any free port."
 )
 def lite(port: int | None, *, again: bool) -> None:
-    """Serve the lessons as a site whose Python runs in the browser, until Ctrl-C.
+    """Serve the lessons as a site that runs Python in the browser.
 
-    The first start makes the site, which takes a minute and needs npm and pip. After that no network is needed,
-    and any web server can serve the folder.
+    The first run builds the site, which takes a minute and needs npm and pip. After that, the site works
+    offline, and any web server can serve its folder.
     """
     site = (Path("jobkit-lite") / version("jobkit")).resolve()
     if again:
         shutil.rmtree(site, ignore_errors=True)
     if not site.exists():
-        say("Making the site, once; this takes about a minute ...")
+        say("Building the site. This takes about a minute, but only the first time ...")
         try:
             build(site)
         except (LiteFailedError, OSError) as error:
@@ -40,7 +40,7 @@ def lite(port: int | None, *, again: bool) -> None:
     try:
         sock = listen("127.0.0.1", port)
     except PortTakenError as error:
-        raise click.ClickException(f"{error}. Choose another with --port.") from error
+        raise click.ClickException(f"{error}. Choose a different port with --port.") from error
     with serving(site_app(site), sock):
         say(f"The lessons:  http://127.0.0.1:{sock.getsockname()[1]}/")
         say(f"The site is in {site}.")

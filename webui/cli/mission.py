@@ -82,7 +82,7 @@ def _hint(mission: Mission, moves: list[Move], *, right: bool, is_first: bool) -
     """Yield a hint's lines: first the situation to bring about, and on a repeat request the next move."""
     if right and mission.name in proofs():
         bound = proofs()[mission.name].bound
-        yield Line(f"There's no hint: the search found no way to break this queue in {bound} moves.")
+        yield Line(f"There's no hint, because the search found no way to break this queue in {bound} moves.")
         return
     deadline = time.monotonic() + HINT_SECONDS
     found = search(mission, mission.bound, made=moves, right=right, is_over=lambda: time.monotonic() > deadline)
@@ -91,9 +91,12 @@ def _hint(mission: Mission, moves: list[Move], *, right: bool, is_first: bool) -
         enough = "1 move is" if len(found.way) == 1 else f"{len(found.way)} moves are"
         yield from wrapped(f"Hint: {hint} From here, {enough} enough.", "strong")
     elif found.is_complete:
-        yield Line(f"From here nothing wins within {found.bound} moves. Undo (u) and ask again.", "strong")
+        yield Line(
+            f"From here, you can't win within {found.bound} moves. Undo a move (u), then ask for a hint again.",
+            "strong",
+        )
     else:
-        yield Line(f"The search found nothing within {HINT_SECONDS:g} s.")
+        yield Line(f"The search found no way to win within {HINT_SECONDS:g} s.")
 
 
 def _record_win(mission: Mission, won: tuple[Move, ...]) -> None:
@@ -102,6 +105,10 @@ def _record_win(mission: Mission, won: tuple[Move, ...]) -> None:
     if note_win(progress.missions, mission.name, len(won)):
         save_or_warn(progress)
     show(mission_lines.win_summary(mission, won))
-    if click.confirm("Play it against the right queue?", default=False):
-        show(wrapped("The same mission, the right rule. Try what you like; q ends it."))
+    if click.confirm("Play the mission against the correct queue?", default=False):
+        show(
+            wrapped(
+                "This is the same mission, but the bug is fixed. Try any moves you like, and type q to quit."
+            )
+        )
         _play(mission, right=True)

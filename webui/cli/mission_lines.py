@@ -34,7 +34,10 @@ def opening(mission: Mission) -> Iterator[Line]:
     yield from wrapped(f"Your mission: {mission.goal}")
     yield Line()
     yield from wrapped(mission.story)
-    yield from wrapped("Workers do only what you make them do. One that you leave alone is frozen.", "quiet")
+    yield from wrapped(
+        "A worker acts only when you tell it to. If you leave a worker alone, it behaves as if it were frozen.",
+        "quiet",
+    )
 
 
 def position(play: Play, offered: list[Move]) -> Iterator[Line]:
@@ -58,7 +61,7 @@ def last_move(mission: Mission, moves: list[Move], *, right: bool) -> Iterator[L
     difference = refusal(mission, moves) if right else None
     if difference and difference.number == len(moves):
         yield from wrapped(f"The flawed {mission.part}: {' '.join(difference.flawed)}", "quiet", indent="  ")
-        yield from wrapped(f"Here the right {mission.part} differs: {mission.missing}", "good", indent="  ")
+        yield from wrapped(f"Here the correct {mission.part} differs: {mission.missing}", "good", indent="  ")
 
 
 def win_summary(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
@@ -82,7 +85,8 @@ def win_summary(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
         yield from wrapped(mission.elsewhere, indent="  ")
         yield Line()
     yield Line(
-        f"Lesson {mission.lesson.partition('_')[0]} is about it, and you can build it in {mission.exercise}."
+        f"Lesson {mission.lesson.partition('_')[0]} explains this rule, and you can implement it in "
+        f"{mission.exercise}."
     )
     yield from _first_difference(mission, won)
 
@@ -93,7 +97,8 @@ def _first_difference(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]
     if difference:
         yield Line()
         yield Line(
-            f"The right {mission.part} differs at move {difference.number}, {difference.move.text!r}", "strong"
+            f"The correct {mission.part} differs at move {difference.number}, {difference.move.text!r}",
+            "strong",
         )
         yield from wrapped(f"This {mission.part}: {' '.join(difference.flawed)}", indent="  ")
-        yield from wrapped(f"The right one: {' '.join(difference.right)}", indent="  ")
+        yield from wrapped(f"The correct one: {' '.join(difference.right)}", indent="  ")

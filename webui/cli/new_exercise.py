@@ -14,24 +14,24 @@ from webui.cli.terminal import examples, say
     "new-exercise",
     epilog=examples(
         "jobkit new-exercise rate_limit --exercises my_exercises",
-        "jobkit new-exercise ex60_rate_limit      with a number, into JOBKIT_EXERCISES",
+        "jobkit new-exercise ex60_rate_limit      with your own number, in $JOBKIT_EXERCISES",
     ),
 )
 @click.argument("name")
 @own_exercises
 @one_line_errors
 def new_exercise_(name: str) -> None:
-    """Start an exercise of your own, from a small one that works."""
+    """Create your own exercise from a small working example."""
     root = own_folder()
     if root is None:
         raise click.UsageError(
-            "Name the folder for your exercises with --exercises DIR, or in JOBKIT_EXERCISES."
+            "Pass the folder for your exercises with --exercises DIR, or set JOBKIT_EXERCISES."
         )
     exercise = new_exercise(name, root)
-    say(f"{exercise.folder} holds a small example. Make it yours:")
-    say("  task.md, starter.py        what learners get")
-    say("  solution.py                a right answer")
+    say(f"{exercise.folder} contains a small example. Edit these files:")
+    say("  task.md, starter.py        what students get")
+    say("  solution.py                a correct solution")
     say("  checks.py, exercise.toml   the class, and the scripts that check it")
     say("  mutants.toml               mistakes that the checks must catch, with hints")
     folder = argument(root) if is_for_powershell() else f'"{root}"'
-    say(f"Then prove it: {jobkit()} verify {exercise.short} --write --exercises {folder}")
+    say(f"Then verify it: {jobkit()} verify {exercise.short} --write --exercises {folder}")

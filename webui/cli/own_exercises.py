@@ -29,5 +29,5 @@ own_exercises = click.option(
     type=click.Path(path_type=Path, file_okay=False),
     callback=_use,
     expose_value=False,
-    help=f"A folder with your own exercises; or in {OWN_EXERCISES}.",
+    help=f"Your own exercises' folder. Defaults to ${OWN_EXERCISES}.",
 )

@@ -19,21 +19,21 @@ from webui.stopping import stop_politely, wait_for_stop
     type=click.Path(path_type=Path, file_okay=False),
     default=Path("jobkit-postgres"),
     show_default=True,
-    help="The folder for the server's data; made if it is not there, and kept when it stops.",
+    help="The folder for the server's data. It's created if needed, and kept when the server stops.",
 )
 def postgres(data: Path) -> None:
-    """Run a PostgreSQL server, until Ctrl-C, and print the URL for open_queue."""
+    """Print the URL of a local PostgreSQL server, and run the server until you press Ctrl-C."""
     data = data.resolve()
     try:
         data.mkdir(parents=True, exist_ok=True)
         if url := installed_postgres.running_in(data):
             process = (data / "postmaster.pid").read_text().split()[0]  # its first line
-            raise click.ClickException(f"a server is running in {data} already, as process {process}: {url}")
+            raise click.ClickException(f"a server is already running in {data}, as process {process}: {url}")
         server = postgres_server.server_in(data)
     except (ImportError, postgres_server.NoServerError) as error:
         raise click.ClickException(
-            f"PostgreSQL is not installed here: {install_command('postgres')}. "
-            "A server that is already there needs only its URL."
+            f"PostgreSQL is not installed here. To install it: {install_command('postgres')}. If you already "
+            "have a server, use its URL instead."
         ) from error
     except (OSError, RuntimeError, ValueError) as error:  # such as data of another version
         raise click.ClickException(f"{data} cannot be used: {error}") from error
@@ -45,7 +45,7 @@ def postgres(data: Path) -> None:
         except Exception as error:  # whatever its programs or the machine object to
             raise click.ClickException(f"PostgreSQL did not start in {data}: {error}") from error
         say(f"PostgreSQL:   {installed_postgres.url_in(data)}")
-        say("Give it to open_queue, or to jobkit board, worker and demo-load as --db.")
+        say("Pass this URL to open_queue, or as --db to jobkit board, worker and demo-load.")
         say("Ctrl-C stops it and keeps the data.")
         wait_for_stop()
     finally:

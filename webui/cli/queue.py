@@ -19,11 +19,16 @@ from webui.live.served_queue import ServedQueue
 def queue_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add the options --db, --url and --token, which select the queue, to a command."""
     for option in (  # the help lists them in the opposite order
-        click.option("--token", envvar="JOBKIT_TOKEN", help="The token for --url; or in JOBKIT_TOKEN."),
-        click.option("--url", help="A board's address, such as http://127.0.0.1:8000/, to reach it over HTTP."),
+        click.option(
+            "--token", envvar="JOBKIT_TOKEN", help="The API token for --url. Defaults to $JOBKIT_TOKEN."
+        ),
+        click.option(
+            "--url", help="Connect over HTTP to the board at this URL, such as http://127.0.0.1:8000/."
+        ),
         click.option(
             "--db",
-            help="The queue's own address, such as sqlite:///jobs.db; by default JOBKIT_DB, or your own.",
+            help="The database URL, such as sqlite:///jobs.db. Defaults to $JOBKIT_DB, or else to jobkit.db "
+            "in your user data folder.",
         ),
     ):
         command = option(command)
@@ -35,15 +40,15 @@ def open_chosen_queue(
 ) -> ServedQueue | QueueClient:
     """Open the queue that --db names, or return an HTTP client for --url."""
     if url is not None and db is not None:
-        raise click.UsageError("--db and --url: give one of them")
+        raise click.UsageError("pass either --db or --url, not both")
     is_token_typed = token is not None and "JOBKIT_TOKEN" not in os.environ
     if url is None and is_token_typed:
-        raise click.UsageError("--token is for --url")
+        raise click.UsageError("--token works only with --url")
     try:
         if url is None:
             return open_shared(db, rules)
         if not token:
-            raise click.UsageError("--url needs a --token; the board prints some when it starts")
+            raise click.UsageError("--url needs a --token; the board prints its tokens when it first starts")
         return QueueClient(url, token)
     except (JobQueueError, ValueError, OSError) as error:
         raise click.ClickException(str(error)) from error

@@ -16,12 +16,12 @@ from webui.course.questions import Question, missed_questions
 @click.command(epilog=examples("jobkit review"))
 @one_line_errors
 def review() -> None:
-    """Ask a few guesses again that you missed in lessons and stories. Ctrl-C keeps your answers."""
+    """Retry a few questions that you got wrong in lessons and stories."""
     progress = Progress.read(workplace())
     warn(progress.warning)
     questions = missed_questions(progress.course)[:FEW_GUESSES]
     if not questions:
-        say("Nothing to try again. When a guess in a lesson or a story is wrong, its question appears here.")
+        say("There's nothing to review. Questions that you get wrong in a lesson or a story will appear here.")
         return
 
     for number, question in enumerate(questions, start=1):

@@ -37,7 +37,7 @@ from webui.stopping import stop_politely, wait_for_stop
 from webui.token_files import TokenFileError, keep_tokens
 
 PORT = click.option(
-    "--port", type=click.IntRange(1, 65535), help="Where the board listens; by default 8000, or any free port."
+    "--port", type=click.IntRange(1, 65535), help="The board's port. Defaults to 8000, or any free port."
 )
 
 
@@ -51,16 +51,16 @@ PORT = click.option(
 @click.option(
     "--jupyter-port",
     type=click.IntRange(1, 65535),
-    help="Where JupyterLab listens; by default 8888, or the next free port.",
+    help="JupyterLab's port. Defaults to 8888, or the next free port.",
 )
 @click.option("--no-browser", is_flag=True, help="Only print the link; don't open it.")
 def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_browser: bool = False) -> None:
-    """Serve the board and the notebooks, until Ctrl-C.
+    """Serve the board and the notebooks until you press Ctrl-C.
 
-    It opens the front page in your browser, if it runs in a terminal and there is a screen. The first link that
-    it prints leads there too, and signs you in to Jupyter on the way.
+    The command opens the front page in your browser, if it can. Otherwise, open the first link that it prints,
+    which also signs you in to Jupyter.
 
-    You work on copies of the lessons, in FOLDER (by default answers/lessons). A copy is never overwritten.
+    You work on copies of the lessons in FOLDER (by default answers/lessons). Your copies are never overwritten.
     """
     folder = folder or workplace() / FOLDER / "lessons"
     work = around_answers(folder.resolve())
@@ -83,7 +83,7 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
         say(f"Start here:   {links.front_page}")
         say(f"The board:    {board_url}")
         say(f"The lessons:  {links.lessons}")
-        say(f"Your copies of them are in {folder}.")
+        say(f"Your copies of the lessons are in {folder}.")
         if is_for_powershell():
             say(f"Where a lesson or the manual says `jobkit`, type this in PowerShell: {jobkit()}")
         if opens_browser:
@@ -96,10 +96,10 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
 def _say_how_to_forward(board_url: str, links: Links) -> None:
     ports = [urlsplit(address).port for address in (board_url, links.lessons)]
     forwards = " ".join(f"-L {port}:127.0.0.1:{port}" for port in ports)
-    say(f"From another computer, first run there: ssh -N {forwards} USER@HOST")
+    say(f"To connect from another computer, first run this on that computer: ssh -N {forwards} USER@HOST")
     editor = own_link(f"{board_url}build").removeprefix(board_url)
     # Without a scheme, a terminal doesn't offer this as a link, which it isn't yet.
-    say(f"If your forward gives the board another PORT, the editor is at 127.0.0.1:PORT/{editor}")
+    say(f"If you forward the board to a different PORT, the editor is at 127.0.0.1:PORT/{editor}")
 
 
 @contextmanager
@@ -123,8 +123,8 @@ def _copy_lessons(folder: Path) -> None:
     except OSError as error:
         raise click.ClickException(f"your copies of the lessons cannot be written: {error}") from error
     if outdated:
-        say(f"Older than the kit's, or broken: {', '.join(outdated)}.")
-        say(f"Delete a copy in {folder} to get today's lesson.")
+        say(f"These copies are outdated or damaged: {', '.join(outdated)}.")
+        say(f"To get a lesson's current version, delete your copy in {folder} and restart the lab.")
 
 
 def _reserved(jupyter_port: int | None) -> AbstractContextManager[object]:
@@ -132,29 +132,32 @@ def _reserved(jupyter_port: int | None) -> AbstractContextManager[object]:
     try:
         return nullcontext() if jupyter_port is None else listen("127.0.0.1", jupyter_port)
     except PortTakenError as error:
-        raise click.ClickException(f"{error}. Choose another with --jupyter-port, or leave it out.") from error
+        raise click.ClickException(
+            f"{error}. Choose a different port with --jupyter-port, or leave the option out."
+        ) from error
 
 
 @click.command(
     epilog=examples(
         "jobkit board",
-        "jobkit board --host 0.0.0.0    also for other machines",
-        "jobkit board --db memory:    with a queue that is gone afterwards",
+        "jobkit board --host 0.0.0.0    reachable from other machines",
+        "jobkit board --db memory:      with a temporary queue",
     )
 )
 @PORT
-@click.option("--host", default="127.0.0.1", show_default=True, help="The address to listen at.")
+@click.option("--host", default="127.0.0.1", show_default=True, help="The address to listen on.")
 @click.option(
     "--db",
-    help="The live queue's address, such as sqlite:///jobs.db or memory:; by default JOBKIT_DB, or your own.",
+    help="The database URL, such as sqlite:///jobs.db or memory:. Defaults to $JOBKIT_DB, or else to "
+    "jobkit.db in your user data folder.",
 )
 @click.option(
     "--token-file",
     envvar="JOBKIT_TOKEN_FILE",
     type=click.Path(path_type=Path, dir_okay=False, exists=True),
-    help="Who may use the API, as `jobkit token` prints it; or in JOBKIT_TOKEN_FILE.",
+    help="A file of API tokens from `jobkit token`. Defaults to $JOBKIT_TOKEN_FILE.",
 )
-@click.option("--prefix", default="", help="The folder that a proxy gives the board, such as /user/ada/jobkit.")
+@click.option("--prefix", default="", help="The board's URL path behind a proxy, such as /user/ada/jobkit.")
 @queue_flag
 @rule_flags
 def board(
@@ -167,10 +170,10 @@ def board(
     queue_name: str | None,
     rules: Rules,
 ) -> None:
-    """Serve the board, and a live queue with its API, until Ctrl-C.
+    """Serve the board, a live queue and its HTTP API until you press Ctrl-C.
 
-    Behind a proxy (with --prefix) the board accepts any host name, so the live queue needs --token-file to
-    keep other sites out.
+    With --prefix, the board accepts any host name. So it serves the live queue only if you protect the queue
+    with --token-file.
     """
     if prefix and token_file is None:  # then only the board is served, without a live queue
         source = click.get_current_context().get_parameter_source("queue_name")
@@ -212,12 +215,14 @@ def _show_tokens(tokens: Mapping[Role, str]) -> None:
     """Print new API tokens once, and save their hashes. If there are none, say where the old ones are from."""
     file = own_token_file()
     if not tokens:
-        say(f"Tokens for the API: the ones shown when {file} was created. To get new ones, delete it.")
+        say(f"Tokens for the API were shown when {file} was created. To get new tokens, delete that file.")
         return
     if keep_tokens(file, tokens):
-        say("Tokens for the API, from this machine, shown only this once; they keep working after a restart:")
+        say(
+            "Tokens for the API, shown only this once. They work only from this machine, and survive a restart:"
+        )
     else:
-        say("Tokens for the API, from this machine, until this program ends:")
+        say("Tokens for the API. They work only from this machine, and only until the board stops:")
     for role, token in tokens.items():
         say(f"  {role:<10}  {token}")
 
@@ -228,7 +233,7 @@ def serving_board(
 ) -> Iterator[str]:
     """Serve the board until the end of the block; yield its address. `work` is the folder of `answers/`."""
     if not host.strip():
-        raise click.ClickException("--host: is empty; leave it out, or name an address of this machine.")
+        raise click.ClickException("--host is empty. Leave it out, or pass an address of this machine.")
     stop_politely()  # `kill` and a closed terminal then act like Ctrl-C, so the blocks clean up
     try:
         sock = listen(host, port)

@@ -21,7 +21,7 @@ _WEB_ADDRESS = re.compile(r"https?://[\w.-]+(:\d+)?(/[\w.~%+/-]*)?")
 
 def _web_address(_context: click.Context, _option: click.Parameter, address: str) -> str:
     if address and not _WEB_ADDRESS.fullmatch(address):
-        raise click.BadParameter("give an address like https://example.org/jobkit, with no password or query.")
+        raise click.BadParameter("expected a URL like https://example.org/jobkit, with no password or query.")
     return address.rstrip("/")
 
 
@@ -33,19 +33,20 @@ def _web_address(_context: click.Context, _option: click.Parameter, address: str
 @click.option(
     "--lite",
     is_flag=True,
-    help="Let the front page, missions, labs, lessons and exercises run in the browser; needs npm and pip.",
+    help="Make the front page, missions, labs, lessons and exercises run in the browser. This needs npm and "
+    "pip.",
 )
 @click.option(
     "--publish-checks",
     is_flag=True,
-    help="With --lite, your own exercises run in the browser too. Anyone can read their checks and hints.",
+    help="With --lite, run your own exercises in the browser too. Anyone can then read their checks and hints.",
 )
 @click.option(
     "--base-url",
     metavar="URL",
     default="",
     callback=_web_address,
-    help="Where you'll publish the site. Link previews and links to simulations need it.",
+    help="The URL where you'll publish the site. Link previews and links to simulations need it.",
 )
 @click.option(
     "--source-url",
@@ -56,7 +57,7 @@ def _web_address(_context: click.Context, _option: click.Parameter, address: str
 )
 @own_exercises
 def site(out: Path, base_url: str, source_url: str, *, lite: bool, publish_checks: bool = False) -> None:
-    """Write the map, lessons, stories, tasks and manual into the folder OUT, for any static host.
+    """Write the course and the manual to the folder OUT, as a static website.
 
     OUT must be new, empty, or a site that this command wrote. The first run takes a minute or two, because it
     runs every lesson.
@@ -73,10 +74,10 @@ def site(out: Path, base_url: str, source_url: str, *, lite: bool, publish_check
     except OSError as error:
         raise click.ClickException(f"The site can't be written to {out}: {error}") from error
     serve = f"{program('python', out)} -m http.server -b 127.0.0.1"
-    say(f"Wrote {pages} pages to {out}. To look at them, run this there: {serve}")
+    say(f"Wrote {pages} pages to {out}. To view them, run this in that folder: {serve}")
     if lite and not publish_checks and any(exercise.is_own for exercise in exercises):
         say("Your own exercises' checks stay private. To run them in the browser, add --publish-checks.")
     if not can_draw():
         say(f"The pages have no preview pictures, because Pillow is missing: {install_command('demo')}")
     elif not base_url:
-        say("Most apps show a link's preview picture only if you give --base-url.")
+        say("Most apps show a link's preview picture only if you pass --base-url.")

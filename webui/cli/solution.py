@@ -17,16 +17,16 @@ from webui.cli.terminal import examples, say_lines, say_to_stderr, show
 @click.command(
     epilog=examples(
         "jobkit solution ex03",
-        "jobkit solution ex03 --other 1    a right answer that is built differently",
+        "jobkit solution ex03 --other 1    a solution with a different design",
     )
 )
 @click.argument("name", required=False)
-@click.option("--other", type=click.IntRange(min=1), help="Another right answer, by its number.")
+@click.option("--other", type=click.IntRange(min=1), help="Show the alternative solution with this number.")
 @own_exercises
 @click.pass_context
 @one_line_errors
 def solution(context: click.Context, name: str | None, other: int | None) -> None:
-    """Show the kit's own answer, once yours has passed."""
+    """Show the kit's solution, once your code has passed all checks."""
     exercise = named_or_last(name)
     progress = Progress.read(workplace())
     state = progress.exercises.get(exercise.id, ExerciseProgress())
@@ -38,12 +38,12 @@ def solution(context: click.Context, name: str | None, other: int | None) -> Non
 
     others = exercise.alternatives()
     if other is not None and other > len(others):
-        raise ExerciseError(f"There is no other answer {other}; {exercise.short} has {len(others)}.")
+        raise ExerciseError(f"There is no alternative solution {other}; {exercise.short} has {len(others)}.")
     path = others[other - 1] if other else exercise.folder / "solution.py"
     say_lines(path.read_text(encoding="utf-8").rstrip("\n"))
     if other is None and others:
         command = f"{jobkit()} solution {exercise.as_argument} --other 1"
-        say_to_stderr(f"Others, built differently: {command}  # of {len(others)}")
+        say_to_stderr(f"For a solution with a different design: {command}  # of {len(others)}")
 
 
 def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:

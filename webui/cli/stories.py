@@ -9,9 +9,9 @@ from webui.cli.terminal import examples, say, say_lines
 
 @click.command(epilog=examples("jobkit trace zombie", "jobkit trace life_of_a_job --seed 7"))
 @click.argument("name")
-@click.option("--seed", type=int, help="Draw other working times; by default the story's own seed.")
+@click.option("--seed", type=int, help="A different random seed for the jobs' durations.")
 def trace(name: str, seed: int | None) -> None:
-    """Print the story NAME as text: time, who, what, and which rule.
+    """Print each event of the story NAME, with its time and the rule behind it.
 
     `jobkit scenarios` lists the names.
     """

@@ -105,7 +105,10 @@ def _without_password(message: str) -> str:
     An extra argument can be any piece of a URL that the shell has split, so no part of it is safe to show.
     """
     if stray := _STRAY_URL.match(message):
-        return f"{stray['error']}, not shown in case of a password. Put a URL in quotes, after its option."
+        return (
+            f"{stray['error']}, not shown because it may contain a password. Put a URL in quotes, after its "
+            "option."
+        )
     return masked(message)
 
 

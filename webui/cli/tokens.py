@@ -10,12 +10,22 @@ from webui.token_files import ALL, read_tenants, token_table
 
 @click.command(epilog=examples("jobkit token --name mailer --role worker --tenants acme,bo >> tokens.toml"))
 @click.option("--name", required=True, help="Who the token is for. Each redrive is recorded under this name.")
-@click.option("--role", required=True, type=click.Choice([role.value for role in Role]), help="What for.")
-@click.option("--tenants", default="default", show_default=True, help="Which, with commas between; * for all.")
+@click.option(
+    "--role",
+    required=True,
+    type=click.Choice([role.value for role in Role]),
+    help="What the token is allowed to do.",
+)
+@click.option(
+    "--tenants",
+    default="default",
+    show_default=True,
+    help="A comma-separated list of the tenants that the token covers, or * for all.",
+)
 def token(name: str, role: str, tenants: str) -> None:
-    """Make a token for the API, and print its lines for the token file.
+    """Create an API token, and print its entry for the token file.
 
-    The file keeps only the token's hash; give it to `jobkit board --token-file`.
+    The entry stores only the token's hash. Pass the file to `jobkit board --token-file`.
     """
     names = ALL if tenants.strip() == ALL else [tenant.strip() for tenant in tenants.split(",")]
     try:

@@ -70,6 +70,6 @@ class UntakenTypes:
         similar = get_close_matches(job_type, self._own_types, n=1)
         guess = f" Did you mean {similar[0]!a}?" if similar else ""
         self._log.say(
-            f"{job_id} is ready, but no worker has taken it, and this one has no handler for its type "
+            f"{job_id} is ready, but no worker has taken it, and this worker has no handler for its type "
             f"{job_type!a}.{guess}"
         )

@@ -52,28 +52,35 @@ class _Options:
     epilog=examples(
         "jobkit verify                 all exercises and missions",
         "jobkit verify --quick         in less than half the time, but less thorough",
-        "jobkit verify ex03            one of them",
-        "jobkit verify ex03 --write    write down what its known mistakes fail",
-        "jobkit verify missions        prove the fewest moves of each mission",
+        "jobkit verify ex03            one exercise",
+        "jobkit verify ex03 --write    record which checks its known mistakes fail",
+        "jobkit verify missions        confirm each mission's minimum number of moves",
     ),
 )
 @click.argument("name", required=False)
-@click.option("--write", is_flag=True, help="Write down what each known mistake fails, if all else is sound.")
-@click.option("--quick", is_flag=True, help="Most known mistakes skip the checks that they passed before.")
-@click.option("--json", "as_json", is_flag=True, help="Print what is found as JSON, for machines.")
+@click.option(
+    "--write",
+    is_flag=True,
+    help="If there are no other problems, record in verdicts.toml which checks each known mistake fails.",
+)
+@click.option(
+    "--quick",
+    is_flag=True,
+    help="For most known mistakes, skip the checks that they passed before. This can miss a new failure, so "
+    "it can't be used with --write.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @own_exercises
 @click.pass_context
 @one_line_errors
 def verify_(context: click.Context, name: str | None, *, write: bool, quick: bool, as_json: bool) -> None:
-    """Check the exercises and the missions themselves.
+    """Test the exercises and the missions themselves.
 
-    Right answers must pass; each known mistake must be found and named. What each mistake fails is written in
-    the exercise's verdicts.toml and must be so. For each mission, the fewest moves are proven again.
+    Correct solutions must pass. Each known mistake must be diagnosed, and must fail the checks that the
+    exercise's verdicts.toml lists for it.
 
-    With a folder of your own exercises and no NAME, it checks only those. In your own exercises, a report
-    whose text differs from the one in verdicts.toml only gets a note.
-
-    --quick can miss that a mistake now fails one more check, so it can't be used with --write.
+    With --exercises and no NAME, only your own exercises are tested. For those, a report that is worded
+    differently from verdicts.toml gets a note, but doesn't fail.
     """
     if quick and write:
         raise click.UsageError("--write needs the result of every check, so it can't be used with --quick.")

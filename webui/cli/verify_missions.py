@@ -28,14 +28,12 @@ def verify_missions(progress: Callable[[str], object], *, write: bool = False) -
             continue
         seconds = time.perf_counter() - started
         proven[name] = proof, seconds
-        progress(f"{name}: {proof.fewest} moves; the right queue withstands {proof.bound}, {seconds:.1f} s")
+        progress(f"{name}: {proof.fewest} moves; the correct queue withstands {proof.bound}, {seconds:.1f} s")
         if not write and proofs().get(name) != proof:
-            problems.append(
-                f"mission {name}: {FILE.name} says something else; `jobkit verify missions --write`"
-            )
+            problems.append(f"mission {name}: {FILE.name} is out of date; run `jobkit verify missions --write`")
 
     if write and not problems:
         FILE.write_text(as_toml(proven), encoding="utf-8")
     elif unknown := proofs().keys() - MISSIONS.keys():
-        problems.append(f"{FILE.name} speaks of missions that don't exist: {', '.join(sorted(unknown))}")
+        problems.append(f"{FILE.name} lists missions that don't exist: {', '.join(sorted(unknown))}")
     return problems

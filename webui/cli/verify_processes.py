@@ -73,8 +73,10 @@ def _verify_in_process(
         result = json.loads(out)[exercise.id]
         return Verified(result["skipped"], tuple(result["problems"]), tuple(result.get("notes", ())))
     except (ValueError, LookupError):
-        last_line = (err.strip() or "it said nothing").splitlines()[-1]
-        return Verified(skipped="", problems=(f"{exercise.id}: the verification broke off: {last_line}",))
+        last_line = (err.strip() or "it printed no error").splitlines()[-1]
+        return Verified(
+            skipped="", problems=(f"{exercise.id}: the verification ended unexpectedly: {last_line}",)
+        )
 
 
 def _estimated_cost(exercise: Exercise) -> int:

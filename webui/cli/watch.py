@@ -34,18 +34,16 @@ from webui.stopping import stop_politely
     )
 )
 @click.argument("name", required=False)
-@click.option("--once", is_flag=True, help="Check once and end, with the exit code of `jobkit check`.")
-@click.option(
-    "--poll", is_flag=True, help="Read the file a few times a second, even if the system can report changes."
-)
+@click.option("--once", is_flag=True, help="Check once, and exit with the same code as `jobkit check`.")
+@click.option("--poll", is_flag=True, help="Detect changes by reading the file a few times a second.")
 @own_exercises
 @click.pass_context
 @one_line_errors
 def watch(context: click.Context, *, name: str | None, once: bool, poll: bool) -> None:
-    """Check again on each save. When all checks pass, it offers the next exercise.
+    """Check your code each time you save it, until you press Ctrl-C.
 
-    Ctrl-C ends it. Without NAME, it goes on with your unfinished exercise, or begins the next one. With --once,
-    it checks the exercise that you worked on last.
+    Without NAME, the command continues your unfinished exercise, or starts the next one. With --once, NAME
+    defaults to the exercise that you worked on last.
     """
     goes_on = name is None and not (once and Progress.read(workplace()).last)
     first = exercise_to_go_on_with() if goes_on else named_or_last(name)
@@ -63,7 +61,7 @@ def watch(context: click.Context, *, name: str | None, once: bool, poll: bool) -
 
     watcher, how = choose_watcher(poll=poll)
     stop_politely()
-    say(f"Watching {answer.path} ({how}). Ctrl-C ends it.")
+    say(f"Watching {answer.path} ({how}). Ctrl-C stops it.")
     exercise: Exercise | None = first
     try:
         while exercise is not None:
@@ -98,7 +96,7 @@ def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
                 warn(f"{path} cannot be read: {problem.strerror}")
         if text is None:
             if misses == 1:  # not at the first miss: an editor that replaces a file removes it for a moment
-                say(f"{path} is gone. It is checked when it comes back.")
+                say(f"{path} is gone. It will be checked when it comes back.")
             misses += 1
         else:
             misses = 0
@@ -117,9 +115,9 @@ def _offer_next(done: Exercise) -> Exercise | None:
     say()
     following = find(offer.exercise)
     if lesson := offer.lesson:
-        say(f"Before {following.short} comes lesson {lesson.number}, {lesson.title}: {jobkit()} lab")
+        say(f"Before {following.short}, read lesson {lesson.number}, {lesson.title}: {jobkit()} lab")
     try:
-        goes_on = click.confirm(f"Go on with {following.short}, {following.title}?", default=True)
+        goes_on = click.confirm(f"Continue with {following.short}, {following.title}?", default=True)
     except click.Abort:  # Ctrl-C, or nobody is there to answer
         say()
         goes_on = False

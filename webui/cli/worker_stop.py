@@ -74,5 +74,5 @@ class WorkerStop:
             jobs += f" and {len(leases) - MOST_NAMED} more"
         how_often = "twice" if self._first_ctrl_c_at is None else "again"
         self._log.say(
-            f"stopping: waits up to {millis / 1000:.1f} s for {jobs}; press Ctrl-C {how_often} to stop now"
+            f"stopping: waiting up to {millis / 1000:.1f} s for {jobs}; press Ctrl-C {how_often} to stop now"
         )

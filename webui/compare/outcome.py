@@ -24,8 +24,8 @@ OUTCOMES = {
     REPEATED: "the effect happens more than once",
     LOST: "no effect, no error, and the system has forgotten the job",
     FAILED: "no effect, and the system shows the job as failed",
-    STUCK: "no effect yet; the system has the job, but hasn't handed it out again",
-    LOOPS: f"no effect after more than {ATTEMPTS} starts, and it goes on",
+    STUCK: "no effect yet; the system has the job, but hasn't delivered it again",
+    LOOPS: f"no effect after more than {ATTEMPTS} starts, and the retries continue",
     NEVER: "the system has the job, but no worker gets it",
 }
 

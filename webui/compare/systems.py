@@ -19,7 +19,7 @@ STORIES = {
     "crash": "The worker is killed in the middle of the job.",
     "zombie": "The worker freezes right before the job sends its invoice, and wakes up later.",
     "slow": f"The job takes {LONG_SECONDS} s, longer than a timeout of {TIMEOUT_SECONDS} s.",
-    "delayed": f"The job is due in {LONG_SECONDS} s, later than a timeout of {TIMEOUT_SECONDS} s.",
+    "delayed": f"The job is due in {LONG_SECONDS} s, which is longer than the timeout of {TIMEOUT_SECONDS} s.",
     "poison": "The job kills the process that runs it. Dead workers are restarted.",
 }
 
@@ -72,7 +72,8 @@ SYSTEMS = {
             "visibility_timeout": TIMEOUT_SECONDS,
         },
         safer={"task_acks_late": True, "task_reject_on_worker_lost": True, "worker_prefetch_multiplier": 1},
-        safer_words="acknowledges after the task, puts it back if its process dies, and reserves no other",
+        safer_words="acknowledges a task after it has run, requeues it if its process dies, and prefetches "
+        "no other tasks",
         caveat=f"Unless you set it, visibility_timeout is {TIMEOUT_SECONDS} s here, not 1 h. "
         "Workers look for overdue tasks every 1 s, not 100 s. A task gets 2 retries, not 3, "
         "and each waits 1 s, not 180 s.",
@@ -84,8 +85,8 @@ SYSTEMS = {
         default={"retries": 0, "with_scheduler": False, "job_timeout": TIMEOUT_SECONDS},
         safer={"retries": ATTEMPTS - 1, "with_scheduler": True},
         safer_words="retries twice, and runs the scheduler",
-        caveat="A job's heartbeat lasts 4 s here, not 90 s. The cleanup that notices its end runs all the "
-        "time, not about every 10 minutes. Only the slow job has a job_timeout.",
+        caveat="A job's heartbeat lasts 4 s here, not 90 s. The cleanup that finds expired heartbeats runs "
+        "continuously, instead of about every 10 minutes. Only the slow job has a job_timeout.",
     ),
     "dramatiq": System(
         "Dramatiq",
@@ -93,10 +94,11 @@ SYSTEMS = {
         "redis",
         default={"maintenance_chance": 1000, "time_limit": 600_000},
         safer={"maintenance_chance": 1_000_000},
-        safer_words="looks for dead workers at every chance, which only shortens the run and isn't advice",
-        caveat="Dramatiq looks for dead workers by chance, on 1 command in 1,000, so a stuck job does come "
-        f"back, on a quiet queue after minutes. A worker counts as dead after {TIMEOUT_SECONDS} s here, "
-        "not 60 s. A job gets 2 retries, not 20, and each waits about 1 s.",
+        safer_words="checks for dead workers on every command, which only shortens this experiment and isn't "
+        "recommended",
+        caveat="Dramatiq checks for dead workers at random, on 1 command in 1,000. So a stuck job does come "
+        "back, but on a quiet queue that takes minutes. A worker counts as dead after "
+        f"{TIMEOUT_SECONDS} s here, not 60 s. A job gets 2 retries, not 20, and each waits about 1 s.",
     ),
     "huey": System(
         "huey",

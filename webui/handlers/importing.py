@@ -29,9 +29,7 @@ class HandlersError(Exception):
 def import_own(module: str) -> ModuleType:
     """Import a module, from the present folder too; raise `HandlersError` if that fails."""
     if "/" in module or "\\" in module:
-        raise HandlersError(
-            "name a module as Python imports it, not by its path: for shop/tasks.py, write shop.tasks"
-        )
+        raise HandlersError("pass the module's import name, not its path: for shop/tasks.py, write shop.tasks")
     folder = str(Path.cwd())
     if folder not in sys.path:  # an installed command does not look there by itself
         sys.path.insert(0, folder)
@@ -40,7 +38,7 @@ def import_own(module: str) -> ModuleType:
     except ModuleNotFoundError as error:
         # What is missing can be the module or a package above it, or else something that it imports.
         if error.name and f"{module}.".startswith(f"{error.name}."):
-            raise HandlersError(f"no module {error.name!a} in {folder} or among what is installed") from error
+            raise HandlersError(f"no module {error.name!a} in {folder} or in the installed packages") from error
         raise HandlersError(
             f"{module} needs {error.name!a}, which is not installed", traceback_of(error)
         ) from error

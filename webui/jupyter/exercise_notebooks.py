@@ -21,11 +21,11 @@ from webui.jupyter.course_folders import lessons_folder
 _HOW = """\
 ## Your answer
 
-Run the next two cells with Shift+Enter, or the toolbar's ▶. The second one is your answer. Each time you run
-it, it's saved as `answers/{name}.py` and checked, and the report appears below it."""
+Run the next two cells with Shift+Enter, or the toolbar's ▶. The second cell holds your code. Each time you
+run it, it's saved as `answers/{name}.py` and checked, and the report appears below it."""
 _HOW_IT_GROWS = """
 
-Its first run fills it with a copy of your answer to {origin}, so finish that first."""
+The first run fills that cell with a copy of your code for {origin}, so finish that exercise first."""
 _OWN_QUEUE_IN_HUB = """\
 # ex18: build your own queue
 
@@ -49,15 +49,15 @@ _HOW_TO_BUILD = """\
 
 You write one queue, a few lines at a time, and break it after each step.
 
-Run the next two cells with Shift+Enter. The first pins a page beside them, with your task, its picture and its
-checks. The second is your answer: each run saves it as `answers/{name}.py`, and restarts that page.
+Run the next two cells with Shift+Enter. The first opens a page beside them, with your task, its picture and its
+checks. The second holds your code. Each run saves it as `answers/{name}.py`, and restarts that page.
 
 Ctrl+Enter runs a cell and stays in it. If the file browser is open, Ctrl+B closes it to make more room."""
 _TRY = """\
 ## Try it
 
-After your answer's cell has run, you can call your code from any cell. This one tries {example},
-and its comments say what it should print. Change it as you like: it isn't part of your answer."""
+After you've run the cell with your code, you can call that code from any cell. This one tries {example},
+and its comments say what it should print. Change it as you like: it isn't saved or checked with your code."""
 _CONTENTS = """\
 # Contents
 
@@ -68,7 +68,7 @@ _CONTENTS_OF_0_9_0 = "ffbe4e9ee2fd4cd1c4dd9221e4dcc68d5fbe6f3b97b3bc6a73cc4ed01f
 _LISTED_EXERCISES = re.compile(
     r"(\n|### [\w, ]+\n|- \[[\w ]+\]\(\w+\.ipynb\))*"
 )  # a teacher can have added some
-_LATER_TASKS = "When a task is done, the next one appears below your answer's cell."
+_LATER_TASKS = "When a task is done, the next one appears below the cell with your code."
 
 EXAMPLES: dict[str, str] = tomllib.loads((files("exercises.course") / "examples.toml").read_text("utf-8"))
 """The code that tries a worked example, for each exercise that isn't shown task by task."""

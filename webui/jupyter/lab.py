@@ -165,9 +165,9 @@ def _wait_for_port(process: "subprocess.Popen[bytes]", scratch: Path, token: str
                     return port
         time.sleep(0.2)
     if process.poll() is None:  # its log's last line can be about anything
-        raise JupyterFailedError(f"no answer within {_LONGEST_START_SECONDS} seconds. Please try again.")
+        raise JupyterFailedError(f"no response within {_LONGEST_START_SECONDS} seconds. Please try again.")
     lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
-    raise JupyterFailedError(lines[-1] if lines else f"it ended with the status {process.returncode}.")
+    raise JupyterFailedError(lines[-1] if lines else f"it exited with status {process.returncode}.")
 
 
 def _answers(port: int, token: str) -> bool:

@@ -23,6 +23,6 @@ def run_tool(command: list[str], folder: Path) -> str:
         check=False,
     )
     if done.returncode:
-        lines = (done.stderr or done.stdout).strip().splitlines() or ["it said nothing"]
+        lines = (done.stderr or done.stdout).strip().splitlines() or ["it printed no error"]
         raise LiteFailedError(f"{Path(command[0]).name} {command[1]} ... failed: {lines[-1]}")
     return done.stdout

@@ -57,13 +57,13 @@ def hiding_password(url: str) -> Iterator[None]:
     given = _parse(url)
     if given is None:
         raise UrlError(
-            f"the URL can't be read, and isn't shown because it can hold a password. {_HOW_TO_WRITE_IT}"
+            f"the URL is invalid, and isn't shown because it may contain a password. {_HOW_TO_WRITE_IT}"
         )
     try:
         yield
     except (psycopg.Error, ValueError):
         if _might_leak_password(given):
-            found = "the connection failed, and the reason isn't shown because it can quote a password"
+            found = "the connection failed, and the reason isn't shown because it may contain a password"
             raise UrlError(f"{found}. {_HOW_TO_WRITE_IT}") from None
         raise
 

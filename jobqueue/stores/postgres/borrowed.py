@@ -55,15 +55,17 @@ def borrowed(
         # Unless the connection is in autocommit mode, this also begins the caller's transaction.
         (identity,) = read(IDENTITY)
         if not is_ours(identity):
-            raise ValueError(f"connection: it is to a database {identity[0]!a} that isn't the queue's")
+            raise ValueError(
+                f"connection: it is connected to the database {identity[0]!a}, which isn't the queue's database"
+            )
         # A savepoint, so an error leaves the transaction usable; in autocommit mode, a transaction by itself.
         with connection.transaction():
             ((*settings, isolation),) = read(_SETTINGS)
             if ADMISSION_LOCK in locks and isolation in _SNAPSHOT_LEVELS:
                 raise ValueError(
-                    f"connection: a {isolation.upper()} transaction can't count the jobs that others submit, "
-                    "so max_queued, also per tenant or band, wouldn't hold. Use READ COMMITTED, or a queue "
-                    "without these limits."
+                    f"connection: a {isolation.upper()} transaction can't count the jobs that other "
+                    "transactions submit, so it can't enforce the max_queued limits. Use READ COMMITTED, or "
+                    "a queue without these limits."
                 )
             read(_SET, {**envelope.access_settings, "client_encoding": "UTF8"})
             clock = MonotonicClock()

@@ -47,7 +47,7 @@ def open_schema(database: Database, schema: str, quoted: str) -> bool:
         quoted: that name, quoted for SQL.
     """
     if ":" in schema or schema == "$user":  # they would be read as a parameter, or as the user's name
-        raise ValueError(f"schema: {schema!r} can't be used; choose a name without ':' that isn't '$user'")
+        raise ValueError(f"schema: {schema!r} can't be used; a schema's name can't contain ':' or be '$user'")
     database.begin()
     try:
         _check_encoding(database)
@@ -77,7 +77,7 @@ def open_schema(database: Database, schema: str, quoted: str) -> bool:
 def _check_encoding(database: Database) -> None:
     ((encoding,),) = database.read("SHOW server_encoding", {})
     if encoding != "UTF8":
-        raise StoreError(f"cannot open the database: its encoding is {encoding}, and text needs UTF8")
+        raise StoreError(f"cannot open the database: its encoding is {encoding}, but the queue needs UTF8")
 
 
 def version_of(database: Database, schema: str) -> int:
@@ -88,7 +88,8 @@ def version_of(database: Database, schema: str) -> int:
         return 0
     if "jobkit_version" not in tables:
         raise StoreError(
-            f"cannot open schema {schema}: its tables aren't those of a job queue; name another one"
+            f"cannot open schema {schema}: it contains tables that don't belong to a job queue; choose a "
+            "different schema"
         )
     return int(database.read("SELECT version FROM jobkit_version", {})[0][0])
 

@@ -65,7 +65,7 @@ def after_collision(database: Database) -> str:
     is_still_behind = database.read(f"SELECT 1 {_NUMBERS_BEHIND}", {})
     database.commit()
 
-    cause = "the sequence jobs_number_seq was behind the table jobs, as after a copy of the rows"
+    cause = "the sequence jobs_number_seq was behind the table jobs, which can happen after the rows are copied"
     if is_still_behind:
-        return f"{cause}; open the queue once as the tables' owner, which moves it forward"
-    return f"{cause}; it has been moved forward, so you can try again"
+        return f"{cause}; open the queue once as the tables' owner to move the sequence forward"
+    return f"{cause}; the sequence has been moved forward, so you can try again"

@@ -29,7 +29,7 @@ class LimitedConnection(psycopg.Connection[Row]):
             return super().wait(self._limited(gen), *args, **options)
         except TimeoutError:
             self.close()  # a late answer would be taken for the next statement's
-            raise psycopg.OperationalError(f"the server gave no answer for {self.limit_millis} ms") from None
+            raise psycopg.OperationalError(f"the server didn't respond for {self.limit_millis} ms") from None
 
     def _limited(self, steps: Generator[Any, Any, Any]) -> Generator[Any, Any, Any]:
         """Pass on each step of psycopg's generator, and raise `TimeoutError` once the limit has passed.

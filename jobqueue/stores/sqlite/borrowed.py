@@ -29,7 +29,10 @@ def borrowed(connection: object, path: str) -> Iterator[Read]:
     try:
         _, _, file = read("PRAGMA database_list")[0]  # the first row is the main database
         if not (file and os.path.lexists(file) and Path(file).samefile(path)):
-            raise ValueError(f"connection: it is to {file or 'a database in memory'}, expected one to {path}")
+            raise ValueError(
+                f"connection: it is connected to {file or 'a database in memory'}, expected a connection to "
+                f"{path}"
+            )
         read(_TAKE_LOCK)
         if connection.in_transaction:
             yield read  # a submit writes with one statement, its last: a refusal leaves nothing to undo

@@ -42,8 +42,8 @@ def check_it_is_ours(connection: sqlite3.Connection, path: str) -> None:
     (application,) = connection.execute("PRAGMA application_id").fetchone()
     if application != APPLICATION_ID and (application or tables):
         raise StoreError(
-            f"cannot open {path}: it is a database, but not one of a job queue; name another file. "
-            "To share a file with your own tables, let the queue create it"
+            f"cannot open {path}: this database doesn't belong to a job queue; choose a different file. To "
+            "share a file with your own tables, let the queue create the file first"
         )
 
 
@@ -83,7 +83,8 @@ def _use_wal(connection: sqlite3.Connection, path: str) -> None:
 @cache  # once for each file: a queue connects again after each fork, and to wait for changes
 def _warn_without_wal(path: str, mode: str) -> None:
     _logger.warning(
-        "SQLite refused WAL mode for %s and keeps mode %s, in which readers and writers block each other. %s.",
+        "SQLite couldn't enable WAL mode for %s and keeps mode %s, in which readers and writers block each "
+        "other. %s.",
         path,
         mode,
         NEEDS_LOCAL_DISK,
