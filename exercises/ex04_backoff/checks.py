@@ -30,13 +30,13 @@ NO_LEAST, NO_MOST, ENDS_EARLY, NEVER = "never the least", "never the most", "end
 ALIKE, ALL_THE_SAME = "alike", "all the same"
 
 
-def _wait(rests: Driver, what: str, wanted: int, got: object) -> None:
+def _wait(rests: Driver, _what: str, wanted: int, got: object) -> None:
     """Fail the check with a specific label if a wait is a float, doubled, too long or too short."""
     if isinstance(got, float):
-        rests.case.broken(f"{what} {wanted} ms, an int", f"{what} {got}, a float", NOT_INT)
+        rests.case.broken(f"a delay of {wanted} ms, an int", f"{got}, a float", NOT_INT)
     if isinstance(got, int) and got != wanted:
         how = TWICE if got == 2 * wanted else TOO_LONG if got > wanted else TOO_SHORT
-        rests.case.broken(f"{what} {wanted} ms", f"{what} {got} ms", how)
+        rests.case.broken(f"a delay of {wanted} ms", f"a delay of {got} ms", how)
 
 
 def draws(
@@ -45,7 +45,7 @@ def draws(
     """Call the answer's jitter method `kind` once, require an int, and return that wait."""
     got = rests.ask(kind, first, seed, job, generation, expected="a whole number")
     if type(got) is not int:
-        rests.case.broken("a wait that is an int", repr(got), NOT_INT)
+        rests.case.broken("a delay that is an int", repr(got), NOT_INT)
     return got
 
 
@@ -58,7 +58,7 @@ def within(
         rests.case.retell(before)
         found.append(draws(rests, kind, first, f"J{number}"))
         check_range(rests, found[-1], least, most)
-    ends = f"{min(found)} to {max(found)}, {len(set(found))} different ones"
+    ends = f"{min(found)} to {max(found)}, {len(set(found))} different values"
     words = f"{NAME.format(**rests.settings)}.{kind}({first}, ...) for J1 to J{jobs}, seed 7, generation 1"
     rests.case.retell((*before, f"{words} -> {ends}"))
     return found
@@ -68,7 +68,7 @@ def check_range(rests: Driver, got: int, least: int, most: int) -> None:
     """Require a wait to be from `least` to `most` milliseconds."""
     if not least <= got <= most:
         how = MORE if got > most else LESS
-        rests.case.broken(f"a wait from {least} to {most} ms", f"a wait of {got} ms", how)
+        rests.case.broken(f"a delay from {least} to {most} ms", f"a delay of {got} ms", how)
 
 
 def uses(rests: Driver, kind: str, first: int | None, least: int, most: int) -> None:
@@ -85,7 +85,7 @@ def spreads(rests: Driver, kind: str, first: int | None, least: int, most: int) 
     found = within(rests, kind, first, least, most)
     if (largest := max(found.count(value) for value in found)) > MOST_ALIKE:
         how = ALL_THE_SAME if largest == JOBS else ALIKE
-        rests.case.broken("waits that differ between jobs", f"{largest} of {JOBS} jobs wait equally long", how)
+        rests.case.broken("different delays", f"{largest} of {JOBS} jobs with the same delay", how)
 
 
 def same_again(rests: Driver, kind: str, first: int | None) -> None:
@@ -109,7 +109,7 @@ def generation_counts(rests: Driver, kind: str, first: int | None) -> None:
 
 def _differs(rests: Driver, got: list[int], what: str) -> None:
     if len(set(got)) == 1:
-        rests.case.broken(f"waits that differ by the {what}", f"{got[0]} ms each time", f"no {what}")
+        rests.case.broken(f"delays that depend on the {what}", f"{got[0]} ms each time", f"no {what}")
 
 
 BACKOFF = AnswerClass(
@@ -128,9 +128,9 @@ backoff = partial(Driver, BACKOFF)
 
 def happy_path(case: Case) -> None:
     """Require the wait after the first failure to be above 0 and within the cap."""
-    rest = backoff(case).ask("rest", 1, expected="a wait")
+    rest = backoff(case).ask("rest", 1, expected="a delay")
     if not isinstance(rest, int | float) or not 0 < rest <= CAP:
-        case.broken("a wait of more than 0 ms and at most 60,000 ms", repr(rest), "no wait")
+        case.broken("a delay of more than 0 ms and at most 60,000 ms", repr(rest), "no wait")
 
 
 def very_many(case: Case) -> None:
@@ -143,12 +143,12 @@ def very_many(case: Case) -> None:
                 rests.rest(attempt, gives=60_000)
     except NoAnswer as late:
         case.line = _line_in_rest(case, late)
-        case.broken("wait 60000 ms, at once", "no answer within a second", "too slow")
+        case.broken("a delay of 60000 ms, immediately", "no result within a second", "too slow")
     try:
         backoff(case, 0, 60_000).rest(1_000_000_000, gives=0)
     except NoAnswer as late:
         case.line = _line_in_rest(case, late)
-        case.broken("wait 0 ms, at once", "no answer within a second", "too slow for a base of 0")
+        case.broken("a delay of 0 ms, immediately", "no result within a second", "too slow for a base of 0")
 
 
 def _line_in_rest(case: Case, late: NoAnswer) -> SourceLine | None:
@@ -208,16 +208,18 @@ def _evenly(rests: Driver, kind: str, first: int | None, jobs: int) -> None:
     waits = case.call(words, caller, "results", jobs, kind, first, 7, "J{}", 1, tell=lambda _: "done")
     for wait in waits:
         if type(wait) is not int:
-            case.broken("a wait that is an int", repr(wait), NOT_INT)
+            case.broken("a delay that is an int", repr(wait), NOT_INT)
         check_range(rests, wait, least, most)
 
     by_part = Counter((wait - least) * PARTS // (most - least + 1) for wait in waits)
     counts = [by_part[part] for part in range(PARTS)]
     even = jobs // PARTS
     if sum((number - even) ** 2 / even for number in counts) > MOST_CHI_SQUARED:
-        case.broken(f"about {even} waits in each fifth of {least} to {most} ms", counts, "uneven")
+        case.broken(f"about {even} delays in each fifth of {least} to {most} ms", counts, "uneven")
     if most - least >= jobs > 2 * len(set(waits)):
-        case.broken(f"any wait from {least} to {most} ms", f"only {len(set(waits))} different ones", "uneven")
+        case.broken(
+            f"any delay from {least} to {most} ms", f"only {len(set(waits))} different values", "uneven"
+        )
 
 
 Call = tuple[int, int, str, int | None, int, int]  # base, cap, method, first argument, seed, generation

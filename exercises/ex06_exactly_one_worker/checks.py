@@ -76,13 +76,13 @@ RETRIES = ("counted", "failed_and_ready")
 @check(
     task=4,
     points=2,
-    promise="Whatever two threads do at the same time, neither waits for the other forever.",
+    promise="Whatever two threads do at the same time, neither may wait for the other forever.",
     needs=REPORTS,
 )
 def no_deadlock(case: Case) -> None:
     """Two threads call each pair of methods at the same time, and must never deadlock.
 
-    Each pair runs from two states: with two jobs running and one pending, and with a single finished job.
+    Each pair is tried with two running jobs and one pending job, and again with a single finished job.
     """
     busy = (submit(), submit("report"), submit(), poll("W"), poll("V"))
     over = (submit(), poll("W"), complete("before", 1))
@@ -100,7 +100,7 @@ def _each(lease: int, job_id: str) -> dict[str, Call]:
 @check(
     task=2,
     points=4,
-    promise="Of two workers that ask for one job at the same time, exactly one gets it.",
+    promise="If two workers poll for one job at the same time, exactly one of them must get it.",
     needs=ALONE,
 )
 def one_job_two_workers(case: Case) -> None:
@@ -111,7 +111,7 @@ def one_job_two_workers(case: Case) -> None:
 @check(
     task=2,
     points=3,
-    promise="Two workers and two jobs: each gets one, with a token of its own.",
+    promise="If two workers poll for two jobs, each worker must get a job and a different token.",
     needs=(*ALONE, "new_tokens"),
 )
 def two_jobs_two_workers(case: Case) -> None:
@@ -123,7 +123,7 @@ def two_jobs_two_workers(case: Case) -> None:
 @check(
     task=3,
     points=1,
-    promise="A worker gets nothing only if no job is ready, even while jobs come and go.",
+    promise="poll() must return None only if no job is ready, even while other threads submit and poll.",
     needs=(one_job_two_workers, two_jobs_two_workers),
 )
 def never_in_vain(case: Case) -> None:
@@ -135,18 +135,23 @@ def never_in_vain(case: Case) -> None:
 @check(
     task=2,
     points=2,
-    promise="Three workers, two jobs: each job goes to one of them, and one gets nothing.",
+    promise="If three workers poll for two jobs, two workers must get a job, and one must get None.",
     needs=(one_job_two_workers, two_jobs_two_workers),
 )
 def three_workers(case: Case) -> None:
-    """Three workers poll at the same time for two jobs. Each job must be handed out exactly once."""
+    """Three workers poll at the same time for two jobs. Each job must go to exactly one worker."""
     before = (submit(), submit("report"))
     meet(case, before=before, A=(poll("A"),), B=(poll("B"),), C=(poll("C"),), after=(counts(),))
 
 
-@check(task=3, points=3, promise="Of two reports with one token, only the first is accepted.", needs=REPORTS)
+@check(
+    task=3,
+    points=3,
+    promise="If two reports have the same token, the queue must accept only the first.",
+    needs=REPORTS,
+)
 def completed_by_one(case: Case) -> None:
-    """Two threads of one worker complete the same job at the same time."""
+    """Two threads complete J1 with the same token at the same time. Exactly one call must be accepted."""
     lease = (submit(), poll("W"))
     report = (complete("before", 1),)
     meet(case, before=lease, A=report, B=report, after=(counts(),))
@@ -155,11 +160,11 @@ def completed_by_one(case: Case) -> None:
 @check(
     task=3,
     points=3,
-    promise="A job that is completed and failed at the same time ends in one of the two ways.",
+    promise="If a job is completed and failed at the same time, exactly one of the calls must succeed.",
     needs=REPORTS,
 )
 def complete_or_fail(case: Case) -> None:
-    """One thread completes J1 while another fails it. J1 must end SUCCEEDED or be retried, never both."""
+    """One thread completes J1 while another fails it. J1 must either succeed or be retried, but not both."""
     lease = (submit(), poll("W"))
     end = (poll("C"), counts())
     meet(case, before=lease, A=(complete("before", 1),), B=(fail("before", 1),), after=end)
@@ -168,11 +173,11 @@ def complete_or_fail(case: Case) -> None:
 @check(
     task=3,
     points=1,
-    promise="An old token stays refused, even while the job is just being handed out again.",
+    promise="An old token must be rejected, even while another thread is polling for the same job.",
     needs=(one_job_two_workers, complete_or_fail),
 )
 def old_token_meets_poll(case: Case) -> None:
-    """W has failed J1. While A polls it again, W's old token is used to complete it, and must be refused."""
+    """Worker W has failed J1. While A polls, B calls complete() with W's old token, which must be rejected."""
     before = (submit(), poll("W"), fail("before", 1))
     meet(case, before=before, A=(poll("A"),), B=(complete("before", 1),), after=(view("J1"), counts()))
 
@@ -180,22 +185,22 @@ def old_token_meets_poll(case: Case) -> None:
 @check(
     task=3,
     points=3,
-    promise="Two jobs that are submitted at the same time get two ids, and neither is lost.",
+    promise="Two jobs that are submitted at the same time must get different ids, and neither may be lost.",
     needs=ALONE,
 )
 def two_submits(case: Case) -> None:
-    """Two threads submit at the same time. They must get the ids J1 and J2, and later polls must get both."""
+    """Two threads submit at the same time. The jobs must get the ids J1 and J2, and polls must return both."""
     meet(case, A=(submit("mail"),), B=(submit("report"),), after=(poll("C"), poll("C"), poll("C"), counts()))
 
 
 @check(
     task=3,
     points=1,
-    promise="A job that has an id can be handed out: a submit is one step.",
+    promise="submit() must be atomic: as soon as a job has an id, poll() must be able to return it.",
     needs=(two_submits,),
 )
 def submitted_at_once(case: Case) -> None:
-    """Two jobs are submitted at the same time. A worker that polls after one of them gets J1."""
+    """A and B each submit a job at the same time, and B then polls. B must get J1."""
     B = (submit("report"), poll("B"))  # noqa: N806  the worker's name
     meet(case, A=(submit("mail"),), B=B, after=(poll("C"), poll("C"), counts()))
 
@@ -203,7 +208,7 @@ def submitted_at_once(case: Case) -> None:
 @check(
     task=3,
     points=2,
-    promise="A job that is submitted while somebody polls is handed out, at once or next time.",
+    promise="A job that is submitted during a poll must be returned by that poll or by the next one.",
     needs=ALONE,
 )
 def submit_meets_poll(case: Case) -> None:
@@ -215,11 +220,11 @@ def submit_meets_poll(case: Case) -> None:
 @check(
     task=4,
     points=2,
-    promise="A job that has failed is PENDING, can be had, and shows its error, all at once.",
+    promise="fail() must be atomic: the job must become PENDING and get its error in one step.",
     needs=RETRIES,
 )
 def fail_meets_poll(case: Case) -> None:
-    """A fails J1 while B views it and polls. B gets nothing before the failure, or attempt 2 after it."""
+    """A fails J1 while B views it and polls. B must get None before the failure, or attempt 2 after it."""
     lease, B = (submit(), poll("W")), (view("J1"), poll("B"), view("J1"))  # noqa: N806  the worker's name
     meet(case, before=lease, A=(fail("before", 1),), B=B, after=(view("J1"), counts()))
 
@@ -227,7 +232,7 @@ def fail_meets_poll(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="A job that comes back while somebody polls is first in line again, for this poll too.",
+    promise="If a job is failed during a poll, that poll must still return the oldest PENDING job.",
     needs=(fail_meets_poll,),
 )
 def back_in_line(case: Case) -> None:
@@ -239,11 +244,11 @@ def back_in_line(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="The counts add up, whatever happens at the same time.",
+    promise="The counts must add up to the number of jobs, even while another thread changes a job.",
     needs=ALONE,
 )
 def counts_add_up(case: Case) -> None:
-    """One job is handed out and completed while somebody counts."""
+    """A polls and completes J1 while B calls counts(). Each result must count both jobs exactly once."""
     A = (poll("A"), complete("A", 0))  # noqa: N806  the worker's name
     meet(case, before=(submit(), submit()), A=A, B=(counts(), counts()), after=(counts(),))
 
@@ -251,11 +256,11 @@ def counts_add_up(case: Case) -> None:
 @check(
     task=4,
     points=2,
-    promise="Counts taken while jobs arrive and move are three numbers from the same instant.",
+    promise="The three numbers from counts() must describe the same moment, even while jobs change.",
     needs=ALONE,
 )
 def counts_of_one_instant(case: Case) -> None:
-    """B counts while A completes J1, polls J2 and submits J3. The counts must match one of the four states."""
+    """B calls counts() while A completes J1, polls and submits. B must not see any of A's calls half done."""
     before = (submit(), submit("report"), poll("W"))
     A = (complete("before", 2), poll("A"), submit())  # noqa: N806  the worker's name
     meet(case, before=before, A=A, B=(counts(),), after=(counts(),))
@@ -264,18 +269,18 @@ def counts_of_one_instant(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="Counts taken while the first job arrives and is handed out know all of it or nothing.",
+    promise="counts() must be right even while the queue's first job is being submitted and polled.",
     needs=ALONE,
 )
 def counts_of_the_first(case: Case) -> None:
-    """B counts while A submits J1 and polls it. B must see no job, one PENDING job or one RUNNING job."""
+    """B calls counts() while A submits J1 and polls. B must see no job, one PENDING job or one RUNNING job."""
     meet(case, A=(submit(), poll("A")), B=(counts(),), after=(counts(),))
 
 
 @check(
     task=4,
     points=2,
-    promise="A view shows a job before a change or after it, never in the middle.",
+    promise="A view must show a job either before a change or after it, never in the middle.",
     needs=ALONE,
 )
 def view_is_whole(case: Case) -> None:
@@ -286,11 +291,11 @@ def view_is_whole(case: Case) -> None:
 @check(
     task=4,
     points=2,
-    promise="A caller that was refused, or got nothing, keeps nobody else waiting.",
+    promise="A call that raises an error or returns None must not leave other threads waiting.",
     needs=REPORTS,
 )
 def nobody_waits(case: Case) -> None:
-    """A reports with a wrong token, then polls until it gets nothing. Neither call can leave others blocked."""
+    """A calls complete() with a wrong token, and then polls twice. B's poll and later calls must not hang."""
     A = (complete_with("J1", "please"), poll("A"), poll("A"))  # noqa: N806  the worker's name
     meet(case, before=(submit(),), A=A, B=(poll("B"),), after=(submit(), poll("C"), counts()))
 
@@ -298,11 +303,11 @@ def nobody_waits(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="Two threads that only look at the queue don't disturb each other, or anybody after them.",
+    promise="Two threads that only read the queue must not block each other or any later call forever.",
     needs=("view_is_whole",),
 )
 def two_readers(case: Case) -> None:
-    """One thread views J1 while another counts the jobs. Afterwards a poll must get J1 as usual."""
+    """One thread views J1 while another counts the jobs. Afterward, a poll must return J1 as usual."""
     after = (poll("C"), counts())
     meet(case, before=(submit(),), A=(view("J1"),), B=(counts(),), after=after)
 
@@ -326,7 +331,7 @@ ALL_BEFORE = (
 @check(
     task=4,
     points=2,
-    promise="Whatever else two threads do at the same time, one call comes after the other.",
+    promise="Any two calls at the same time must behave as if one had run after the other.",
     needs=ALL_BEFORE,
 )
 def any_two_calls(case: Case) -> None:
