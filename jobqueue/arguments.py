@@ -11,10 +11,11 @@ of a wrong id or status.
 import json
 import re
 from collections.abc import Iterable
+from dataclasses import fields, is_dataclass
 from typing import Any
 
 from jobqueue.ids import number_of
-from jobqueue.model import JobStatus
+from jobqueue.model import JobStatus, JobView
 
 LARGEST_INTEGER = 2**53 - 1
 """The largest integer that every reader of JSON keeps exactly."""
@@ -100,13 +101,15 @@ def json_text(name: str, value: object) -> str:
 def _without_duplicate_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     found = dict(pairs)
     if len(found) < len(pairs):
-        raise ValueError("two keys become the same text")
+        raise ValueError("two keys become the same string in JSON")
     return found
 
 
 def no_connection(where: str) -> ValueError:
     """Return the error for `connection=` on a queue that shares no database with its caller."""
-    return ValueError(f"connection: a queue {where} can't join your transaction; open the database itself")
+    return ValueError(
+        f"connection: a queue {where} can't join your transaction; pass a database URL to open_queue instead"
+    )
 
 
 def check_name(name: str, value: str) -> str:
@@ -131,8 +134,17 @@ def check_string(name: str, value: str) -> str:
     if type(value) is str:
         return value
     if not isinstance(value, str):
-        raise TypeError(f"{name}: expected a str, found {type(value).__name__}")
+        raise TypeError(f"{name}: expected a str, found {type(value).__name__}{_field_advice(name, value)}")
     return str.__str__(value)  # unlike `str(value)`, this runs none of a subclass's code
+
+
+def _field_advice(name: str, value: object) -> str:
+    """Name the field to pass, if `value` is a whole record, such as a `Lease`, in place of an id or a token."""
+    kind = type(value)
+    if name not in {"job_id", "token"} or not is_dataclass(kind):
+        return ""
+    wanted = "id" if name == "job_id" and kind is JobView else name
+    return f"; pass its .{wanted}" if any(field.name == wanted for field in fields(kind)) else ""
 
 
 def check_job_id(name: str, value: str) -> int:
@@ -150,7 +162,7 @@ def check_job_id(name: str, value: str) -> int:
 def check_status(status: str) -> JobStatus:
     """Return the `JobStatus` of this name."""
     if check_string("status", status) not in set(JobStatus):
-        raise ValueError(f"status: {status[:40]!a} is not a state, expected one of {', '.join(JobStatus)}")
+        raise ValueError(f"status: {status[:40]!a} is not a job status, expected one of {', '.join(JobStatus)}")
     return JobStatus(status)
 
 

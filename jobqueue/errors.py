@@ -5,26 +5,38 @@ A message says what you asked, what the queue found, and what to do. A refused c
 
 from typing import Self
 
+from jobqueue.ids import job_id_in, number_of
+
 
 class JobQueueError(Exception):
     """The base class of all queue errors. Wrong arguments raise `TypeError` or `ValueError` instead."""
 
 
 class UnknownJobError(JobQueueError, LookupError):
-    """No job has this id: it was never used, or retention has deleted the job."""
+    """No job has this id: it was never used, or the job has been deleted."""
 
     def __init__(self, message: str, *, job_id: str = "") -> None:
         super().__init__(message)
         self.job_id = job_id
 
     @classmethod
-    def of(cls, job_id: str, last_number: int) -> Self:
-        """Return the error for an unknown id, given the number of the newest job."""
-        return cls(
-            f"no job has the id {job_id[:40]!a}: {last_number} submitted so far; "
-            "if keep_finished is set, old finished jobs are deleted",
-            job_id=job_id,
-        )
+    def of(cls, job_id: str, last_number: int | None) -> Self:
+        """Return the error for an unknown id, with its likely cause.
+
+        `last_number` is the number of the newest job, or None if the caller mustn't learn it.
+        """
+        number = number_of(job_id)
+        if owner := job_id_in(job_id):
+            cause = f": that is a lease's token; pass the job's id, {owner!a}, as the first argument"
+        elif number is None:
+            cause = ": expected an id such as 'J12', as returned by submit"
+        elif last_number is None:
+            cause = ""
+        elif number > last_number:
+            cause = f": {last_number} submitted so far; check that the job was submitted to this queue"
+        else:
+            cause = f": {last_number} submitted so far; if keep_finished is set, old finished jobs are deleted"
+        return cls(f"no job has the id {job_id[:40]!a}{cause}", job_id=job_id)
 
 
 class IllegalStateError(JobQueueError, RuntimeError):
@@ -38,11 +50,10 @@ class IllegalStateError(JobQueueError, RuntimeError):
 
 
 class StaleTokenError(IllegalStateError):
-    """The token is not that of the job's current lease.
+    """The token doesn't belong to the job's current lease.
 
-    `reason` is `lease_expired` (the latest token, but its lease has expired), `stale_generation` (a later
-    delivery has replaced the token, or the job is running under another one) or `wrong_state` (the job isn't
-    running, and the token's attempt has ended or the token was never one of this job).
+    `reason` is `lease_expired` if this is the latest token, but its lease has expired. It's `stale_generation`
+    if the job has been delivered again, or is running with a different token. Otherwise it's `wrong_state`.
     """
 
     def __init__(
@@ -61,7 +72,7 @@ class StaleTokenError(IllegalStateError):
 
 
 class RequestKeyConflictError(IllegalStateError):
-    """Another submit with other content already used this request key."""
+    """This request key was already used for a job with different content."""
 
 
 class AdmissionError(JobQueueError, RuntimeError):
@@ -73,11 +84,10 @@ class AdmissionError(JobQueueError, RuntimeError):
 
 
 class StoreError(JobQueueError):
-    """The store failed, stayed busy or did not answer.
+    """The store failed, stayed busy or didn't respond.
 
-    The operation is not acknowledged. The message says whether it may have gone through anyway: a commit or an
-    HTTP answer can get lost. Repeating it is safe for a submit with a request key, and for a report, which
-    counts once.
+    The operation may have succeeded anyway, because a commit's confirmation or an HTTP response can get lost.
+    The message says whether that's possible. You can safely repeat a report, or a submit with a request key.
     """
 
 

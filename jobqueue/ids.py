@@ -47,3 +47,13 @@ def generation_in(token: str, job_id: str) -> int | None:
     """
     prefix, _, digits = token.partition(":")
     return int(digits) if prefix == job_id and _GENERATION.fullmatch(digits) else None
+
+
+def job_id_in(token: str) -> str | None:
+    """Return the id of the job that a token belongs to; None if the token is malformed.
+
+    >>> job_id_in("J1:4"), job_id_in("J1"), job_id_in("mail:4")
+    ('J1', None, None)
+    """
+    job_id, _, digits = token.partition(":")
+    return job_id if _ID.fullmatch(job_id) and _GENERATION.fullmatch(digits) else None

@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from jobqueue.errors import StaleTokenError
-from jobqueue.ids import generation_in
+from jobqueue.ids import generation_in, job_id_in
 from jobqueue.model import RUNNING, Job, Outcome
 
 _LONGEST_SHOWN = 40  # characters of a token in a message
@@ -20,13 +20,23 @@ def stale_token(job: Job, token: str, operation: str) -> StaleTokenError:
     """Return the error for a token that doesn't belong to the job's current lease."""
     reason, found = staleness(job, token)
     return StaleTokenError(
-        f"cannot {operation} {job.id}: token {quoted(token)} is stale, {found}",
+        f"cannot {operation} {job.id}: token {quoted(token)} is stale, {found}{token_advice(job.id, token)}",
         job_id=job.id,
         operation=operation,
         status=job.status,
         token=token,
         reason=reason,
     )
+
+
+def token_advice(job_id: str, token: str) -> str:
+    """Return the end of a message that names the likely mistake; "" if the token has this job's form."""
+    owner = job_id_in(token)
+    if owner is None:
+        return "; the second argument must be the token of the lease that poll returned"
+    if owner != job_id:
+        return f"; the token that you passed belongs to a different job, {owner}"
+    return ""
 
 
 def staleness(job: Job, token: str) -> Staleness:

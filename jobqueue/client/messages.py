@@ -24,6 +24,7 @@ from jobqueue.client.wire import JsonObject, from_wire, reference, snake
 from jobqueue.ids import generation_in, token_of
 from jobqueue.model import Lease
 from jobqueue.submission import Submission
+from jobqueue.tokens import token_advice
 
 _NO_GENERATION = LARGEST_INTEGER  # sent for a token that isn't the job's: no lease has this generation
 _LARGEST_ERROR = 240_000  # bytes of a request body that errors can take
@@ -95,7 +96,7 @@ def path_of(job_id: str, place: str, *verb: str) -> str:
     '/jobs/J1/cancel'
     """
     if "/" in check_string("job_id", job_id) or job_id in {"", ".", ".."}:
-        raise errors.UnknownJobError(f"no job has the id {job_id[:40]!a}", job_id=job_id)
+        raise errors.UnknownJobError.of(job_id, None)
     return "/".join(["", place, quote(job_id, safe=""), *verb])
 
 
@@ -109,7 +110,8 @@ def about_token(refusal: errors.StaleTokenError, job_id: str, token: str) -> Non
     never had, so the first 40 characters of the real one replace it.
     """
     refusal.token = token
-    refusal.args = (str(refusal).replace(token_of(job_id, _NO_GENERATION), ascii(token[:40])),)
+    message = str(refusal).replace(token_of(job_id, _NO_GENERATION), ascii(token[:40]))
+    refusal.args = (message + token_advice(job_id, token),)
 
 
 def row_of(row: Mapping[str, Any]) -> Submission | errors.JobQueueError | ValueError:
