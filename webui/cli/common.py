@@ -10,6 +10,7 @@ from typing import ParamSpec, TypeVar
 
 import click
 
+from exercises.course import OWN_QUEUE
 from exercises.escaping import plain_text
 from exercises.grader import ExerciseError
 from exercises.grader.checking import is_rehearsed, now, save
@@ -21,7 +22,7 @@ from jobqueue.installation import jobkit
 from webui.cli.terminal import say, say_to_stderr
 
 NO_SANDBOX = (
-    "Answers run in their own process, with limits. This isn't a sandbox: check only code that you trust."
+    "Your code runs in a separate process with limits. This isn't a sandbox: check only code that you trust."
 )
 
 P = ParamSpec("P")
@@ -69,9 +70,12 @@ def named_or_last(name: str | None) -> Exercise:
         return exercise
     progress = Progress.read(workplace())
     progress.require_read()
+    if progress.last is None and progress.exercises:
+        raise ExerciseError(f"Pass the name of an exercise. `{jobkit()} list` shows them all.")
     if progress.last is None:
         raise ExerciseError(
-            f"Which exercise? `{jobkit()} list` shows all, `{jobkit()} start` begins the first."
+            f"You haven't started an exercise yet. To start the course's first one, run `{jobkit()} build`, "
+            f"or `{jobkit()} start {OWN_QUEUE}` to work in the terminal."
         )
     return find(progress.last)
 
@@ -93,8 +97,8 @@ def _refuse_another_file(name: str, exercise: Exercise) -> None:
     named = Path(name)
     if named.suffix == ".py" and named.is_file() and named.resolve() != answer.resolve():
         raise ExerciseError(
-            f"This command works only on {answer}, and {name} is another file. "
-            f"Copy your code there, and name the exercise as {exercise.short}."
+            f"This command works only on {answer}, and {name} is a different file. Copy your code into the "
+            f"first file, then pass {exercise.short} as the name."
         )
 
 
@@ -139,6 +143,6 @@ def refuse_in_rehearsal(progress: Progress, exercise: Exercise, what: str) -> No
         minutes = progress.of(exercise.id).minutes
         clock_flag = f"--minutes {minutes}" if minutes else "--clock"
         raise ExerciseError(
-            f"You're rehearsing {exercise.short}: no {what} until you pass or the time is over. "
-            f"To restart the clock with hints: {jobkit()} start {exercise.as_argument} {clock_flag}"
+            f"You're rehearsing {exercise.short}, so you get no {what} until you pass or the time is up. To "
+            f"restart the clock with hints: {jobkit()} start {exercise.as_argument} {clock_flag}"
         )
