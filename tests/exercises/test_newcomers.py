@@ -55,14 +55,14 @@ def test_a_silent_refusal_is_reported_as_nothing_raised_and_nothing_changed() ->
     """The job is as it was, and the words say so."""
     result, words = reported(newcomers.SILENT_COMPLETE)
     assert named(result, "zombie_completes").trace[-1].endswith("-> no error, and nothing changed")
-    assert "changes nothing for a wrong token, and that's right. But it raises nothing" in words
+    assert "correctly ignores a call with a wrong token. But it doesn't raise an exception" in words
     assert "-> accepted <-- here" not in words
 
 
 def test_a_token_made_from_the_time_is_not_called_a_counter() -> None:
     """There is none: the clock stood still."""
     _, words = reported(newcomers.CLOCK_TOKEN)
-    assert "two hand-outs can happen in the same millisecond" in words
+    assert "Two polls can happen in the same millisecond" in words
     assert "counter" not in words
 
 
@@ -78,8 +78,8 @@ def test_a_forgotten_reason_costs_only_the_checks_for_the_reason() -> None:
 @pytest.mark.parametrize(
     ("text", "misconception", "title"),
     [
-        (newcomers.ONE_TOKEN_SO_FAR, "one_token_per_job", "The next hand-out gets the old token again"),
-        (newcomers.NAME_SO_FAR, "by_worker_name", "The worker's name as token"),
+        (newcomers.ONE_TOKEN_SO_FAR, "one_token_per_job", "A job's next lease reuses the old token"),
+        (newcomers.NAME_SO_FAR, "by_worker_name", "The token is built from the worker's name"),
     ],
 )
 def test_a_repeated_token_is_named_while_half_of_the_tasks_is_unwritten(
