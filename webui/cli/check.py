@@ -46,7 +46,7 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # as Python words it
 @click.argument("name", required=False)
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @click.option("--all", "every", is_flag=True, help="Show every check, and every call of a long script.")
-@click.option("--replay", metavar="ID", help="Replay the thread schedule from a report.")
+@click.option("--replay", metavar="ID", help="Replay the order of threads that a report shows under this ID.")
 @click.option(
     "--debug",
     is_flag=True,

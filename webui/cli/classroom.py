@@ -92,7 +92,7 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
     "formats",
     multiple=True,
     type=click.Choice(FORMATS),
-    help="Write the results only in this format.",
+    help="Write only this format. You can repeat the option.",
 )
 @click.option(
     "--jobs",

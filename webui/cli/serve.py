@@ -179,7 +179,7 @@ def board(
         source = click.get_current_context().get_parameter_source("queue_name")
         if db is not None or source is ParameterSource.COMMANDLINE:
             flag = "--queue" if db is None else "--db"
-            raise click.ClickException(f"{flag}: with --prefix the live queue needs --token-file, too.")
+            raise click.ClickException(f"{flag}: with --prefix, the live queue also needs --token-file.")
         if LESSONS_VARIABLE in os.environ:  # Jupyter has started this board, whose tasks link to that notebook
             write_own_queue_notebook()
         with serving_board(host, port, prefix=prefix) as url:
