@@ -31,6 +31,7 @@ from jobqueue.testing.verdict.repeats import repeats
 from jobqueue.testing.workers.run_queue import NeverCompletesError
 from jobqueue.wording import plural
 
+# Lesson 08c and its copies replace "a worker" in the headline, so those words must stay.
 _FAULT_DESCRIPTIONS = {
     CRASH: "a worker crashes",
     ERROR: "a call fails",

@@ -43,6 +43,16 @@ SUB_TASK = "sub-task"
 COMPLETES = "completes"
 """The words of the line on which the queue accepts that an attempt has succeeded."""
 
+# The words of other lines that aren't steps. Copies of lesson 08c match them, so they must not change.
+TAKES = "takes"  # the start of the line on which a worker gets a job
+FAILS = "fails"  # the start of the line on which a worker reports an error
+FREEZES = "freezes; its lease expires"
+CRASHES_BEFORE_REPORT = "crashes before it reports"
+REJECTED = "reports, and is refused"
+
+RAISES = "raises"
+"""The start of the outcome of a step that raised an error."""
+
 Plan = tuple[tuple[int, str], ...]
 """The faults and switches to inject in one run, as (index of the point, move) pairs in order."""
 
@@ -85,6 +95,7 @@ class Line:
         error_class: what the step raised, if its fault is a variant (see workers/fault_errors.py).
         has_doubtful_error: whether that variant only leads to a warning.
         content_hash: tells apart writes to a file that have the same words.
+        taken_job: the job's name, if this is the line on which a worker takes a job.
     """
 
     words: str
@@ -104,6 +115,7 @@ class Line:
     error_class: str = ""
     has_doubtful_error: bool = False
     content_hash: int | None = None
+    taken_job: str = ""
 
     def is_same_attempt(self, other: "Line") -> bool:
         """Return whether both lines belong to one attempt at one job."""
@@ -130,6 +142,7 @@ class Difference:
         subject: the table or service that the effect belongs to.
         values: for each field that is different, its value with and without the fault.
         patterns: what to put in `ignore` if this difference does no harm.
+        missing_fields: the fields of a "different" effect that only the run without faults has.
     """
 
     how: str
@@ -137,6 +150,7 @@ class Difference:
     words: str
     values: tuple[tuple[object, object], ...] = ()
     patterns: tuple[str, ...] = ()
+    missing_fields: tuple[str, ...] = ()
 
 
 @dataclass(slots=True)

@@ -69,8 +69,7 @@ def _sub_task_too_early(story: Story) -> list[str]:
         for line in story.lines[index + 1 :]:
             if line.name == "COMMIT" and line.is_same_attempt(submit) and line.fault != ERROR:
                 break
-            # workers/turns.py words a lease as in "takes J2 (send_receipt), attempt 1".
-            if line.words.startswith("takes") and f"({task_name})" in line.words:
+            if line.taken_job == task_name:
                 cause = f"The sub-task is submitted at {submit.where}, inside a transaction"
                 cure = f"Submit it afterwards, with {idioms_of(submit).after_commit}."
                 return [f"{cause}, so it can start before the commit. {cure}"]

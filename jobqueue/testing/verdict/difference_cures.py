@@ -44,8 +44,7 @@ def _half_done(difference: Difference) -> list[str]:
     if difference.how == DISAGREES:
         cure = "Store one first, unless one is stored already. Then read it back, and use that."
         return [f"Each attempt made its own random value. {cure}"]
-    # That's how differences.py words a field that an effect lacks.
-    if difference.subject == "redis" and difference.words.endswith(f": {TIMEOUT} is untouched, not True"):
+    if difference.subject == "redis" and TIMEOUT in difference.missing_fields:
         return [
             "The key never expires. Set a value and its timeout in one step: set(..., ex=...), or a pipeline."
         ]

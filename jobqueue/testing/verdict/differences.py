@@ -75,7 +75,8 @@ def _different(found: Effect, expected: Effect, names: list[str]) -> Difference:
     changes = "; ".join(f"{name} is {_value(found, name)}, not {_value(expected, name)}" for name in names)
     values = tuple((found.fields.get(name), expected.fields.get(name)) for name in names)
     words = f"different: {_name(found)}: {changes}"
-    return Difference("different", found.subject, words, values, ignore_patterns(found, names))
+    missing_fields = tuple(name for name in names if name not in found.fields)
+    return Difference("different", found.subject, words, values, ignore_patterns(found, names), missing_fields)
 
 
 def _name(effect: Effect) -> str:
@@ -87,6 +88,6 @@ def _name(effect: Effect) -> str:
 
 def _value(effect: Effect, name: str) -> str:
     if name not in effect.fields:
-        return "untouched"  # cures.py looks for this word
+        return "untouched"
     text = repr(effect.fields[name])
     return text if len(text) <= _LONGEST_VALUE else f"{text[: _LONGEST_VALUE - 3]}..."

@@ -19,7 +19,7 @@ from typing import NamedTuple
 from jobqueue import PermanentError, RetryAfter
 from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.story import ERROR, Line
+from jobqueue.testing.story import ERROR, RAISES, Line
 from jobqueue.testing.workers.error_handling import handler_bug_in, line_of
 
 # These match a step's words from libraries/redis.py: "redis TTL lock -> 30" and "redis EXPIRE lock 60".
@@ -53,11 +53,7 @@ def _check_shared_keys(world: World) -> None:
     changed_fakes = {line.fake for line in steps if line.changed}
     first_calls: dict[tuple[str, str], Line] = {}  # by the key and the call's words
     for line in steps:
-        if (
-            not line.key
-            or line.outcome.startswith("raises")
-            or matches_ignore(world.findings.ignore, line.name)
-        ):
+        if not line.key or line.outcome.startswith(RAISES) or matches_ignore(world.findings.ignore, line.name):
             continue
         first = first_calls.get((line.key, line.words))
         if first is None:

@@ -16,6 +16,7 @@ from jobqueue.testing.story import (
     CRASH,
     ERROR,
     FAULTS,
+    FREEZES,
     OVERLAP,
     SWITCH,
     UNAVAILABLE,
@@ -220,7 +221,7 @@ class Delivery:
 
     def _freeze(self, attempt: Attempt) -> None:
         """Turn the holder into the zombie, and block its thread until it gets another turn."""
-        self.record_event(attempt, "freezes; its lease expires", fault=ZOMBIE)
+        self.record_event(attempt, FREEZES, fault=ZOMBIE)
         self.add_to_timeline(attempt, "froze")
         self.live.put_aside(attempt)
         self.lose_worker(attempt)
@@ -256,9 +257,11 @@ class Delivery:
                 other.lease = self.queue.renew(other.lease)
         self.queue.expire(attempt.lease)
 
-    def record_event(self, attempt: Attempt, words: str, fault: str | None = None, where: str = "") -> None:
+    def record_event(
+        self, attempt: Attempt, words: str, fault: str | None = None, where: str = "", *, taken_job: str = ""
+    ) -> None:
         """Add a line to the story that isn't a step, such as "takes J1, attempt 2"."""
-        self._record(attempt, Line(words, where=where, fault=fault))
+        self._record(attempt, Line(words, where=where, fault=fault, taken_job=taken_job))
 
     def _record(self, attempt: Attempt, line: Line) -> None:
         line.worker = attempt.lease.worker_id

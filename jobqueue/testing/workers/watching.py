@@ -13,7 +13,7 @@ from typing import Any
 
 from jobqueue.arguments import error_text
 from jobqueue.testing.guesses import Key
-from jobqueue.testing.story import ERROR, FAULTS, LOST_REPLY, UNAVAILABLE, Line
+from jobqueue.testing.story import ERROR, FAULTS, LOST_REPLY, RAISES, UNAVAILABLE, Line
 from jobqueue.testing.workers.attempt import Attempt, running_attempt, stepping_attempt
 from jobqueue.testing.workers.call_sites import place
 from jobqueue.testing.workers.delivery import Delivery
@@ -110,7 +110,7 @@ class Watcher:
         line.has_doubtful_error = self.errors.is_doubtful(line)
         is_left_to_block = UNAVAILABLE in line.tags or self.errors.is_provoked(line)
         if line.fault == ERROR and not is_left_to_block:
-            line.outcome = "raises; no effect"
+            line.outcome = f"{RAISES}; no effect"
             self.delivery.end_step(attempt, line)
             raise self._error_to_inject(line)
 
@@ -122,7 +122,7 @@ class Watcher:
                 except Exception as error:
                     # The call's own exception is a reply too, so a lost reply hides it from the job.
                     if line.fault != LOST_REPLY:
-                        line.outcome = f"raises {error_text(error)}"
+                        line.outcome = f"{RAISES} {error_text(error)}"
                         raise
         finally:
             self._record_result(attempt, line, state_before)

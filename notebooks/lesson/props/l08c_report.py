@@ -8,14 +8,23 @@ from dataclasses import fields, replace
 from typing import Self
 
 from jobqueue.testing import Report
-from jobqueue.testing.story import COMPLETES, ZOMBIE, Story, faults_of
+from jobqueue.testing.story import (
+    COMPLETES,
+    CRASHES_BEFORE_REPORT,
+    FREEZES,
+    REJECTED,
+    TAKES,
+    ZOMBIE,
+    Story,
+    faults_of,
+)
 
 _COLUMNS = {"A": "request", "B": "relay", "C": "relay 2"}
 _WORDS = {
     COMPLETES: "is done",
-    "reports, and is refused": "is done",
-    "crashes before it reports": "crashes",
-    "freezes; its lease expires": "freezes",
+    REJECTED: "is done",
+    CRASHES_BEFORE_REPORT: "crashes",
+    FREEZES: "freezes",
 }
 
 
@@ -60,7 +69,7 @@ def _retold(story: Story) -> Story:
     lines = []
     for line in story.lines:
         words = _WORDS.get(line.words, line.words)
-        if words.startswith("takes J"):
+        if words.startswith(f"{TAKES} J"):
             words = "starts" if line.attempt == 1 else "starts again"
 
         if line.job == story.lines[0].job:
