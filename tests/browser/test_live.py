@@ -316,7 +316,7 @@ def test_everything_can_be_done_without_scripts(plain: Page, live: LiveSite) -> 
     plain.get_by_role("button", name="pause mail").click()
     expect(notice).to_contain_text("Type mail is paused")
     plain.get_by_role("button", name="resume mail").click()
-    expect(notice).to_have_text("Type mail was resumed.")
+    expect(notice).to_have_text("Type mail is resumed.")
     plain.get_by_role("link", name="Dead letters").click()
     plain.get_by_label("J1").check()
     plain.get_by_role("button", name="Redrive selected").click()

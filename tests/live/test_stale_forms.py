@@ -58,7 +58,7 @@ def test_a_refilled_form_is_no_newer_than_its_notice(live):
     correct(live)
     correct(live, payload=None)
     html = live.act("/jobs/J1/redrive", **form_of(live.client.get(url).text))
-    assert "was redriven 2 times, last by bo" in notice_of(html)
+    assert "was redriven 2 times, most recently by bo" in notice_of(html)
     assert live.store.payload("J1") == "to=right"
 
 

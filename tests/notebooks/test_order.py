@@ -62,8 +62,10 @@ def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(nam
 
 def test_the_clock_is_explained_in_seconds():
     assert reasons(*zombies("imports", "a-polls", "at-lease-end", "b-polls", "at-lease-end")) == [
-        "This cell expects to run at 30.0 s, but the clock is already at 31.0 s, "
-        "because a cell ran twice or too early."
+        (
+            "This cell expects to run at 30.0 s, but the clock is already at 31.0 s, "
+            "because a cell ran twice or too early."
+        )
     ]
 
 

@@ -40,7 +40,8 @@ def test_the_first_difference_is_shown() -> None:
         return 0
 
     assert shown(mine) == (
-        "✗ Not yet. Case “some left”:\nYours: mine(9, 5) gives 0.\nThe queue says: 4.\nThat's case 2 of 3."
+        "✗ Not yet. Case “some left”:\nYours: mine(9, 5) returns 0.\n"
+        "The real queue gives: 4.\nThat's case 2 of 3."
     )
 
 
@@ -53,13 +54,13 @@ def test_an_exception_is_a_sentence() -> None:
 
 def test_none_in_one_case_is_a_wrong_answer() -> None:
     """Only a function that returns None for all cases is not written; one hole is a difference."""
-    assert "gives None" in shown(lambda until, now: 0 if until == now else None)
+    assert "returns None" in shown(lambda until, now: 0 if until == now else None)
 
 
 @pytest.mark.parametrize("wrong", [0.0, False, "0"])
 def test_an_equal_value_of_another_type_is_no_match(wrong) -> None:
     """0.0, False and "0" are not the integer 0: an instant is an int."""
-    assert f"gives {wrong!r}" in shown(lambda *_: wrong)
+    assert f"returns {wrong!r}" in shown(lambda *_: wrong)
 
 
 def test_arguments_can_be_changed_without_harm() -> None:

@@ -269,7 +269,7 @@ def test_the_customer_appears_only_after_the_guess(learner):
             "B got no job",
         ),
         (LEASES, 2, "A crashed at 2 s. It won't send a report.", ["A crashed"], "A crashed"),
-        (LEASES, 4, "A's lease has expired. The queue has no timer.", ["expired, unnoticed"], "A crashed"),
+        (LEASES, 4, "A's lease has expired. The queue has no timer,", ["expired, unnoticed"], "A crashed"),
         (
             LEASES,
             5,
@@ -291,7 +291,7 @@ def test_the_customer_appears_only_after_the_guess(learner):
             ["A is working"],
             "A is working",
         ),
-        (ZOMBIES, 2, "A froze at 10 s. The queue can't see that.", ["A is frozen"], "A is frozen"),
+        (ZOMBIES, 2, "A froze at 10 s. The queue doesn't know that.", ["A is frozen"], "A is frozen"),
         (
             ZOMBIES,
             4,

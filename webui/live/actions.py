@@ -170,5 +170,5 @@ def set_paused(verb: str) -> Response:
         change(job_type)
     except ValueError as refusal:
         return redirect_with_notice(url, error_sentence(refusal), is_refusal=True)
-    outcome = "is paused, so workers won't get its jobs" if verb == "pause" else "was resumed"
+    outcome = "is paused, so workers won't get its jobs" if verb == "pause" else "is resumed"
     return redirect_with_notice(url, f"Type {job_type} {outcome}.")

@@ -85,7 +85,9 @@ def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQue
             remedy = "pass only one of them"
             if flag == "url" and is_worker:
                 remedy = "to work through a board, name your handlers with --handlers MODULE instead"
-            raise _refusal(f"your queue opens its own database, so you can't also pass --{flag}; {remedy}")
+            raise _refusal(
+                f"your queue opens its own database, so it can't be combined with --{flag}; {remedy}"
+            )
 
     queue = _import_queue(name)
     if not isinstance(queue._time, SystemClock):
