@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from exercises.grader.judging.acts import with_act
 from exercises.harness.jobs.run_log import act_of_line
 from exercises.harness.jobs.world import Harm
-from jobqueue.testing.story import CHECKPOINT, COMPLETES, Line
+from jobqueue.testing.story import CHECKPOINT, COMPLETES, FAILS, TAKES, Line
 
 # Widths in the report, in characters. The marked step is shorter, to leave room for its mark.
 WIDEST_STEP = 98
@@ -30,15 +30,14 @@ def until_it_repeats(lines: list[Line], marked: Line | None = None) -> list[Line
     last_fault = max((index for index, line in enumerate(lines) if line.fault), default=0)
     end = last_fault + MOST_LINES
     texts = [line.words for line in lines]
-    # "fails ..." and "takes ..." are how the crash test words the end and the start of an attempt.
-    if texts[-1].startswith("fails"):
+    if texts[-1].startswith(FAILS):
         first_such_failure = texts.index(texts[-1], last_fault)
         end = min(end, first_such_failure + 1)
     if marked is not None:
         end = max(end, _index_of(marked, lines) + 1)
     lines = lines[:end]
     # That the first worker takes the first job goes without saying, and a report has little room.
-    if len(lines) > 1 and lines[0].words.startswith("takes"):
+    if len(lines) > 1 and lines[0].words.startswith(TAKES):
         return lines[1:]
     return lines
 
