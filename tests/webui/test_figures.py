@@ -125,7 +125,7 @@ MISTAKES = {
         "can still report",
         "! : Z locks | UPDATE | ! A: that statement has waited 60 | x A",
     ),
-    "ex11 dated_from_the_beginning": ("is shorter", "! : a moment passes | now() | x : J1's lease ends"),
+    "ex11 dated_from_the_beginning": ("is shorter", "! : a moment passes | now() | x : J1's lease expires"),
     "ex11 locks_the_whole_line": ("gets no job", "> 1, 2 | x B:  > nothing | \nA:  > J1"),
     "ex11 generation_stays": ("same generation", "x B:  > J1, generation 1"),
     "ex11 lock_without_a_transaction": ("the same job", "A: SELECT | A: no transaction | B: SELECT | x A"),
