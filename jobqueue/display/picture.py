@@ -13,7 +13,7 @@ from jobqueue.scheduling.strict import StrictPriority
 
 _NAMES = {PENDING: "pending", RUNNING: "running", DEAD: "dead", SUCCEEDED: "done"}
 _COLOURS = {PENDING: "ready", RUNNING: "run", DEAD: "dead", SUCCEEDED: "ok"}
-_EMPTY = "No jobs. Those that you submit appear here."
+_EMPTY = "No jobs yet. The jobs that you submit will appear here."
 
 
 def as_line(counts: Mapping[JobStatus, int], expired: int) -> str:

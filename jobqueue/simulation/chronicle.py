@@ -124,5 +124,5 @@ def why_nothing(queue: JobQueue, jobs: Iterable[JobView], now: int) -> str:
     if first.next_run_at > now:
         return f"{first.id} isn't due until {seconds(first.next_run_at)}"
     # A learner's queue can stand in for the kit's, and gives no reasons. The kit's are in milliseconds.
-    why = in_seconds(queue.why_not(first.id)) if isinstance(queue, JobQueue) else "isn't handed out"
+    why = in_seconds(queue.why_not(first.id)) if isinstance(queue, JobQueue) else "poll didn't return it"
     return f"{first.id} is ready, but {why}"

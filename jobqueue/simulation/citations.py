@@ -36,7 +36,7 @@ _RULES = {
     EventKind.COMPLETED: _ONLY_THE_CURRENT_TOKEN,
     EventKind.FAILED: _ONLY_THE_CURRENT_TOKEN,
     EventKind.LEASE_EXPIRED: Rule(
-        "a lease expires exactly at its end, even if nobody polls until much later",
+        "a lease expires exactly at its expiry time, even if nobody polls until much later",
         Lifecycle.expired,
     ),
     EventKind.RETRY_SCHEDULED: _transition_rule("retry", Lifecycle.to_retry),
@@ -47,7 +47,7 @@ _RULES = {
 }
 _MISSED = _transition_rule("miss", Lifecycle.missed)
 _EXHAUSTED = _transition_rule("bury", Lifecycle.exhausted)
-_STATE_FORBIDS = Rule("the queue rejects what the job's state doesn't allow", Lifecycle.cancelled)
+_STATE_FORBIDS = Rule("the queue rejects any call that the job's state doesn't allow", Lifecycle.cancelled)
 _OUTSIDE = Rule(
     "no token can undo work done outside the queue, so receivers must tolerate duplicates",
     Lifecycle.completed,

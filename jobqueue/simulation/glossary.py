@@ -38,8 +38,7 @@ FIELD = {
     "backpressure": Term("A full queue makes its producers slow down, by rejecting their new jobs.", "10"),
     "broker": Term("The server that stores the jobs, such as Redis or RabbitMQ for Celery.", "01b"),
     "checkpoint": Term(
-        "A saved record of a long job's progress, so that the next attempt can continue where the last "
-        "one stopped.",
+        "A long job's saved progress, from which the next attempt can continue.",
         "08b",
     ),
     "circuit breaker": Term(
@@ -56,9 +55,11 @@ FIELD = {
     ),
     "deadline": Term("The time from which a job is no longer worth starting.", "05b"),
     "delivery": Term(
-        "One occasion on which the queue gives a job to a worker. Each delivery starts a new attempt and "
-        "a new lease.",
+        "Giving a job to a worker. Each delivery starts a new attempt and a new lease.",
         "03",
+    ),
+    "dispatch limit": Term(
+        "A limit on a job type's running jobs, which drops after failures and rises after successes."
     ),
     "fencing": Term(
         "Rejecting calls from a worker whose token is out of date, so that a zombie can't overwrite newer"
@@ -105,7 +106,9 @@ FIELD = {
     "permanent failure": Term(
         "An error that retrying can't fix. The job immediately becomes a dead letter.", "05"
     ),
-    "poison job": Term("A job that fails, or crashes its worker, on every attempt.", "05"),
+    "poison job": Term(
+        "A job that fails, or crashes its worker, on every attempt. Also called a poison message.", "05"
+    ),
     "poll": Term("To ask the queue for the next job. Workers do this in a loop.", "01"),
     "priority": Term(
         "A number that says how urgent a job is. With strict scheduling, the ready job with the highest "
@@ -151,12 +154,10 @@ FIELD = {
 """The terms that you'll also meet at work."""
 
 KIT = {
+    "answer": Term("The file in `answers/` that holds your code for an exercise."),
     "band": Term("A priority class. The three bands are H (high), N (normal) and L (low).", "07"),
     "board": Term("jobkit's local website. Start it with `make lab` or `jobkit board`."),
-    "check": Term(
-        "One automatic test of your code in an exercise. It calls your code, and compares the results "
-        "with the expected ones."
-    ),
+    "check": Term("One automatic test of your code in an exercise."),
     "crash test": Term(
         "A test that runs your job many times, injecting a crash or another fault at a different step "
         "each time.",
@@ -166,19 +167,22 @@ KIT = {
         "How many times a job has been redriven. After each redrive, the job's attempts are counted from "
         "1 again."
     ),
+    "flagged for review": Term("In a teacher's grading report, the label for work to check by hand."),
+    "free lab": Term("The board's page for building your own simulation."),
     "free play": Term(
         "A one-minute simulation in which you try to break your own queue, by freezing or crashing its workers."
     ),
     "guarantee": Term(
         "A rule that the queue must never break. The simulator checks every guarantee after each event."
     ),
-    "hand-out": Term("Another word for a delivery, which you'll see in traces and in some optional exercises."),
+    "hand-out": Term("Another word for a delivery."),
     "known mistake": Term(
-        "A common bug that an exercise recognizes from the checks that fail. Each known mistake comes "
-        "with hints."
+        "A common bug that an exercise recognizes from the failed checks, and has hints for."
     ),
+    "live pages": Term("The board's dashboard for a real queue."),
+    "live view": Term("An animation of your queue, shown in a notebook next to your code."),
     "manual clock": Term(
-        "A clock that moves only when your code advances it, so you never have to wait for real time to pass.",
+        "A clock that moves only when your code advances it.",
         "01",
     ),
     "mission": Term(
@@ -186,7 +190,6 @@ KIT = {
         "as possible.",
         "02b",
     ),
-    "needs a look": Term("When a teacher grades students' work, the label for a submission to review."),
     "path": Term("A selection of lessons and exercises, in a recommended order."),
     "pay once": Term(
         "The step after task 3 of your own queue, in which you write a payment that is safe to run twice."
@@ -205,10 +208,7 @@ KIT = {
         "output calls it a `story`."
     ),
     "store": Term("The place where a queue keeps its jobs: memory, an SQLite file or a PostgreSQL database."),
-    "story": Term(
-        "An animation on the board that shows one kind of failure. It starts with a question, and ends "
-        "with the answer."
-    ),
+    "story": Term("An animation on the board that shows one kind of failure."),
     "task": Term("One step of an exercise, with its own checks. In Celery, the word means a handler or a job."),
 }
 """The kit's own terms."""

@@ -110,7 +110,7 @@ def _speaker(event: Event) -> str:
 
 def _note_text(note: Note) -> str:
     holding = f" while holding {note.job_id}" if note.job_id else ""
-    carries_on = f" and carries on with {note.job_id} as if nothing had happened" if note.job_id else ""
+    carries_on = f" and continues with {note.job_id} as if nothing had happened" if note.job_id else ""
     return {
         "crashed": f"crashes{holding}; the queue doesn't know",
         "restarted": "restarts and remembers nothing",
@@ -128,7 +128,7 @@ def _duplicate_clause(note: Note) -> str:
     if note.times == 1:
         return ""
     once_more = "a second time" if note.times == 2 else "yet again"  # noqa: PLR2004 - the words say it
-    return f" {once_more}: a naive receiver now has {note.times} copies, one that checks job ids has 1"
+    return f" {once_more}: a naive receiver now has {note.times} copies, but one that checks job ids has 1"
 
 
 def listed(names: Sequence[str]) -> str:
@@ -207,7 +207,7 @@ def _lease_expired(event: Event, max_attempts: int | None) -> str:
 def _retry_scheduled(event: Event, _: int | None) -> str:
     run_at = event.detail["run_at"]
     if run_at <= event.at:
-        return f"{event.job_id} can be retried at once"
+        return f"{event.job_id} can be retried immediately"
     backoff = seconds(run_at - event.at)
     return f"{event.job_id} backs off for {backoff}; it can be retried from {seconds(run_at)}"
 
@@ -224,11 +224,11 @@ def _dead_lettered(event: Event, max_attempts: int | None) -> str:
 
 
 def _released(event: Event, _: int | None) -> str:
-    return f"releases {event.job_id} unstarted: the job keeps its place and its attempt"
+    return f"releases {event.job_id} without starting it: the job keeps its place, and no attempt is used up"
 
 
 def _paused(event: Event, _: int | None) -> str:
-    return f"pauses {event.detail['type']}: no job of this type is handed out"
+    return f"pauses {event.detail['type']}: no jobs of this type will be delivered"
 
 
 def _resumed(event: Event, _: int | None) -> str:
@@ -239,7 +239,7 @@ def _redriven(event: Event, max_attempts: int | None) -> str:
     run_at = event.detail["run_at"]
     ready = "ready now" if run_at <= event.at else f"ready at {seconds(run_at)}"
     if event.attempt:  # only a flawed queue keeps the count
-        attempts = f"but {_attempt_of(event, max_attempts)} attempts are used already"
+        attempts = f"but {_attempt_of(event, max_attempts)} attempts are already used up"
     else:
         attempts = "with a new set of attempts"
     return f"redrives {event.job_id}: {ready}, {attempts}"
@@ -270,7 +270,7 @@ def _refusal_reason(event: Event) -> str:
     """Return the phrase for why the queue refused the call in a REFUSED event."""
     detail = event.detail
     if detail["reason"] == "admission":
-        return "the limit on waiting jobs is reached"
+        return "the limit on waiting jobs has been reached"
     if detail["operation"] in {"redrive", "retry_dead", "submit_once"}:
         # These messages say what was asked, then a colon, then what was found.
         return in_seconds(str(detail["message"]).partition(": ")[2])

@@ -30,13 +30,13 @@ from jobqueue.simulation.world import World
 # Two functions that the saved file carries with it.
 _DO_HELPER = '''
 def do(operation, **arguments) -> None:
-    """Do what was done on the board; what was refused there is refused here."""
+    """Repeat an action from the board. If the queue rejects it, continue, as the board did."""
     with suppress(JobQueueError, LookupError, ValueError):
         operation(**arguments)
 '''
 _FATE_HELPER = '''
 def fate(world: World, job_id: str) -> tuple:
-    """Return how a job stands: its state, and who had it from when to when with which outcome."""
+    """Return a job's status, and each attempt's worker, start time, end time and outcome."""
     attempts = world.queue.history(job_id)
     parts = [(a.worker_id, a.started_at, a.ended_at, a.outcome) for a in attempts]
     return world.queue.view(job_id).status, parts
@@ -52,7 +52,7 @@ def as_test(recipe: Recipe) -> str:
         [
             "",
             f"def test_{recipe.name}() -> None:",
-            f'    """Played to {playback.world.now()} ms, everything has come as it came on the board."""',
+            f'    """After {playback.world.now()} ms, the jobs are in the same state as on the board."""',
             *(f"    {line}" for line in body),
         ]
     )
@@ -122,7 +122,7 @@ def _docstring(recipe: Recipe) -> Iterator[str]:
     words = f"{scenario.title}: {scenario.question}".replace("\\", "/").replace('"', "'")
     yield fill(f'"""{words}', LINE_WIDTH)
     yield ""
-    yield "Saved from a board. It needs nothing but jobkit: run it with pytest. Instants are milliseconds."
+    yield "Saved from the board. Run it with pytest; it only needs jobkit. Times are in milliseconds."
     yield '"""'
     yield ""
 

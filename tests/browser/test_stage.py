@@ -82,11 +82,11 @@ def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
     expect(page.locator("[data-card=question]")).to_contain_text("Whose report counts")
     expect(page.locator("[data-job='J1']")).to_have_attribute("data-state", "running")
     for claim in (
-        "A takes the job",
+        "Worker A gets the job",
         "A freezes",
-        "The lease expires",
+        "A's lease expires",
         "B gets the same job",
-        "the queue refuses",
+        "The queue rejects the report",
     ):
         page.locator("#next").click()
         expect(sentence).to_contain_text(claim)
@@ -253,7 +253,7 @@ def test_a_bare_stage_has_only_back_and_next(page: Page, site: str) -> None:
         ["← Back", "Next →"]
     )
     page.locator("#next").click()
-    expect(page.locator("#narrator")).to_contain_text("A takes the job")
+    expect(page.locator("#narrator")).to_contain_text("Worker A gets the job")
 
 
 DESCRIBED = """async (names) => {
@@ -398,7 +398,7 @@ def test_predicting_holds_the_story_until_it_is_answered_or_skipped(page: Page, 
     expect(sentence).to_contain_text("What does the queue do?")
     page.keyboard.press(".")
     at(page, 10)
-    expect(sentence).to_contain_text("the queue refuses")
+    expect(sentence).to_contain_text("The queue rejects the report")
 
 
 @pytest.mark.weekly
@@ -490,7 +490,7 @@ def test_a_server_that_stopped_is_said_to_have(page: Page, complaints: list[str]
     with served() as site:
         visit(page, f"{site}/scenarios/zombie?position=4")
     page.keyboard.press("c")
-    expect(page.locator("#narrator .sentence")).to_contain_text("The board doesn't answer")
+    expect(page.locator("#narrator .sentence")).to_contain_text("The board isn't responding")
     page.keyboard.press(".")
     at(page, 5)
     complaints.clear()

@@ -81,7 +81,7 @@ def test_a_search_that_gives_up_claims_nothing() -> None:
 
 
 def test_a_mission_that_cannot_be_won_is_not_proven() -> None:
-    with pytest.raises(NotProvenError, match="no list of 2 moves wins"):
+    with pytest.raises(NotProvenError, match="the mission can't be won in 2 moves"):
         prove(replace(MISSIONS["zombie"], bound=2))
 
 
@@ -107,7 +107,7 @@ def only_the_zombie(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_what_is_written_down_is_proven_anew() -> None:
     said = CliRunner().invoke(verify_, ["missions"])
-    assert said.output.startswith("zombie: 3 moves; the right queue withstands 6, ")
+    assert said.output.startswith("zombie: 3 moves; the correct queue withstands 6, ")
     assert said.output.endswith("\nVerified: 1. Problems: 0.\n")
 
 
@@ -116,7 +116,7 @@ def test_another_minimum_is_a_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(verifying, "proofs", lambda: {"zombie": wrong})
     said = CliRunner().invoke(verify_, ["missions"])
     assert said.exit_code == 1
-    assert "mission zombie: proofs.toml says something else" in said.output
+    assert "mission zombie: proofs.toml is out of date" in said.output
 
 
 def test_a_mission_that_cannot_be_won_is_a_problem_and_nothing_is_written(
@@ -128,5 +128,7 @@ def test_a_mission_that_cannot_be_won_is_a_problem_and_nothing_is_written(
     impossible = dataclasses.replace(MISSIONS["zombie"], bound=2)
     monkeypatch.setattr(verifying, "MISSIONS", {"zombie": impossible})
     (tmp_path / "proofs.toml").unlink()
-    assert verifying.verify_missions(lambda _: None, write=True) == ["mission zombie: no list of 2 moves wins"]
+    assert verifying.verify_missions(lambda _: None, write=True) == [
+        "mission zombie: the mission can't be won in 2 moves"
+    ]
     assert not (tmp_path / "proofs.toml").exists()

@@ -24,17 +24,17 @@ def jobkit(*words: str, typed: str = "") -> str:
 def test_a_mission_is_won_and_kept_and_shown_as_progress() -> None:
     """Poll, let the lease end, report: then the card tells which rule was missing."""
     said = jobkit("mission", "zombie", typed="1\n2\n1\nn\n")
-    assert "Won in 3, the fewest possible." in said
-    assert "The rule that was missing\n  A report needs the token of the current lease." in said
+    assert "Won in 3 moves, the fewest possible." in said
+    assert "The rule that was missing\n  A report must include the token of the current lease." in said
     assert "Wrong, in jobqueue/simulation/flawed/tokens.py" in said
     assert "Right, in jobqueue/lifecycle.py" in said
     assert json.loads(Path("answers/progress.json").read_text(encoding="utf-8"))["missions"] == {"zombie": 3}
     assert "Missions won: 1 of " in jobkit("progress")
-    assert "Won in 3, the fewest possible." in jobkit("mission")
+    assert "Won in 3 moves, the fewest possible." in jobkit("mission")
 
 
 def test_of_two_wins_the_shorter_one_is_kept() -> None:
-    assert "Won in 4; 3 is possible." in jobkit("mission", "zombie", typed="2\n1\n2\n1\nn\n")
+    assert "Won in 4 moves. It can be done in 3." in jobkit("mission", "zombie", typed="2\n1\n2\n1\nn\n")
     jobkit("mission", "zombie", typed="1\n2\n1\nn\n")
     jobkit("mission", "zombie", typed="2\n1\n2\n1\nn\n")
     assert json.loads(Path("answers/progress.json").read_text(encoding="utf-8"))["missions"] == {"zombie": 3}
@@ -42,16 +42,16 @@ def test_of_two_wins_the_shorter_one_is_kept() -> None:
 
 def test_a_hint_is_a_nudge_then_the_next_move_from_here_and_undo_goes_back() -> None:
     said = jobkit("mission", "zombie", typed="h\nh\n1\n1\nh\nu\nh\nh\nq\n")
-    assert "Hint: A's lease has to expire while A still holds J1. From here, 3 moves are enough." in said
+    assert "Hint: A's lease has to expire before A reports. From here, 3 moves are enough." in said
     assert "Hint: A polls. From here, 3 moves are enough." in said
-    assert "From here nothing wins within 6 moves. Undo (u) and ask again." in said
+    assert "From here, you can't win within 6 moves. Undo a move (u), then ask for a hint again." in said
     assert "Hint: 10 s pass. From here, 2 moves are enough." in said
 
 
 def test_the_right_queue_refuses_with_its_rule() -> None:
     said = jobkit("mission", "zombie", typed="1\n2\n1\ny\n1\n2\n1\nh\nq\n")
-    assert "Here the right queue differs: A report needs the token of the current lease." in said
-    assert "There's no hint: the search found no way to break this queue in 6 moves." in said
+    assert "Here the correct queue differs: A report must include the token of the current lease." in said
+    assert "There's no hint, because the search found no way to break this queue in 6 moves." in said
 
 
 def test_what_is_no_move_is_said_and_changes_nothing() -> None:

@@ -148,7 +148,7 @@ def test_looks() -> None:
     for statuses, says in (
         ({}, "J1 was submitted, but the queue no longer has it"),
         ({"J1": "RUNNING", "J2": "PENDING"}, "jobs in the queue: 2, expected: 1"),
-        ({"J1": "DEAD"}, "J1 is DEAD, but by its events it should be RUNNING"),
+        ({"J1": "DEAD"}, "J1 is DEAD, but according to its events, it should be RUNNING"),
     ):
         story = held()
         story.watch.look(1000, statuses)

@@ -95,7 +95,7 @@ def test_a_long_story_is_too_long_for_a_link_and_not_for_a_file() -> None:
         playback.do("submit", type="mail", payload=text)
     code = encode([playback.recipe])
     assert len(code) > LONGEST_CODE
-    with pytest.raises(BadLinkError, match="a link of ours has at most"):
+    with pytest.raises(BadLinkError, match="a jobkit link has at most"):
         decode(code)
     assert from_file(to_file([playback.recipe]).encode()) == (playback.recipe,)
 

@@ -31,14 +31,14 @@ def test_the_storm_outlives_the_outage_and_a_budget_ends_it(seed):
     ("preset", "changes", "word", "words"),
     [
         ("steady", {}, "Keeps up", "no job dies"),
-        ("steady", {"workers": 1}, "Stuck", "1 worker is too few"),
+        ("steady", {"workers": 1}, "Stuck", "1 worker is not enough"),
         ("steady", {"workers": 12}, "Stuck", "The backlog is still"),
         ("steady", {"work_millis": 1000, "arrivals": 5}, "Stuck", "longer than the timeout"),
         ("burst", {}, "Recovers", "after the burst"),
-        ("burst", {"workers": 14}, "Recovers", "still wait at 120 s"),
-        ("burst", {"workers": 100}, "Stuck", "so many calls at once"),
+        ("burst", {"workers": 14}, "Recovers", "still waiting at 120 s"),
+        ("burst", {"workers": 100}, "Stuck", "too many simultaneous calls"),
         ("outage", {}, "Recovers", "after the outage, and no job dies"),
-        ("storm", {"jitter": True}, "Stuck", "no job has got through since"),
+        ("storm", {"jitter": True}, "Stuck", "no job has succeeded since"),
         ("storm", {"deadline": True}, "Recovers", "{dead} jobs die"),
         ("storm", {"attempts": 1}, "Recovers", "but {dead} jobs die"),
     ],
@@ -109,10 +109,10 @@ def test_a_backlog_is_more_than_a_seconds_arrivals(jobs, word):
     assert verdict_of(with_a_backlog(jobs, 40, arrivals=30)).word == word
 
 
-BANK = "the bank can do at most {} a second, however many workers call it"
+BANK = "the bank can do at most {} jobs a second, however many workers call it"
 TIMEOUTS = "some calls take longer than the timeout"
-OUT_OF_EITHER = "jobs run out of attempts or of time"
-OVERLOAD = "so many calls at once make the bank too slow to answer"
+OUT_OF_EITHER = "jobs run out of attempts or miss their deadline"
+OVERLOAD = "too many simultaneous calls make the bank too slow to respond"
 
 
 @pytest.mark.sampled(5)
@@ -121,16 +121,20 @@ OVERLOAD = "so many calls at once make the bank too slow to answer"
     [
         ("steady", {"arrivals": 60, "workers": 40}, BANK.format(50)),
         ("steady", {"arrivals": 80}, BANK.format(50)),
-        ("steady", {"workers": 11}, "11 workers are too few for this load"),
-        ("steady", {"arrivals": 60, "workers": 19}, f"19 workers are too few for this load; {BANK.format(50)}"),
+        ("steady", {"workers": 11}, "11 workers are not enough for this load"),
+        (
+            "steady",
+            {"arrivals": 60, "workers": 19},
+            f"19 workers are not enough for this load; {BANK.format(50)}",
+        ),
         ("steady", {"work_millis": 1000}, f"{BANK.format(20)}; {TIMEOUTS}"),
         ("steady", {"work_millis": 1000, "arrivals": 5}, TIMEOUTS),
         (
             "steady",
             {"work_millis": 850, "arrivals": 5, "workers": 2},
-            f"2 workers are too few for this load; {TIMEOUTS}",
+            f"2 workers are not enough for this load; {TIMEOUTS}",
         ),
-        ("storm", {}, "the retries keep the bank too slow to answer"),
+        ("storm", {}, "the retries keep the bank too slow to respond"),
         ("storm", {"arrivals": 45, "budget": True}, OVERLOAD),
         ("storm", {"budget": True}, "retries wait their turn, for up to 43.8 s"),
         ("storm", {"deadline": True}, "the deadline drops the jobs that are too late"),
@@ -147,14 +151,14 @@ OVERLOAD = "so many calls at once make the bank too slow to answer"
     ],
 )
 def test_the_verdict_names_the_cause_that_the_run_shows(preset, changes, reason):
-    assert verdict_of(run_of(preset, **changes)).reason.partition(" works off")[0] == reason
+    assert verdict_of(run_of(preset, **changes)).reason.partition(" clears a peak")[0] == reason
 
 
 @pytest.mark.parametrize("turns", [False, True])
 def test_a_backlog_that_has_died_is_no_recovery(turns):
     verdict = verdict_of(run_of("noisy", workers=200, turns=turns))
     assert verdict.word == "Stuck"
-    assert verdict.reason == "so many calls at once make the bank too slow, and jobs run out of attempts"
+    assert verdict.reason == "too many simultaneous calls make the bank too slow, and jobs run out of attempts"
 
 
 def test_a_deadline_that_drops_the_neighbours_burst_is_no_stuck_queue():

@@ -160,7 +160,7 @@ def test_a_refused_operator_is_told_what_the_job_is(operation: str, text: str) -
     sentence = narrate(Story().refused(operation, "J1"), 2)
     assert (sentence.who, sentence.text) == ("operator", text)
     assert sentence.rule is not None
-    assert sentence.rule.text == "the queue rejects what the job's state doesn't allow"
+    assert sentence.rule.text == "the queue rejects any call that the job's state doesn't allow"
 
 
 def everything() -> tuple[Event, ...]:
@@ -214,7 +214,7 @@ def test_a_repeated_effect_says_what_receivers_have() -> None:
     """The first time there is nothing to count; the third time a naive receiver has it 3 times."""
     once, twice, thrice = (narrate(Note(5, "effect", "A", "J1", times), 3).text for times in (1, 2, 3))
     assert once == "does J1's work"
-    have = "a naive receiver now has {} copies, one that checks job ids has 1"
+    have = "a naive receiver now has {} copies, but one that checks job ids has 1"
     assert twice == f"{once} a second time: {have.format(2)}"
     assert thrice == f"{once} yet again: {have.format(3)}"
 
@@ -293,7 +293,7 @@ def of_a_tenant(queue: JobQueue, _: ManualClock) -> None:
             {"limits": Limits(max_queued=1)},
             (
                 "producer",
-                "tries to submit another job. Rejected: the limit on waiting jobs is reached",
+                "tries to submit another job. Rejected: the limit on waiting jobs has been reached",
                 "",
             ),
         ),

@@ -98,7 +98,7 @@ def test_a_flawed_queue_stands_beside_the_right_one() -> None:
     """Alike up to the report of the zombie; then one believes it, and says which guarantee that breaks."""
     story = animation_of(Recipe("flawed_by_id"))
     assert (story.names, story.diverging_step, len(story.steps)) == (
-        ("The flawed queue", "The right queue"),
+        ("The flawed queue", "The correct queue"),
         9,
         19,
     )
@@ -133,7 +133,7 @@ def test_questions_are_answered_by_the_next_step(name: str) -> None:
         if "Which job" in question.text:
             assert right.split()[0] == reported["lease"]["job"]
         if "What does the queue do" in question.text:
-            assert right == ("It refuses" if "refuse" in reported else "It accepts")
+            assert right == ("It rejects" if "refuse" in reported else "It accepts")
         if "When can" in question.text:
             assert (
                 right == f"{reported['rest']['until'] / 1000:g}".partition(".")[0] + right[right.index(".") :]

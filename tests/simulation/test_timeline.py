@@ -265,7 +265,7 @@ def test_the_picture_is_described_in_words() -> None:
 def test_an_empty_picture_says_so() -> None:
     """Before the first lease there are lanes, an axis and words."""
     picture = TimelinePicture(world(Habits("A")).timeline())
-    assert picture.summary() == "Timeline until 0.0 s: no job was handed out yet"
+    assert picture.summary() == "Timeline until 0.0 s: no job has been delivered yet"
     assert outside(parsed(picture.svg())) == []
 
 

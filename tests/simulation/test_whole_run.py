@@ -27,11 +27,11 @@ ANSWERS = {
     "late_poll": ["ready at 6 s"],
     "zombie_lease_40_s": ["1 invoice"],
     "crash_loop": ["3 crashes"],
-    "jitter": ["2 at once", "6 at once"],
+    "jitter": ["2 at a time", "6 at a time"],
     "retry_storm": ["the last new payment waits 7.5 s", "the last new payment waits 3.5 s"],
     "long_jobs": ["2 thumbnails done", "40 thumbnails done"],
     "long_jobs_film_1_s": ["all done at 2.4 s"] * 2,
-    "flawed_check_then_act": ["3 mails", "2 mails"],
+    "flawed_check_then_act": ["3 emails", "2 emails"],
     "flawed_jitter": ["J5 waits 14.4 s", "J5 waits 6.4 s"],
     "fair_neighbours": ["acme is done 2 s later", ""],
 }
@@ -95,8 +95,8 @@ def test_a_question_about_a_token_shows_the_tokens():
 @pytest.mark.parametrize(
     ("name", "places"),
     [
-        ("life_of_a_job", {"invoice J3": 1, "mail J2": 2, "mail J1": 3}),
-        ("life_of_a_job_priority_0", {"mail J2": 1, "invoice J3": 2, "mail J1": 3}),
+        ("life_of_a_job", {"invoice J3": 1, "email J2": 2, "email J1": 3}),
+        ("life_of_a_job_priority_0", {"email J2": 1, "invoice J3": 2, "email J1": 3}),
     ],
 )
 def test_a_question_about_an_order_numbers_the_jobs_as_they_finish(name, places):
@@ -106,9 +106,9 @@ def test_a_question_about_an_order_numbers_the_jobs_as_they_finish(name, places)
 @pytest.mark.parametrize(
     ("name", "words"),
     [
-        ("life_of_a_job", {"mail J1", "mail J2", "invoice J3"}),
+        ("life_of_a_job", {"email J1", "email J2", "invoice J3"}),
         ("zombie", {"rejected", "accepted"}),
-        ("effect_then_crash", {"A sends the mail", "A crashes"}),
+        ("effect_then_crash", {"A sends the email", "A crashes"}),
         ("lost_acknowledgement", {"A charges the card", "is lost"}),
         ("retry_storm", {"10 old", "8 new", "payments"}),
         ("hhhnnl", {"high:", "normal:", "low: reports"}),

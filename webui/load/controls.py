@@ -51,7 +51,7 @@ class Control:
             if text in {"0", "1"}:
                 return text == "1"
             expected = "0 or 1"
-        raise ValueError(f"The address sets {self.name} to {text[:20]!r}. It can be {expected}.")
+        raise ValueError(f"The URL sets {self.name} to {text[:20]!r}, but the allowed values are {expected}.")
 
 
 SWITCHES = (

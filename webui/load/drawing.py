@@ -46,7 +46,7 @@ def charts_of(run: LoadRun, ghost: LoadRun | None, second: int) -> dict[str, Mar
     charts = {
         "backlog": draw(backlog, f"Backlog over time. It ends at {last.backlog:,} jobs."),
         "work": draw(work, f"Attempts over time: {last.done:,} useful, {last.wasted:,} wasted."),
-        "wait": draw(wait, "Waiting time from submit to hand-out, over time.", unit=" s"),
+        "wait": draw(wait, "Waiting time from submit to delivery, over time.", unit=" s"),
         "axis": curves.time_axis(run),
     }
     return {name: Markup(html) for name, html in charts.items()}  # noqa: S704 - `tag` escapes
@@ -123,8 +123,8 @@ def _bank(run: LoadRun, second: int) -> dict[str, str]:
     needs_millis = run.settings.work_millis * slowdown(calls)
     return {
         "bank": "is down" if is_down else "is up",
-        "calls": f"{plural(calls, 'call')} at once",
-        "needs": "none is answered" if is_down else f"each needs {needs_millis / 1000:.1f} s",
+        "calls": f"{plural(calls, 'call')} in progress",
+        "needs": "none gets a response" if is_down else f"each needs {needs_millis / 1000:.1f} s",
         # The page marks the capacity at a fifth of its gauge, and the timeout at the half.
         "calls_bar": _bar_width(calls / BANK_CAPACITY / 5),
         "needs_bar": _bar_width(1 if is_down else needs_millis / TIMEOUT_MILLIS / 2),

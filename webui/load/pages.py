@@ -26,7 +26,7 @@ def lab() -> Response | str:
     preset = request.args.get("preset", "storm")
     before = request.args.get("before", "")
     if preset not in PRESETS:
-        abort(404, f"There is no such preset. The load lab has {', '.join(PRESETS)}.")
+        abort(404, f"There's no such preset. The load lab's presets are {', '.join(PRESETS)}.")
     try:
         chosen = settings_of(preset, request.args)
         earlier = settings_of(preset, dict(parse_qsl(before))) if before else chosen

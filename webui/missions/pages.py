@@ -64,9 +64,15 @@ def move(name: str) -> BaseResponse:
     offered = {offer.code: offer for offer in play.moves()}
     chosen = offered.get(request.form.get("move", ""))
     if chosen is None:
-        abort(409, "This move isn't possible now. Go back and choose one that is on the page.")
+        abort(409, "That move isn't possible at this point. Go back, and choose one of the moves on the page.")
     if len(play.steps) >= MOST_MOVES:
-        abort(409, f"A play has at most {MOST_MOVES} moves. Go back: far fewer are enough.")
+        abort(
+            409,
+            (
+                f"You can make at most {MOST_MOVES} moves. Go back and undo some, because you need far fewer "
+                "to win."
+            ),
+        )
 
     moves = (*moves_made(play), chosen)
     counts_for_progress = name in MISSIONS and not play.right  # a learner's own mission doesn't
@@ -92,11 +98,11 @@ def _replay(name: str, made: str, *, right: bool = False) -> StagedPlay:
     except LookupError:
         abort(404, "There's no such mission. Choose one from the list of missions.")
     if made.count(".") >= MOST_MOVES:
-        abort(400, f"A play has at most {MOST_MOVES} moves. Start the mission again.")
+        abort(400, f"You can make at most {MOST_MOVES} moves. Start the mission again.")
     try:
         return _cached_replay(name, made, right=right)
     except (LookupError, ValueError) as error:
-        abort(400, f"This address doesn't fit this mission: {error}. Start the mission again.")
+        abort(400, f"This link isn't valid for this mission: {error}. Start the mission again.")
 
 
 @lru_cache(maxsize=1000)

@@ -136,7 +136,7 @@ def _result_variables(play: Play) -> dict[str, object]:
     variables: dict[str, object] = {"refusal": on_right.refusal, "following": _next_mission(mission)}
     if play.is_won:
         variables["same_on_right"] = address_of(mission, on_right.allowed, right=True)
-        variables["codes"] = [("Wrong", code_of(mission.flaw.wrong)), ("Right", code_of(mission.flaw.right))]
+        variables["codes"] = [("Wrong", code_of(mission.flaw.wrong)), ("Correct", code_of(mission.flaw.right))]
     return variables
 
 

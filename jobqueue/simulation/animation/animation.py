@@ -150,7 +150,7 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
         names = ("This fork", "The other fork")
         beats_by_queue = _played(playback, [world]) + _played(other, [other.world])
     elif world.twin is not None:
-        names = (own_name, "The right queue")
+        names = (own_name, "The correct queue")
         beats_by_queue = _played(playback, [world, world.twin])
     else:
         names = (own_name,)
@@ -235,9 +235,9 @@ def _alignment_key(beat: Beat) -> tuple[object, ...]:
 def _ending(world: World) -> str:
     """Return the sentence that tells the user why a finished story goes no further."""
     if not has_room(world):
-        return f"This simulation has {MOST_ENTRIES} events, which is the limit. Start again to go on."
+        return f"This simulation has reached its limit of {MOST_ENTRIES} events. Start again to continue."
     if world.next_at() is not None:
-        return f"A simulation is at most {seconds(LONGEST_STORY_MILLIS)} long. Start again to go on."
+        return f"A simulation can last at most {seconds(LONGEST_STORY_MILLIS)}. Start again to continue."
     ready = [job.id for job in world.jobs() if job.status == "PENDING"]
     if not ready:
         return "The story is over. Submit a job or start again."
@@ -246,4 +246,6 @@ def _ending(world: World) -> str:
     if all(worker.state in {WorkerState.CRASHED, WorkerState.FROZEN} for worker in world.workers.values()):
         # Not why_not: a flawed queue that looks only in polls has no reason for a job that it hasn't noticed.
         return f"{ready[0]} is ready, but no worker is awake to poll. Wake or restart one."
-    return f"{ready[0]} is ready, but kept back: {in_seconds(world.queue.why_not(ready[0]))}."
+    return (
+        f"{ready[0]} is ready, but the queue is holding it back: {in_seconds(world.queue.why_not(ready[0]))}."
+    )

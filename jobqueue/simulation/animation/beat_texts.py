@@ -69,7 +69,7 @@ def empty_polls_text(polls: Sequence[EmptyPolls], why: str) -> str:
 
 def aging_text(job_id: str, band: str, ready_millis: int) -> str:
     """Return the sentence for a job that has moved up a band."""
-    return f"{job_id} has been ready for {seconds(ready_millis)}, so it now counts in band {band}."
+    return f"{job_id} has been ready for {seconds(ready_millis)}, so it moves up to band {band}."
 
 
 _MARKS = {

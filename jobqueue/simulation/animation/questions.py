@@ -144,7 +144,7 @@ def _is_late_report(scene: Scene, report: Move, at: int) -> bool:
 def _ask_if_accepted(report: Move) -> Question:
     tries = f"{report['worker']} tries to {report.get('asked', 'complete')} {report['job']}"
     text = f"{tries} with token {report.get('token', '')}. What does the queue do?"
-    return Question(text, ("It accepts", "It refuses"), right=1 if report["kind"] == "refuse" else 0)
+    return Question(text, ("It accepts", "It rejects"), right=1 if report["kind"] == "refuse" else 0)
 
 
 def _ask_when_retried(beat: Beat, later: Sequence[Beat]) -> Question:
@@ -172,12 +172,15 @@ def _hands_out(beat: Beat, job_id: str) -> bool:
 
 
 def _ask_if_retried(job: StagedJob, max_attempts: int) -> Question:
-    text = f"Attempt {job.attempts} of {max_attempts} on {job.id} has failed. What happens to it?"
+    text = f"{job.id} has failed on attempt {job.attempts} of {max_attempts}. What happens to the job?"
     return Question(text, ("It is retried", "It becomes a dead letter"), right=1)
 
 
 def _ask_how_often(effect: Move) -> Question:
     """Return a question on how often a job's work was done. A move has "times" from the second time on."""
     counts = (effect["times"] - 1, effect["times"], effect["times"] + 1)
-    text = f"{effect['worker']} finishes the work of {effect['job']}. How many times has it been done by then?"
+    text = (
+        f"{effect['worker']} finishes the work for {effect['job']}. How many times has that work been done in "
+        "total?"
+    )
     return Question(text, tuple("1 time" if count == 1 else f"{count} times" for count in counts), right=1)

@@ -62,7 +62,7 @@ def runs_of(name: str, stops: int = 1) -> list[MarkedRun]:
     world = play(find_scenario(name))
     twin = play(find_scenario(guide.beside)) if guide.beside else world.twin
     worlds = [world, twin] if twin else [world]
-    default_labels = ("The flawed queue", "The right queue") if twin else ("",)
+    default_labels = ("The flawed queue", "The correct queue") if twin else ("",)
 
     is_alone = stops == 1
     picture_height = _HEIGHT_ALONE if is_alone else _HEIGHT_TOGETHER // stops

@@ -78,7 +78,7 @@ class JobKind(NamedTuple):
 
 
 _JOB_KINDS = {
-    "mail": JobKind("mail", "mail", "sends the mail"),
+    "mail": JobKind("mail", "email", "sends the email"),
     "email": JobKind("mail", "email", "sends the email"),
     "invoice": JobKind("invoice", "invoice", "sends the invoice"),
     "charge": JobKind("card", "charge", "charges the card"),

@@ -212,7 +212,7 @@ def _add_attempt(lane: Lane, bar: Bar, now: int, look: str, label: Words) -> Non
     lane.spans.append(Span(look, bar.start, min(end, bar.lease_until), label, tooltip))
 
     if end > bar.lease_until:
-        overdue = ("still running, though the lease is over", "still running")
+        overdue = ("still running after the lease expired", "still running")
         lane.spans.append(Span("overdue", bar.lease_until, end, overdue))
 
     for renewed_at in bar.renewed:

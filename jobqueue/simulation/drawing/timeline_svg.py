@@ -71,7 +71,7 @@ class TimelinePicture:
     def summary(self) -> str:
         """Return what the picture shows, in words."""
         timeline = self._timeline
-        parts = [bar_words(bar) for bar in timeline.bars] or ["no job was handed out yet"]
+        parts = [bar_words(bar) for bar in timeline.bars] or ["no job has been delivered yet"]
         reports = [mark for mark in timeline.marks if mark.kind in _REPORT_VERBS]
         parts += [f"{mark.worker} {_REPORT_VERBS[mark.kind]} at {seconds(mark.at)}" for mark in reports]
         parts += [self.wait_words(wait) for wait in self._waits]

@@ -21,7 +21,7 @@ def bands_get_slots(ledger: Ledger, event: Event, promises: Promises) -> str | N
     for band in (ready_bands & set(cycle)) - {job.band}:
         passed = ledger.times_passed_over[band] + 1  # the ledger doesn't have this hand-out yet
         if passed >= len(cycle):
-            return f"band {band} has ready jobs, but the last {passed} hand-outs went to other bands"
+            return f"band {band} has ready jobs, but the last {passed} deliveries went to other bands"
     return None
 
 
@@ -44,7 +44,9 @@ def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str 
         if isinstance(order, DeficitRoundRobin):
             most = _most_cost_meanwhile(ledger, order.quantum, highest_cost)
             if cost + job.cost > most:
-                return f"{words} work of cost {cost + job.cost}; its turns pay for at most {most}"
+                return (
+                    f"{words} jobs that cost {cost + job.cost} in total, but its turns pay for at most {most}"
+                )
     return None
 
 

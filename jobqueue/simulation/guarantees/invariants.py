@@ -98,7 +98,9 @@ def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | Non
             job.status is JobStatus.RUNNING and job.has_open_attempt and token == job.token and is_in_time
         )
         if is_the_holder:
-            return f"{job.worker} holds {job.id} until {seconds(job.lease_until)}, but the queue refuses it"
+            return (
+                f"{job.worker} holds {job.id} until {seconds(job.lease_until)}, but the queue rejects its call"
+            )
     elif event.kind in _REPORT_VERBS:
         accepted = f"{event.worker_id} {_REPORT_VERBS[event.kind]} {job.id} with token {token} and is accepted"
         if job.status is not JobStatus.RUNNING:
@@ -119,7 +121,7 @@ def new_tokens(ledger: Ledger, event: Event, _: Promises) -> str | None:
     if token in ledger.tokens:
         return f"{event.worker_id} gets {job.id} with token {token}, which was used before"
     if event.generation <= job.generation:
-        return f"{job.id}'s generation goes from {job.generation} to {event.generation}, but it must rise"
+        return f"{job.id}'s generation goes from {job.generation} to {event.generation}, but it must increase"
     return None
 
 
@@ -131,7 +133,7 @@ def one_ending(ledger: Ledger, event: Event, _: Promises) -> str | None:
     if event.kind in ENDINGS and not job.has_open_attempt:
         return f"{job.id} {_ENDING_VERBS[event.kind]} at {seconds(event.at)}, but no attempt was running"
     if event.kind is EventKind.LEASED and job.has_open_attempt:
-        return f"{job.id} is handed out again, but {job.worker}'s attempt never ended"
+        return f"{job.id} is delivered again, but {job.worker}'s attempt never ended"
     return None
 
 
@@ -141,7 +143,7 @@ def ends_in_time(ledger: Ledger, event: Event, _: Promises) -> str | None:
     if event.kind is not EventKind.LEASE_EXPIRED or job is None or event.at == job.lease_until:
         return None
     ended, found = seconds(job.lease_until), seconds(event.at)
-    return f"{job.worker}'s lease on {job.id} ended at {ended}, but the queue says that it expired at {found}"
+    return f"{job.worker}'s lease on {job.id} expired at {ended}, but the queue recorded the expiry at {found}"
 
 
 def none_runs_past_its_end(ledger: Ledger, now: int, statuses: Mapping[str, str]) -> str | None:
@@ -167,7 +169,7 @@ def lease_length(ledger: Ledger, event: Event, promises: Promises) -> str | None
         return None
     return (
         f"at {seconds(event.at)} {event.worker_id} gets {job.id} until {seconds(until)}, "
-        f"but it asked for {seconds(longest)}"
+        f"but it asked for a lease of {seconds(longest)}"
     )
 
 
@@ -180,13 +182,13 @@ def attempts_count(ledger: Ledger, event: Event, promises: Promises) -> str | No
     if job is None:
         return None
     if event.kind is EventKind.LEASED and event.attempt != job.attempts + 1:
-        return f"{job.id} is handed out as attempt {event.attempt}, but this is attempt {job.attempts + 1}"
+        return f"{job.id} is delivered as attempt {event.attempt}, but it should be attempt {job.attempts + 1}"
     return None if promises.policy is None else _number_of_attempts(job, event, promises.policy.max_attempts)
 
 
 def _number_of_attempts(job: JobRecord, event: Event, most: int) -> str | None:
     if event.kind is EventKind.LEASED and event.attempt > most:
-        return f"{job.id} is handed out as attempt {event.attempt} of {most}"
+        return f"{job.id} is delivered as attempt {event.attempt} of {most}"
     if event.kind is EventKind.RETRY_SCHEDULED and job.attempts >= most:
         return f"{job.id} will be retried after attempt {job.attempts} of {most}"
     exhausted = event.kind is EventKind.DEAD_LETTERED and event.detail["reason"] == "attempts_exhausted"
@@ -220,7 +222,7 @@ def nothing_lost(ledger: Ledger, _: int, statuses: Mapping[str, str]) -> str | N
             return f"{job.id} was submitted, but the queue no longer has it"
         is_in_an_attempt = job.has_open_attempt and statuses[job.id] == JobStatus.RUNNING
         if statuses[job.id] != job.status and not is_in_an_attempt:
-            return f"{job.id} is {statuses[job.id]}, but by its events it should be {job.status}"
+            return f"{job.id} is {statuses[job.id]}, but according to its events, it should be {job.status}"
     kept = ledger.submitted - ledger.dropped
     if len(statuses) != kept:
         return f"jobs in the queue: {len(statuses)}, expected: {kept}"
@@ -231,7 +233,7 @@ INVARIANTS = (
     Invariant(
         "one_worker",
         "One worker at a time",
-        "a job never has two valid leases at once",
+        "a job never has two valid leases at the same time",
         check_event=one_worker,
     ),
     Invariant(
@@ -242,20 +244,20 @@ INVARIANTS = (
     ),
     Invariant(
         "new_tokens",
-        "Every hand-out gets a new token",
-        "generations only rise, even after a retry or a redrive",
+        "Every delivery gets a new token",
+        "a job's generation always increases, even after a retry or a redrive",
         check_event=new_tokens,
     ),
     Invariant(
         "one_ending",
         "Every attempt ends once",
-        "an attempt succeeds, fails, expires or is released, and only one of these",
+        "an attempt has exactly one outcome: it succeeds, fails, expires or is released",
         check_event=one_ending,
     ),
     Invariant(
         "ends_in_time",
         "Leases expire on time",
-        "a lease expires exactly at its end, even if nobody polls until later",
+        "a lease expires exactly at its expiry time, even if nobody polls until later",
         check_event=ends_in_time,
         check_statuses=none_runs_past_its_end,
         applies_to=lambda promises: promises.leases_end,
@@ -263,26 +265,26 @@ INVARIANTS = (
     Invariant(
         "lease_length",
         "No lease is longer than requested",
-        "a renewal counts from now and never shortens a lease",
+        "a renewed lease is measured from the renewal, and a renewal never shortens a lease",
         check_event=lease_length,
     ),
     Invariant(
         "attempts_count",
-        "Attempts count to the limit, then a job dies",
-        "1, 2, 3, up to the policy's maximum; a redrive starts again at 1",
+        "Attempts are counted up to the limit",
+        "a job becomes a dead letter after the policy's last attempt, and a redrive restarts the count at 1",
         check_event=attempts_count,
     ),
     Invariant(
         "rests",
         "Backoff follows the policy",
-        "it doubles after each failure, from the base up to the cap",
+        "the backoff doubles after each failure, from the base up to the cap",
         check_event=backoff_follows_policy,
         applies_to=lambda promises: promises.policy is not None,
     ),
     Invariant(
         "nothing_lost",
         "No job is lost",
-        "every job that was submitted is still there, unless retention deleted it",
+        "every job that was submitted is still there, unless it was deleted as an old finished job",
         check_statuses=nothing_lost,
     ),
     Invariant(
@@ -302,7 +304,7 @@ INVARIANTS = (
     Invariant(
         "limits_hold",
         "Limits hold",
-        "no more jobs run at once than the limits allow",
+        "the number of running jobs never exceeds a limit",
         check_event=limits_hold,
         applies_to=has_limits,
     ),

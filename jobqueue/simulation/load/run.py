@@ -67,7 +67,7 @@ def simulate(settings: LoadSettings, seed: int = 1) -> LoadRun:
             if is_answered:
                 queue.complete(lease.job_id, lease.token)
             else:
-                queue.fail(lease.job_id, lease.token, "the bank didn't answer in time")
+                queue.fail(lease.job_id, lease.token, "the bank didn't respond in time")
 
         deadline = now + DEADLINE_MILLIS if settings.deadline else None
         while arrivals and arrivals[0].at <= now:

@@ -82,13 +82,17 @@ class Preset:
 
 
 PRESETS = {
-    "steady": Preset("Steady", "How few workers keep up?", LoadSettings()),
-    "burst": Preset("Burst", "Do more workers clear it sooner?", LoadSettings(burst=1000)),
-    "outage": Preset("Outage", "How few attempts still save every job?", LoadSettings(outage_millis=10_000)),
+    "steady": Preset("Steady", "How few workers can keep up?", LoadSettings()),
+    "burst": Preset("Burst", "Do more workers clear the backlog sooner?", LoadSettings(burst=1000)),
+    "outage": Preset(
+        "Outage", "How few attempts are enough for every job?", LoadSettings(outage_millis=10_000)
+    ),
     "storm": Preset(
-        "The storm that doesn't end", "Can one switch end it?", LoadSettings(workers=100, outage_millis=10_000)
+        "The storm that doesn't end",
+        "Can one switch end the storm?",
+        LoadSettings(workers=100, outage_millis=10_000),
     ),
     "noisy": Preset(
-        "Noisy neighbour", "Can one switch help bo?", LoadSettings(arrivals=5, burst=2000, neighbour=True)
+        "Noisy neighbor", "Can one switch help bo?", LoadSettings(arrivals=5, burst=2000, neighbour=True)
     ),
 }

@@ -1,6 +1,6 @@
 """Says in one sentence how a load run went, and what its samples show as the cause.
 
-    Recovers. The backlog is gone 12 s after the outage, and no job dies: spare capacity works off a peak of ...
+    Recovers. The backlog is gone 12 s after the outage, and no job dies: spare capacity clears a peak of ...
 
 The *backlog* is the jobs that wait, and the *trouble* is the outage or the burst.
 """
@@ -46,7 +46,7 @@ def verdict_of(run: LoadRun) -> Verdict:
     last = run.samples[-1]
     # If the backlog is gone, that's because it has died. A deadline is meant to do that.
     if last.dead > last.done and not _deadline_kills_most(run):
-        claim = f"The backlog dies out, with {last.dead:,} dead jobs and only {last.done:,} done"
+        claim = f"The backlog clears, but {last.dead:,} jobs die and only {last.done:,} succeed"
         return Verdict(STUCK, claim, _why_jobs_die(run))
     return _not_stuck(run)
 
@@ -62,7 +62,9 @@ def _not_stuck(run: LoadRun) -> Verdict:
     if not _seconds_with_backlog(run):
         if last.dead:
             return Verdict(
-                RECOVERS, f"The backlog stays small, but {deaths}", "they're given up before they pile up"
+                RECOVERS,
+                f"The backlog stays small, but {deaths}",
+                "the queue gives up on jobs before they pile up",
             )
         return Verdict(KEEPS_UP, f"The backlog stays small, and {deaths}", f"the slowest jobs wait {longest}")
 
@@ -74,12 +76,12 @@ def _not_stuck(run: LoadRun) -> Verdict:
         if last.dead:
             order += f"; {_why_jobs_die(run)}"
         word = UNFAIR if waits_long else RECOVERS
-        return Verdict(word, f"bo waits up to {longest} beside acme's burst, and {deaths}", order)
+        return Verdict(word, f"bo waits up to {longest} during acme's burst, and {deaths}", order)
 
     gone = _backlog_gone_at(run)
     if gone is None:
         shrinking = -run.rate("backlog", SECONDS, _LAST_SECONDS)
-        left = f"{last.backlog:,} jobs still wait at {SECONDS} s"
+        left = f"{last.backlog:,} jobs are still waiting at {SECONDS} s"
         pace = f"{shrinking:.0f}" if shrinking >= 1 else "less than 1"
         return Verdict(RECOVERS, f"The backlog shrinks by {pace} a second, and {deaths}", left)
 
@@ -136,7 +138,7 @@ def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
     if _budget_holds_retries_back(run):
         return f"retries wait their turn, for up to {longest_wait}"
     peak = max(sample.backlog for sample in run.samples)
-    reason = f"spare capacity works off a peak of {peak:,} jobs"
+    reason = f"spare capacity clears a peak of {peak:,} jobs"
     if max(sample.running for sample in run.samples) > BANK_CAPACITY:
         reason += f"; {_limit_of_the_bank(run.settings)}"
     return reason
@@ -152,9 +154,11 @@ def _why_jobs_die(run: LoadRun) -> str:
     settings = run.settings
     if _deadline_kills_most(run):
         return "the deadline drops the jobs that are too late"
-    out_of = "jobs run out of attempts or of time" if settings.deadline else "jobs run out of attempts"
+    out_of = (
+        "jobs run out of attempts or miss their deadline" if settings.deadline else "jobs run out of attempts"
+    )
     if not settings.outage and max(sample.running for sample in run.samples) > BANK_CAPACITY:
-        return f"so many calls at once make the bank too slow, and {out_of}"
+        return f"too many simultaneous calls make the bank too slow, and {out_of}"
     return out_of
 
 
@@ -175,7 +179,7 @@ def _stuck(run: LoadRun) -> Verdict:
 
     bank_back = settings.outage.stop // 1000
     if was_healthy and settings.outage and last.done == run.samples[bank_back].done:
-        return Verdict(STUCK, f"The bank came back at {bank_back} s, but no job has got through since", reason)
+        return Verdict(STUCK, f"The bank came back at {bank_back} s, but no job has succeeded since", reason)
 
     useful = run.rate("done", SECONDS, _LAST_SECONDS)
     if round(useful) < settings.arrivals:
@@ -198,8 +202,8 @@ def _why_it_is_stuck(run: LoadRun, *, was_healthy: bool) -> str:
     has_timeouts = run.rate("wasted", SECONDS, _LAST_SECONDS) > 0
     if has_timeouts and max(calls) > BANK_CAPACITY:
         if was_healthy and settings.outage and _share_of_retries(run) > _MANY_RETRIES:
-            return "the retries keep the bank too slow to answer"
-        return "so many calls at once make the bank too slow to answer"
+            return "the retries keep the bank too slow to respond"
+        return "too many simultaneous calls make the bank too slow to respond"
 
     causes = _limits_reached(settings, mean(calls))
     if has_timeouts:
@@ -217,7 +221,9 @@ def _most_per_second(settings: LoadSettings) -> float:
 
 
 def _limit_of_the_bank(settings: LoadSettings) -> str:
-    return f"the bank can do at most {_most_per_second(settings):.0f} a second, however many workers call it"
+    return (
+        f"the bank can do at most {_most_per_second(settings):.0f} jobs a second, however many workers call it"
+    )
 
 
 def _limits_reached(settings: LoadSettings, calls: float) -> list[str]:
@@ -229,7 +235,7 @@ def _limits_reached(settings: LoadSettings, calls: float) -> list[str]:
         return []
 
     workers = "1 worker is" if settings.workers == 1 else f"{settings.workers} workers are"
-    limits = [f"{workers} too few for this load"]
+    limits = [f"{workers} not enough for this load"]
     if settings.arrivals >= _most_per_second(settings):
         limits.append(bank)
     return limits

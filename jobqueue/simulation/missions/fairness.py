@@ -23,24 +23,24 @@ def _submits(tenant: str, type: str, priority: int = 0, cost: int = 1) -> Move:
 NOISY_NEIGHBOUR = Mission(
     name="noisy_neighbour",
     title="Two in a row",
-    goal="Let acme have two jobs in a row while bo is waiting.",
-    story="Two customers share this queue, acme and bo. They take turns, or so they've been promised.",
-    nudge="acme has to have two jobs in line before bo has one.",
+    goal="Make the queue run two of acme's jobs in a row while bo is waiting.",
+    story="Two customers, acme and bo, share this queue. They're supposed to take turns.",
+    nudge="Tenant acme has to submit two jobs before tenant bo submits one.",
     flaw=Flaw(
         queue=flawed.NoTenants,
         changed=turns.NoTurns,
         breaks=(
-            "First come, first served: if one tenant submits a thousand jobs, everybody else waits for all of "
-            "them."
+            "This queue runs jobs in order of arrival. If one tenant submits a thousand jobs, the other "
+            "tenants have to wait for all of them."
         ),
         lamp="tenants_take_turns",
     ),
     moves=(_submits("acme", "film"), _submits("bo", "film"), Move("works", "A")),
     jobs=(),
-    missing="Tenants take turns, however many jobs each of them has.",
+    missing="Tenants must take turns, however many jobs each of them has.",
     elsewhere=(
-        "One customer imports an archive on a Friday afternoon, and everybody's password mails arrive on "
-        "Monday."
+        "One customer imports an archive on Friday afternoon, and the other customers' password reset emails "
+        "don't arrive until Monday."
     ),
     lesson=_FAIRNESS,
     exercise="ex09",
@@ -51,18 +51,18 @@ NOISY_NEIGHBOUR = Mission(
 WRONG_TURN = Mission(
     name="wrong_turn",
     title="The wrong turn",
-    goal="Let acme have two payments in a row while bo's payment is waiting.",
+    goal="Make the queue run two of acme's payments in a row while bo's payment is waiting.",
     story=(
-        "Payments and mails have a turn each: payment, mail, payment, mail. Within payments acme and bo take "
-        "turns. Each of them has submitted two payments."
+        "The queue alternates between payments and emails. Among the payments, the tenants acme and bo are "
+        "supposed to take turns. Each tenant has submitted two payments."
     ),
-    nudge="bo has to use up its turn with a mail.",
+    nudge="Tenant bo has to use up its turn on an email.",
     flaw=Flaw(
         queue=flawed.OneTurnForAllBands,
         changed=turns.OneTurn,
         breaks=(
-            "Payments and mails share one memory of whose turn it is. bo's own mail uses up bo's turn for a "
-            "payment."
+            "This queue tracks whose turn it is only once, for both payments and emails. So when bo's email "
+            "runs, bo loses its turn for a payment."
         ),
         lamp="tenants_take_turns",
     ),
@@ -71,10 +71,10 @@ WRONG_TURN = Mission(
         Task(0, "payment", priority=1, tenant="acme", times=2),
         Task(0, "payment", priority=1, tenant="bo", times=2),
     ),
-    missing="Each band remembers its own turn.",
+    missing="Each band must keep track of its own turns.",
     elsewhere=(
-        "Two features that share state by accident each pass their own tests. Only together do they starve "
-        "somebody, and always the same customer."
+        "When two features accidentally share state, each can still pass its own tests. The bug only appears "
+        "when you use both, and then it starves the same customer every time."
     ),
     lesson=_FAIRNESS,
     exercise="ex09",
@@ -85,13 +85,18 @@ WRONG_TURN = Mission(
 BATCH = Mission(
     name="batch",
     title="One too many",
-    goal="Get four of acme's jobs running at once, though the limit is three.",
-    story="acme has six mails to send. A and B poll for one job at a time, C polls for two.",
-    nudge="Two of acme's jobs have to run when C asks for two more.",
+    goal="Get four of acme's jobs running at the same time, although the limit is three.",
+    story=(
+        "Tenant acme has six emails to send. Workers A and B poll for one job at a time, and worker C polls "
+        "for two."
+    ),
+    nudge="Two of acme's jobs have to be running when worker C polls for two more.",
     flaw=Flaw(
         queue=flawed.LimitOncePerBatch,
         changed=flawed.LimitOncePerBatch,
-        breaks="The limit isn't checked within a batch. The larger the batch, the more jobs run.",
+        breaks=(
+            "This queue doesn't check the limit between the jobs in a batch, so a batch can exceed the limit."
+        ),
         lamp="limits_hold",
     ),
     moves=(
@@ -102,10 +107,10 @@ BATCH = Mission(
         Move("succeeds", "C"),
     ),
     jobs=(Task(0, "mail", tenant="acme", times=6),),
-    missing="Every single hand-out is checked against the limit.",
+    missing="The queue must check the limit before every delivery.",
     elsewhere=(
-        "A bulk operation is written later, for speed, and skips a check of the single one. Rate limits, "
-        "quotas and permissions all get lost that way."
+        "A bulk operation is often added later for speed, and misses a check that the single operation has. "
+        "Rate limits, quotas and permissions can all be bypassed that way."
     ),
     lesson=_FAIRNESS,
     exercise="ex09",
@@ -116,24 +121,24 @@ BATCH = Mission(
 LOST_ORDER = Mission(
     name="lost_order",
     title="The lost order",
-    goal="Lose a job that the queue has accepted.",
-    story="The queue writes down everything that happens. After a crash it reads its log and goes on.",
-    nudge="The queue has to crash before it has written down an order.",
+    goal="Make the queue lose a job that it has accepted.",
+    story="The queue writes every event to a log. After a crash, it reads the log and continues.",
+    nudge="The queue has to crash before it has written an order to its log.",
     flaw=Flaw(
         queue=JobQueue,
         changed=retries.WritesLater,
         breaks=(
-            "The newest entry waits in memory until the next one arrives. The customer already has the "
-            "confirmation."
+            "This queue keeps the newest log entry in memory until the next entry arrives. A crash loses that "
+            "entry, although the customer already has a confirmation."
         ),
         lamp="nothing_lost",
     ),
     moves=(_submits("acme", "order"), Move("works", "A"), Move("restarts")),
     jobs=(),
-    missing="A submit is confirmed only after it's written down.",
+    missing="The queue must write a job to its log before it confirms the submit.",
     elsewhere=(
-        "Buffers make writing fast and promises weak. Stores that confirm a write before it's on disk lose "
-        "the last moments before a power cut, and those are the ones that people remember."
+        "Buffering makes writes faster but less safe. If a store confirms a write before the data is on disk, "
+        "a power failure can lose the most recent writes."
     ),
     lesson=_DURABILITY,
     exercise="ex10",
@@ -143,24 +148,26 @@ FRESH_START = Mission(
     name="fresh_start",
     title="A fresh start",
     goal="Make two workers hold J1 at the same time.",
-    story="One mail, two workers, and a queue that can crash and restart. It loses no job.",
-    nudge="The queue has to forget that A holds J1.",
+    story=(
+        "There's one email, and there are two workers. The queue can crash and restart without losing any jobs."
+    ),
+    nudge="The queue has to forget that worker A holds J1.",
     flaw=Flaw(
         queue=JobQueue,
         changed=retries.ForgetsLeases,
         breaks=(
-            "At its start this queue puts every running job back in line. It assumes that the workers died "
-            "with it."
+            "When this queue restarts, it puts every running job back in line. It assumes that the workers "
+            "crashed when it did."
         ),
         lamp="one_worker",
         method="since",
     ),
     moves=(Move("polls", "A"), Move("polls", "B"), Move("succeeds", "A"), _TEN_SECONDS, Move("restarts")),
     jobs=(Task(0, "mail"),),
-    missing="Leases survive a restart of the queue.",
+    missing="Leases must survive a restart of the queue.",
     elsewhere=(
-        "'Requeue everything that was in progress' is in many start-up scripts. It's right if workers and "
-        "queue are one process, and wrong as soon as they're two."
+        "Many startup scripts requeue every job that was in progress. That's correct if the workers and the "
+        "queue run in one process, but wrong if they run separately."
     ),
     lesson=_DURABILITY,
     exercise="ex10",
@@ -168,16 +175,19 @@ FRESH_START = Mission(
 
 TWO_MAILS = Mission(
     name="two_mails",
-    title="Two mails",
-    goal="Make the customer get two mails.",
-    story="This time the queue has no flaw. The receiver does: the customer's inbox in your own app.",
-    nudge="The mail has to be out, and the queue mustn't know it.",
+    title="Two emails",
+    goal="Make the customer get two emails.",
+    story=(
+        "This time, the queue is correct. The bug is in the receiver, which is the customer's inbox in your "
+        "own app."
+    ),
+    nudge="The email has to be sent without the queue finding out.",
     flaw=Flaw(
         queue=JobQueue,
         changed=ForgetfulReceiver,
         breaks=(
-            "The inbox stores whatever it's given. If the report is lost, the queue has to try again: it"
-            " can't know that the mail has arrived."
+            "The inbox stores every email that it gets, even a duplicate. If a report is lost, the queue has "
+            "to retry the job, because it can't know that the email has arrived."
         ),
         lamp="one_effect",
     ),
@@ -190,11 +200,11 @@ TWO_MAILS = Mission(
         _TEN_SECONDS,
     ),
     jobs=(Task(0, "mail"),),
-    missing="Receivers must tolerate duplicates: they remember the ids of jobs that took effect.",
+    missing="A receiver must remember the ids of the jobs that it has handled, and ignore duplicates.",
     elsewhere=(
-        "No queue delivers exactly once. Payment services ask for an idempotency key for this reason: the "
-        "second request with the same key changes nothing. A plain mail server takes no key, so this cure "
-        "works for an inbox of your own, but not for email."
+        "No queue can guarantee exactly-once delivery. That's why payment services ask for an idempotency key, "
+        "and ignore a second request with the same key. An ordinary mail server doesn't accept such a key, so "
+        "this fix works for an inbox in your own app, but not for regular email."
     ),
     lesson="08b_is_your_job_safe",
     exercise="ex14",

@@ -24,22 +24,26 @@ ZOMBIE = Mission(
     name="zombie",
     title="The late report",
     goal="Get the queue to accept a report from a worker that has lost its job.",
-    story="One mail has to be sent. Worker A can take it, on a lease of 10 s. You decide what happens next.",
-    nudge="A's lease has to expire while A still holds J1.",
+    story=(
+        "One email has to be sent, and worker A can get the job with a 10 s lease. You decide what happens "
+        "next."
+    ),
+    nudge="A's lease has to expire before A reports.",
     flaw=Flaw(
         queue=flawed.BelievesAnybody,
         changed=flawed.BelievesAnybody.lifecycle,
         breaks=(
-            "This queue accepts every report with the job's id, even from a worker whose lease has expired."
+            "This queue accepts any report that has the job's id, even from a worker whose lease has expired."
         ),
         lamp="current_lease",
     ),
     moves=(Move("polls", "A"), Move("succeeds", "A"), _TEN_SECONDS),
     jobs=_MAIL,
-    missing="A report needs the token of the current lease.",
+    missing="A report must include the token of the current lease.",
     elsewhere=(
-        "Queues that acknowledge a message by its id alone have this fault. It shows when a worker stalls, "
-        "for example in a long garbage collection, and reports after its job has gone to somebody else."
+        "Queues that acknowledge a message by its id alone have this bug. It causes trouble when a worker "
+        "stalls, for example during a long garbage collection, and reports after another worker has taken over "
+        "the job."
     ),
     lesson="03_zombies_and_fencing",
     exercise="ex03",
@@ -47,26 +51,29 @@ ZOMBIE = Mission(
 
 AT_ONCE = Mission(
     name="at_once",
-    title="Both at once",
+    title="Both at the same time",
     goal="Make two workers hold J1 at the same time.",
     story=(
-        "Two mails, two workers. This queue looks up the best job, and 10 ms later it hands out the job that "
-        "it saw."
+        "There are two emails and two workers. This queue finds the next job, but only claims that job for the "
+        "worker 10 ms later."
     ),
-    nudge="B has to ask while the queue still sees J1 as free.",
+    nudge="Worker B has to poll while the queue still thinks that J1 is free.",
     flaw=Flaw(
         queue=flawed.ChecksThenActs,
         changed=flawed.ChecksThenActs,
-        breaks="Between looking and taking, the other worker takes the same job. Both send the mail.",
+        breaks=(
+            "After one poll has found a job but before it claims the job, another poll can find the same job. "
+            "Then both workers send the email."
+        ),
         lamp="one_worker",
         method="_hand_out",
     ),
     moves=(Move("polls", "A"), Move("polls", "B"), Move("succeeds", "A"), Move("passes", millis=20)),
     jobs=(Task(at=0, type="mail"), Task(at=1000, type="mail")),
-    missing="Looking up a job and taking it are one step that nobody can interrupt.",
+    missing="Finding a job and claiming it must be one atomic step.",
     elsewhere=(
-        "A SELECT for the next job and an UPDATE to claim it, without a lock around both, have this race. In "
-        "tests it never shows; with a hundred workers it shows every hour."
+        "You get this race condition if you SELECT the next job and then UPDATE it, without a lock around both "
+        "statements. Tests rarely catch it, but with a hundred workers, it can happen every hour."
     ),
     lesson="06_exactly_one_worker",
     exercise="ex06",
@@ -76,26 +83,23 @@ TWO_HOLDERS = Mission(
     name="two_holders",
     title="Two holders",
     goal="Get the queue to accept A's report while B holds the job.",
-    story=(
-        "One mail, two workers. This queue has learned something: it refuses reports about a job that isn't "
-        "running."
-    ),
-    nudge="B has to get J1 while A still thinks it holds it.",
+    story="There's one email, and there are two workers. This queue rejects a report if the job isn't running.",
+    nudge="Worker B has to get J1 while worker A still thinks that it holds the job.",
     flaw=Flaw(
         queue=flawed.BelievesWhileRunning,
         changed=flawed.BelievesWhileRunning.lifecycle,
         breaks=(
-            "This queue asks whether the job is running, but not who runs it. So the zombie's report ends B's"
-            " attempt."
+            "This queue checks that the job is running, but not which worker is running it. So the zombie's "
+            "report ends B's attempt."
         ),
         lamp="current_lease",
     ),
     moves=(Move("polls", "A"), Move("polls", "B"), Move("succeeds", "A"), Move("succeeds", "B"), _TEN_SECONDS),
     jobs=_MAIL,
-    missing="The token must match, not only the job's state.",
+    missing="The queue must check the token as well as the job's status.",
     elsewhere=(
-        "Workers that run UPDATE jobs SET done = true WHERE id = ? AND status = 'running' have this fault: "
-        "the condition holds for every caller."
+        "Workers have this bug if they run UPDATE jobs SET done = true WHERE id = ? AND status = 'running'. "
+        "That condition is true no matter which worker runs the statement."
     ),
     lesson="03_zombies_and_fencing",
     exercise="ex03",
@@ -103,19 +107,19 @@ TWO_HOLDERS = Mission(
 
 SAME_TOKEN = Mission(
     name="same_token",
-    title="The same key twice",
-    goal="Get the queue to accept A's report while B holds the job. This time it checks tokens.",
+    title="The same token twice",
+    goal="Get the queue to accept A's report while B holds the job. This time, the queue checks tokens.",
     story=(
-        "One mail, two workers. Every report is compared with the token of the current lease. What could go "
-        "wrong?"
+        "There's one email, and there are two workers. The queue compares the token in every report with the "
+        "token of the current lease."
     ),
-    nudge="B has to get the very token that A still has.",
+    nudge="Worker B has to get the same token that worker A still has.",
     flaw=Flaw(
         queue=flawed.CountsTokensAnew,
         changed=flawed.CountsTokensAnew.lifecycle,
         breaks=(
-            "Each retry starts counting tokens at 1 again, so B gets the very token that A still has. The "
-            "check is right, and still can't tell them apart."
+            "This queue restarts the token numbers at 1 for each retry, so B gets the same token that A still "
+            "has. The token check is correct, but it can't tell the two workers apart."
         ),
         lamp="current_lease",
     ),
@@ -128,10 +132,10 @@ SAME_TOKEN = Mission(
         _TEN_SECONDS,
     ),
     jobs=_MAIL,
-    missing="Every hand-out gets a token that has never been used before.",
+    missing="Every delivery must get a token that has never been used before.",
     elsewhere=(
-        "Fencing tokens made of a retry counter, a process id or a time in whole seconds repeat sooner or "
-        "later, and then protect nobody."
+        "If you build fencing tokens from a retry counter, a process id or a time in whole seconds, they will "
+        "repeat sooner or later. A repeated token can't keep a zombie out."
     ),
     lesson="03_zombies_and_fencing",
     exercise="ex03",
@@ -140,18 +144,18 @@ SAME_TOKEN = Mission(
 LAST_INSTANT = Mission(
     name="last_instant",
     title="The last instant",
-    goal="Get a report accepted after its lease has expired.",
+    goal="Get the queue to accept a report after the lease has expired.",
     story=(
-        "A's lease lasts 10 s: it's valid before 10.0 s, and over at 10.0 s. Time passes only in steps of 3 s"
-        " and 4 s."
+        "Worker A's lease lasts 10 s, so it's valid only before 10.0 s. You can advance the time only in steps "
+        "of 3 s and 4 s."
     ),
-    nudge="A has to report at exactly 10.0 s.",
+    nudge="Worker A has to report at exactly 10.0 s.",
     flaw=Flaw(
         queue=flawed.LateByOne,
         changed=flawed.LateByOne.lifecycle,
         breaks=(
-            "At the very instant at which the lease ends, this queue still accepts the report. Another worker"
-            " could get the job at the same instant."
+            "This queue still accepts a report at the exact time when the lease expires. At that same moment, "
+            "another worker could get the job."
         ),
         lamp="current_lease",
     ),
@@ -162,10 +166,10 @@ LAST_INSTANT = Mission(
         Move("passes", millis=4000),
     ),
     jobs=_MAIL,
-    missing="A lease is valid while now < its end, and over at its end.",
+    missing="A lease must be valid only before its expiry time.",
     elsewhere=(
-        "One <= where < belongs is the most common mistake with intervals. It hides well: it shows only "
-        "if two things happen in the same millisecond, which a busy system manages every day."
+        "Writing <= instead of < is a common mistake with time intervals. It's hard to spot, because it only "
+        "matters when two things happen in the same millisecond. In a busy system, that happens every day."
     ),
     lesson="02_leases_and_expiry",
     exercise="ex02",
@@ -176,16 +180,16 @@ UNDEAD = Mission(
     title="Back from the dead",
     goal="Make one attempt end twice.",
     story=(
-        "One mail, one worker. A can renew its lease to get more time. Expired leases fail their attempt, as "
-        "they should."
+        "There's one email and one worker. Worker A can renew its lease to get more time. When a lease "
+        "expires, the attempt counts as failed."
     ),
-    nudge="An attempt that has failed has to come back to life.",
+    nudge="An attempt that has already failed has to start running again.",
     flaw=Flaw(
         queue=flawed.RenewsAfterTheEnd,
         changed=flawed.RenewsAfterTheEnd.lifecycle,
         breaks=(
-            "A renewal brings an expired lease back to life. The attempt has failed already, and now it ends "
-            "once more."
+            "This queue lets a worker renew an expired lease. The attempt has already failed, so it ends a "
+            "second time when the worker reports."
         ),
         lamp="one_ending",
     ),
@@ -193,8 +197,8 @@ UNDEAD = Mission(
     jobs=_MAIL,
     missing="An expired lease can't be renewed.",
     elsewhere=(
-        "Heartbeats that write lease_until = now + 10 s without checking the old end have this fault. "
-        "Reports, retries and statistics then count one attempt as a failure and as a success."
+        "A heartbeat has this bug if it writes lease_until = now + 10 s without checking whether the lease has "
+        "expired. Reports, retries and statistics then count one attempt as both a failure and a success."
     ),
     lesson="02b_heartbeats",
     exercise="ex02",

@@ -17,7 +17,7 @@ from jobqueue.simulation.scenario import Flaw, Habits, Scenario, ScenarioOptions
 ONE_EFFECT = Invariant(
     "one_effect",
     "One effect for each job",
-    "a receiver that remembers job ids lets each job take effect once, however often it is delivered",
+    "each job takes effect only once, however often it's delivered, because the receiver remembers job ids",
 )
 
 
@@ -200,7 +200,7 @@ def codes_of(moves: Iterable[Move]) -> str:
 _TEST = '''\
 """{title}: {goal}
 
-Saved from a mission. Run it with pytest: it fails on the flawed queue and passes on the right one.
+Saved from a mission. Run it with pytest: it fails on the flawed queue and passes on the correct one.
 """
 
 import pytest
@@ -219,7 +219,7 @@ def test_{function}(right: bool) -> None:
     play = Play(MISSION, right=right)
     known = {{move.text: move for move in MISSION.moves}}
     for text in MOVES:
-        if known[text] in play.moves():  # the right queue may have left nothing to do it with
+        if known[text] in play.moves():  # on the correct queue, a move may not be possible
             play.make(known[text])
     assert play.violation is None, play.violation.sentence
 '''

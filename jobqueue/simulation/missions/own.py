@@ -37,7 +37,7 @@ MISSION_PARTS = (
     Parameter(
         "flaw",
         "Wrong rule",
-        "The one thing that this queue does wrong.",
+        "The one bug that this queue has.",
         Unit.CHOICE,
         "by_id",
         choices=tuple((name, scenario.title) for name, scenario in FLAWS.items()),
@@ -45,7 +45,10 @@ MISSION_PARTS = (
     Parameter(
         "promise",
         "Promise to break",
-        "Turns need a cycle of bands, and limits a limit: see the lab's settings.",
+        (
+            "A promise about turns needs a cycle of bands in the lab's settings, and a promise about limits "
+            "needs a limit."
+        ),
         Unit.CHOICE,
         "current_lease",
         choices=tuple((lamp.name, lamp.title) for lamp in INVARIANTS),
@@ -53,7 +56,7 @@ MISSION_PARTS = (
     Parameter(
         "bound",
         "Moves",
-        "How many moves the search looks ahead. Few jobs let it look further.",
+        "How many moves the search looks ahead. With fewer jobs, it can look further.",
         Unit.CHOICE,
         "5",
         choices=tuple((str(bound), str(bound)) for bound in range(3, 9)),
@@ -95,11 +98,15 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
     needed = FLAWS[flaw].options  # what the flaw's own story needs, for the flaw to matter
     jobs = sum(task.times for task in scenario.tasks)
     if jobs > MOST_JOBS:
-        raise ValueError(f"bound: {jobs} jobs are too many for a search; it takes at most {MOST_JOBS}")
+        raise ValueError(
+            f"bound: {jobs} jobs are too many for the search, which can handle at most {MOST_JOBS}"
+        )
     if needed.scheduler != StrictPriority() and scenario.options.scheduler == StrictPriority():
         raise ValueError("flaw: this rule is about turns, so set a cycle of bands below, such as HN")
     if needed.limits is not None and scenario.options.limits is None:
-        raise ValueError("flaw: this rule is about limits, so set one below, such as 2 running per tenant")
+        raise ValueError(
+            "flaw: this rule is about limits, so set a limit below, such as 2 running jobs per tenant"
+        )
     if not LAMPS[promise].applies_to(Promises.of(scenario)):
         advice = next(part.help for part in MISSION_PARTS if part.name == "promise")
         raise ValueError(f"promise: a queue with these rules doesn't promise that. {advice}")
@@ -141,7 +148,10 @@ def own_mission(name: str) -> Mission:
         name=name,
         title=f"Your own: {source.title}",
         goal=f"Break this promise: {LAMPS[promise].title}.",
-        story=f"Your jobs and rules from the free lab, and one wrong rule: “{source.title}”.",
+        story=(
+            "This mission uses your jobs and settings from the free lab, with one wrong rule: "
+            f"“{source.title}”."
+        ),
         nudge="",
         flaw=replace(wrong, lamp=promise, breaks=f"{wrong.breaks}."),
         moves=tuple(moves_by_text.values()),

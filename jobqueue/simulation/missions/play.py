@@ -190,8 +190,8 @@ class Play:
             if before[job_id] is RUNNING and status is PENDING:
                 changes.append(f"{job_id} is ready again.")
         if before and not changes:
-            changes.append("Every job is as it was.")
-        return " ".join(["The queue crashes, reads its log, and carries on.", *changes])
+            changes.append("No job's state has changed.")
+        return " ".join(["The queue crashes, reads its log, and continues.", *changes])
 
     # -- the workers' moves ------------------------------------------------------------------------------
 
@@ -264,7 +264,7 @@ class Play:
     def _deliver(self, worker: str, job_id: str) -> str | None:
         """Let a job's work reach the receiver. Return a remark if the receiver ignores it."""
         if not self.receiver.accept(job_id):
-            return f"The receiver knows {job_id} already and ignores the second delivery."
+            return f"The receiver has already handled {job_id}, so it ignores the second delivery."
         times = self.receiver.accepted.count(job_id)
         self._note("effect", worker, job_id, times)
         if times > 1:
@@ -284,7 +284,7 @@ class Play:
             f"{lease.worker_id}'s token {lease.token} is accepted, but {latest.worker_id} holds {lease.job_id}",
         )
         if latest.token == lease.token:
-            return f"That was {lease.worker_id}, but with {latest.worker_id}'s token."
+            return f"That call came from {lease.worker_id}, whose token is the same as {latest.worker_id}'s."
         return None
 
     # -- records and set-up ------------------------------------------------------------------------------

@@ -52,13 +52,13 @@ def prove(mission: Mission) -> Proof:
     """
     flawed = search(mission, mission.bound)
     if flawed.way is None:
-        raise NotProvenError(f"no list of {mission.bound} moves wins")
+        raise NotProvenError(f"the mission can't be won in {mission.bound} moves")
     right = search(mission, mission.bound, right=True)
     if right.way is not None:
-        raise NotProvenError(f"the right queue breaks, too: {', '.join(move.text for move in right.way)}")
+        raise NotProvenError(f"the correct queue breaks too: {', '.join(move.text for move in right.way)}")
     if not right.is_complete:
         raise NotProvenError(
-            f"the right queue has more than {right.states} states within {mission.bound} moves"
+            f"the correct queue has more than {right.states} states within {mission.bound} moves"
         )
     return Proof(tuple(move.text for move in flawed.way), mission.bound, right.states)
 
@@ -75,18 +75,18 @@ def won_words(mission: Mission, moves: int | None) -> str:
 
     >>> from jobqueue.simulation.missions import MISSIONS
     >>> won_words(MISSIONS["zombie"], None)
-    '3 moves are enough.'
+    'You can win in 3 moves.'
     >>> won_words(MISSIONS["zombie"], 5)
-    'Won in 5; 3 is possible.'
+    'Won in 5 moves. It can be done in 3.'
     """
     proof = proofs().get(mission.name)
     if proof is None:  # nothing was searched, so nothing is claimed
-        return "" if moves is None else f"Won in {moves}."
+        return "" if moves is None else f"Won in {moves} move{'' if moves == 1 else 's'}."
     if moves is None:
-        return f"{proof.fewest} moves are enough."
+        return f"You can win in {proof.fewest} moves."
     if moves <= proof.fewest:
-        return f"Won in {moves}, the fewest possible."
-    return f"Won in {moves}; {proof.fewest} is possible."
+        return f"Won in {moves} moves, the fewest possible."
+    return f"Won in {moves} moves. It can be done in {proof.fewest}."
 
 
 def as_toml(proven: Mapping[str, tuple[Proof, float]]) -> str:

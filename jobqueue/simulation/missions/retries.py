@@ -16,27 +16,27 @@ _TWO_ATTEMPTS = RetryPolicy(2, 0, 0)
 CRASH_LOOP = Mission(
     name="crash_loop",
     title="The poison job",
-    goal="Hand out J1 twice as its first attempt.",
+    goal="Get the queue to deliver J1 as attempt 1 twice.",
     story=(
-        "A mail can be tried three times; then it's a dead letter. That protects workers from a job that "
-        "kills them."
+        "An email gets three attempts before it becomes a dead letter. This limit protects the workers from a "
+        "job that crashes them."
     ),
     nudge="An attempt has to end without a report.",
     flaw=Flaw(
         queue=flawed.CountsAtTheEnd,
         changed=flawed.CountsAtTheEnd.lifecycle,
         breaks=(
-            "This queue counts an attempt when its report arrives. A worker that dies never reports, so a job"
-            " that kills its workers is tried forever."
+            "This queue counts an attempt only when the worker reports. A crashed worker never reports, so a "
+            "job that crashes its workers is retried forever."
         ),
         lamp="attempts_count",
     ),
     moves=(Move("polls", "A"), Move("fails", "A"), Move("crashes", "A"), _TEN_SECONDS),
     jobs=_MAIL,
-    missing="An attempt counts when it's handed out, before any work.",
+    missing="The queue must count an attempt as soon as it delivers the job.",
     elsewhere=(
-        "One malformed file can take down a whole fleet: each worker picks it up, runs out of memory, and "
-        "leaves it to the next one. Engineers call it a poison message."
+        "One malformed file can take down all your workers. Each worker picks it up, runs out of memory, and "
+        "leaves it for the next worker. Such a job is called a poison message."
     ),
     lesson="05_dead_letters",
     exercise="ex05",
@@ -47,15 +47,16 @@ NO_CAP = Mission(
     title="The long wait",
     goal="Make J1 back off for longer than 4 s.",
     story=(
-        "After a failure J1 backs off: 3 s at first, then twice as long each time, but never longer than 4 s."
+        "After a failure, J1 backs off for 3 s. The backoff doubles after each further failure, but it should "
+        "never be longer than 4 s."
     ),
-    nudge="J1 has to fail twice: only the second backoff would be longer than 4 s.",
+    nudge="J1 has to fail twice, because only the second backoff can be longer than 4 s.",
     flaw=Flaw(
         queue=flawed.NoCap,
         changed=flawed.NoCap.lifecycle,
         breaks=(
-            "The backoff doubles without end. After a long outage jobs wait for hours, though everything "
-            "works again."
+            "This queue doubles the backoff without any cap. After a long outage, jobs wait for hours, "
+            "although the service is working again."
         ),
         lamp="rests",
     ),
@@ -67,10 +68,10 @@ NO_CAP = Mission(
         Move("passes", millis=3000),
     ),
     jobs=_MAIL,
-    missing="Backoff = min(cap, base * 2^(n - 1)) after the n-th failure.",
+    missing="After the nth failure, the backoff must be min(cap, base * 2^(n - 1)).",
     elsewhere=(
-        "Without a cap the tenth retry of a one-second backoff comes after eight minutes, the twentieth after"
-        " six days."
+        "With a base of one second and no cap, the tenth backoff lasts over eight minutes, and the twentieth "
+        "lasts six days."
     ),
     lesson="04_backoff_and_jitter",
     exercise="ex04",
@@ -80,24 +81,24 @@ NO_CAP = Mission(
 FOREVER = Mission(
     name="forever",
     title="Running forever",
-    goal="Leave J1 running forever, after its lease has expired.",
-    story="A mail can be tried twice. An expired lease sends it back in line. That works, most of the time.",
+    goal="Leave J1 stuck as running after its lease has expired.",
+    story="An email gets two attempts. When a lease expires, the queue usually puts the job back in line.",
     nudge="The last attempt has to end without a report.",
     flaw=Flaw(
         queue=flawed.LeavesTheLastRunning,
         changed=flawed.LeavesTheLastRunning.lifecycle,
         breaks=(
-            "When the last attempt expires there's no retry to schedule, so this queue does nothing. J1 is "
-            "neither retried nor a dead letter: nobody will ever look at it again."
+            "When the last attempt's lease expires, there's no retry to schedule, so this queue does nothing. "
+            "J1 isn't retried and doesn't become a dead letter, so nobody will notice it."
         ),
         lamp="ends_in_time",
     ),
     moves=(Move("polls", "A"), Move("succeeds", "A"), Move("fails", "A"), Move("crashes", "A"), _TEN_SECONDS),
     jobs=_MAIL,
-    missing="An expired last attempt makes the job a dead letter.",
+    missing="When the last attempt's lease expires, the job must become a dead letter.",
     elsewhere=(
-        "Jobs stuck in 'processing' since last month are a classic find in production databases. Usually one "
-        "path out of the state was forgotten, and it's the one that nobody tests."
+        "Production databases often contain jobs that have been stuck in 'processing' for weeks. Usually, the "
+        "code is missing one rarely tested transition out of that state."
     ),
     lesson="05_dead_letters",
     exercise="ex05",
@@ -107,17 +108,18 @@ FOREVER = Mission(
 DEAD_ON_ARRIVAL = Mission(
     name="dead_on_arrival",
     title="Dead on arrival",
-    goal="Redrive J1, and make it die again before any worker gets it.",
+    goal="Redrive J1, and make it a dead letter again before any worker gets it.",
     story=(
-        "A mail that failed twice is a dead letter. An operator can redrive it: it gets a new set of attempts."
+        "An email becomes a dead letter after two failures. An operator can redrive it, which should give the "
+        "job a new set of attempts."
     ),
-    nudge="J1 has to use up its attempts, and come back without new ones.",
+    nudge="J1 has to use up its attempts before you redrive it.",
     flaw=Flaw(
         queue=flawed.KeepsAttempts,
         changed=flawed.KeepsAttempts.lifecycle,
         breaks=(
-            "A redrive makes J1 ready again, but not its attempts. The next poll finds that they're used up "
-            "and buries it."
+            "In this queue, a redrive makes J1 ready again, but doesn't reset its attempt count. The next poll "
+            "finds that the job has no attempts left, and makes it a dead letter again."
         ),
         lamp="attempts_count",
     ),
@@ -129,10 +131,10 @@ DEAD_ON_ARRIVAL = Mission(
         _TEN_SECONDS,
     ),
     jobs=_MAIL,
-    missing="A redrive starts the attempts at zero.",
+    missing="A redrive must reset the attempt count to zero.",
     elsewhere=(
-        "The operator fixes the cause, redrives 10,000 jobs, sees no error, and goes home. In the morning all"
-        " of them are dead letters again."
+        "An operator fixes the cause, redrives 10,000 jobs, sees no error, and goes home. In the morning, all "
+        "the jobs are dead letters again."
     ),
     lesson="05b_redrive",
     exercise="ex05",
@@ -141,18 +143,25 @@ DEAD_ON_ARRIVAL = Mission(
 
 FIRST_LIFE = Mission(
     name="first_life",
-    title="A voice from the first life",
+    title="A token from before the redrive",
     goal=(
-        "Get the queue to accept A's report while B holds the job. It checks tokens, and retries get new ones."
+        "Get the queue to accept A's report while B holds the job. The queue checks tokens, and each retry "
+        "gets a new one."
     ),
-    story="One mail, two attempts, two workers, and an operator who can redrive dead letters.",
-    nudge="A has to hold a token from before the redrive, and B the same one from after it.",
+    story=(
+        "There's one email, which gets two attempts. There are two workers, and an operator who can redrive "
+        "dead letters."
+    ),
+    nudge=(
+        "Worker A has to keep a token from before the redrive, and worker B has to get the same token after "
+        "the redrive."
+    ),
     flaw=Flaw(
         queue=flawed.CountsTokensAnewAfterRedrive,
         changed=flawed.CountsTokensAnewAfterRedrive.lifecycle,
         breaks=(
-            "A redrive resets the attempts, which is right, and the token counter with them, which isn't. A "
-            "worker that got stuck in the job's first life holds a valid token again."
+            "In this queue, a redrive resets the token counter as well as the attempt count. So if a worker "
+            "froze before the redrive, its old token can become valid again."
         ),
         lamp="current_lease",
     ),
@@ -165,10 +174,10 @@ FIRST_LIFE = Mission(
         _TEN_SECONDS,
     ),
     jobs=_MAIL,
-    missing="Tokens only go up, even after a redrive.",
+    missing="A job's token numbers must keep increasing, even after a redrive.",
     elsewhere=(
-        "A reset of a record often resets too much. Counters that others compare with must survive every "
-        "reset, restore and migration."
+        "Code that resets a record often resets too much. A counter that is used for fencing must survive "
+        "every reset, restore and migration."
     ),
     lesson="05b_redrive",
     exercise="ex05",

@@ -60,7 +60,7 @@ def staged(mission: Mission, moves: Iterable[Move], *, on_right_queue: bool = Fa
     animation = Animation.of_one_queue(
         mission.scenario(),
         beats,
-        queue_name="The right queue" if on_right_queue else mission.title,
+        queue_name="The correct queue" if on_right_queue else mission.title,
         ending="" if beats else "Nothing has happened yet, and the queue is empty. Choose a move.",
         log=play.log,
     )

@@ -147,7 +147,7 @@ def _sentences_not_in(these: Sequence[str], others: Sequence[str]) -> tuple[str,
 def _why_impossible(move: Move) -> str:
     if move.verb == "redrives":
         return f"{move.who} isn't a dead letter."
-    return f"{move.who} has no job to report about."
+    return f"{move.who} has no job to report on."
 
 
 _ALWAYS_EXPLAINED = ("poll", "lease", "token", "attempt")

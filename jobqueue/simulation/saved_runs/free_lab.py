@@ -31,46 +31,46 @@ _LEAST_POLL = 250
 # The names are the keys in saved links and files, so they can't change.
 TASKS = (
     Parameter("type", "Type", "The kind of work. Pauses, outages, durations and the retry budget apply per type.", Unit.TEXT, "mail", 1, _LONGEST_NAME),
-    Parameter("times", "Number", "How many jobs like this.", Unit.NUMBER, 1, 1, MOST_JOBS),
-    Parameter("at", "From", "When the first one is submitted.", Unit.SECONDS, 0),
-    Parameter("every_millis", "One every", "The time between two submits; 0 submits all at once.", Unit.SECONDS, 0),
-    Parameter("priority", "Priority", "Higher goes first. Above 0 is band H, 0 is N, below 0 is L.", Unit.NUMBER, 0, -1000, 1000),
-    Parameter("tenant", "Tenant", "Whose job it is.", Unit.TEXT, "default", 1, _LONGEST_NAME),
-    Parameter("cost", "Cost", "What the job costs its tenant when turns are paid for by cost.", Unit.NUMBER, 1, 1, 1_000_000),
-    Parameter("delay_millis", "Delay", "How long after its submit the job becomes ready.", Unit.SECONDS, 0),
-    Parameter("deadline_millis", "Deadline", "How long after its submit the job must have started. Empty: no deadline.", Unit.SECONDS, None, 1),
+    Parameter("times", "Number", "How many of these jobs to submit.", Unit.NUMBER, 1, 1, MOST_JOBS),
+    Parameter("at", "From", "When the first job is submitted.", Unit.SECONDS, 0),
+    Parameter("every_millis", "One every", "The time between two submits. With 0, all jobs are submitted together.", Unit.SECONDS, 0),
+    Parameter("priority", "Priority", "Higher priorities go first. Above 0 is band H, 0 is band N, and below 0 is band L.", Unit.NUMBER, 0, -1000, 1000),
+    Parameter("tenant", "Tenant", "The customer that the job belongs to.", Unit.TEXT, "default", 1, _LONGEST_NAME),
+    Parameter("cost", "Cost", "How many credits the job costs its tenant, if you set a quantum.", Unit.NUMBER, 1, 1, 1_000_000),
+    Parameter("delay_millis", "Delay", "How long the job waits after it's submitted before it's ready.", Unit.SECONDS, 0),
+    Parameter("deadline_millis", "Deadline", "The job must start within this time after it's submitted. Leave empty for no deadline.", Unit.SECONDS, None, 1),
     Parameter("payload", "Payload", "The text that the worker gets.", Unit.TEXT, "", 0, 200),
 )  # fmt: skip
 
 WORKERS = (
     Parameter("name", "Name", "The worker's name.", Unit.TEXT, "A", 1, 20),
-    Parameter("work_millis", "Time per job", "How long a job takes this worker, unless the job's type sets the time.", Unit.SECONDS, 3000, _LEAST_WORK),
-    Parameter("spread_millis", "Random extra", "A job takes up to this much longer, drawn from the seed.", Unit.SECONDS, 0),
-    Parameter("lease_millis", "Lease", "How long a lease it asks for.", Unit.SECONDS, 10_000, 100),
-    Parameter("renew_millis", "Renews every", "How often it renews its lease. Empty: never.", Unit.SECONDS, None, 50),
-    Parameter("poll_millis", "Polls every", "How long it waits after an empty poll.", Unit.SECONDS, 1000, _LEAST_POLL),
-    Parameter("first_poll_at", "Starts at", "When it polls for the first time.", Unit.SECONDS, 0),
+    Parameter("work_millis", "Time per job", "How long this worker needs for a job, unless you set a duration for the job's type.", Unit.SECONDS, 3000, _LEAST_WORK),
+    Parameter("spread_millis", "Random extra", "Each job takes a random extra time, up to this much. The seed determines how much.", Unit.SECONDS, 0),
+    Parameter("lease_millis", "Lease", "The lease length that the worker asks for.", Unit.SECONDS, 10_000, 100),
+    Parameter("renew_millis", "Renews every", "How often the worker renews its lease. Leave empty for no renewals.", Unit.SECONDS, None, 50),
+    Parameter("poll_millis", "Polls every", "How long the worker waits after an empty poll.", Unit.SECONDS, 1000, _LEAST_POLL),
+    Parameter("first_poll_at", "Starts at", "When the worker polls for the first time.", Unit.SECONDS, 0),
 )  # fmt: skip
 
 _MISHAP_CHOICES = (("", "nothing"), *((kind.value, kind.value) for kind in MishapKind))
 
 MISHAPS = (
-    Parameter("kind", "Planned failure", "What goes wrong on its first jobs.", Unit.CHOICE, "", choices=_MISHAP_CHOICES),
-    Parameter("after_millis", "after", "How far into the job it crashes or freezes.", Unit.SECONDS, 1000),
-    Parameter("lasts_millis", "for", "How long until it restarts or wakes up. Empty: never.", Unit.SECONDS, None, 1),
-    Parameter("mishaps", "number of jobs", "How many jobs this happens on.", Unit.NUMBER, 1, 1, 1000),
+    Parameter("kind", "Planned failure", "What goes wrong during the worker's first jobs.", Unit.CHOICE, "", choices=_MISHAP_CHOICES),
+    Parameter("after_millis", "after", "How far into the job the worker crashes or freezes.", Unit.SECONDS, 1000),
+    Parameter("lasts_millis", "for", "How long until the worker restarts or wakes up. If empty, it never does.", Unit.SECONDS, None, 1),
+    Parameter("mishaps", "number of jobs", "How many jobs this failure affects.", Unit.NUMBER, 1, 1, 1000),
 )  # fmt: skip
 
 OUTAGES = (
     Parameter("type", "Type", "Every job of this type fails during the outage.", Unit.TEXT, "mail", 1, _LONGEST_NAME),
     Parameter("begins_at", "Down from", "When the outage starts.", Unit.SECONDS, 0),
-    Parameter("ends_at", "until", "When it ends.", Unit.SECONDS, 10_000),
+    Parameter("ends_at", "until", "When the outage ends.", Unit.SECONDS, 10_000),
     Parameter("error", "Error", "The error that workers report.", Unit.TEXT, "it does not answer", 1, 80),
 )  # fmt: skip
 
 DURATIONS = (
     Parameter("type", "Type", "Every job of this type takes the same time, whichever worker does it.", Unit.TEXT, "film", 1, _LONGEST_NAME),
-    Parameter("millis", "takes", "How long.", Unit.SECONDS, 3000, _LEAST_WORK),
+    Parameter("millis", "takes", "How long each of these jobs takes.", Unit.SECONDS, 3000, _LEAST_WORK),
 )  # fmt: skip
 
 
@@ -167,7 +167,7 @@ def _rows(found: object) -> list[Any]:
 
 def _duration(row: object) -> tuple[str, int]:
     if not isinstance(row, list) or len(row) != len(DURATIONS):
-        raise ValueError("a duration is a type and a number of milliseconds")
+        raise ValueError("a duration must be a job type and a number of milliseconds")
     type_, millis = (parameter.check(value) for parameter, value in zip(DURATIONS, row, strict=True))
     return type_, millis
 

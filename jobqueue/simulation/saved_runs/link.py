@@ -75,14 +75,16 @@ def decode(code: str) -> tuple[Recipe, ...]:
         BadLinkError: the code is damaged, of another version, or describes an impossible state.
     """
     if len(code) > LONGEST_CODE:
-        raise BadLinkError(f"It has {len(code)} characters; a link of ours has at most {LONGEST_CODE}.")
+        raise BadLinkError(f"It has {len(code)} characters, but a jobkit link has at most {LONGEST_CODE}.")
     found = _CODE.fullmatch(code)
     if found is None:
-        raise BadLinkError("It is incomplete: perhaps a part was lost when it was copied.")
+        raise BadLinkError("It's incomplete. Part of it may have been lost when it was copied.")
     version, checksum, body = found.groups()
     _check_version(int(version))
     if _checksum(body) != checksum:
-        raise BadLinkError("Its checksum is wrong: perhaps a letter was lost or changed when it was copied.")
+        raise BadLinkError(
+            "Its checksum is wrong. A character may have been lost or changed when it was copied."
+        )
     return _unpacked_recipes(_parse_json(_decompressed(body)))
 
 
@@ -114,13 +116,13 @@ def from_file(content: bytes) -> tuple[Recipe, ...]:
         BadLinkError: the file isn't a valid saved simulation.
     """
     if len(content) > LARGEST_FILE:
-        raise BadLinkError(f"It has more than {LARGEST_FILE} bytes, as no file of ours has.")
+        raise BadLinkError(f"It has more than {LARGEST_FILE} bytes, which is too large for a saved simulation.")
     values = _parse_json(content)
     if not isinstance(values, dict) or values.get("what") != "jobkit board":
         raise BadLinkError("It is not a saved simulation.")
     version = values.get("version")
     if isinstance(version, bool) or not isinstance(version, int):
-        raise BadLinkError("It does not say which version it is of.")
+        raise BadLinkError("It doesn't include a version number.")
     _check_version(version)
     return _unpacked_recipes(values.get("recipes"))
 
@@ -128,8 +130,8 @@ def from_file(content: bytes) -> tuple[Recipe, ...]:
 def _check_version(version: int) -> None:
     if version != VERSION:
         raise BadLinkError(
-            f"It is of version {str(version)[:10]}, and this program reads version {VERSION}: "
-            "perhaps it was made by a newer one."
+            f"It uses format version {str(version)[:10]}, but this jobkit reads version {VERSION}. It may have "
+            "been made by a newer jobkit."
         )
 
 
@@ -142,7 +144,7 @@ def _parse_json(content: bytes) -> object:
         return json.loads(content)
     except (ValueError, RecursionError) as wrong:  # not JSON, not UTF-8, an endless number or endless nesting
         raise BadLinkError(
-            "It isn't the JSON of a saved simulation. Get a link or a file from Share."
+            "It doesn't contain valid JSON for a saved simulation. Use Share to get a new link or file."
         ) from wrong
 
 
@@ -179,19 +181,19 @@ def _packed_intervention(made: Intervention) -> list[Any]:
 
 def _unpacked_recipes(rows: object) -> tuple[Recipe, ...]:
     if not isinstance(rows, list) or not 1 <= len(rows) <= MOST_RECIPES:
-        raise BadLinkError(f"It does not hold a simulation with 1 to {MOST_RECIPES} forks.")
+        raise BadLinkError(f"It doesn't contain a simulation with 1 to {MOST_RECIPES} forks.")
     try:
         recipes = tuple(_unpacked_recipe(row) for row in rows)
     except (ValueError, TypeError, LookupError) as wrong:
         raise BadLinkError(f"It describes an impossible simulation: {wrong}.") from wrong
     if len({recipe.at for recipe in recipes}) > 1:
-        raise BadLinkError("The forks that it compares are not at the same instant.")
+        raise BadLinkError("The forks that it compares aren't at the same point in time.")
     return recipes
 
 
 def _unpacked_recipe(row: object) -> Recipe:
     if not isinstance(row, dict) or not row.keys() <= _FIELDS:
-        raise ValueError("a simulation has only " + ", ".join(sorted(_FIELDS)))
+        raise ValueError("a simulation can only have these fields: " + ", ".join(sorted(_FIELDS)))
     name = row.get("name")
     if not isinstance(name, str) or name not in {FREE, *SCENARIOS, *VARIANTS}:
         raise LookupError(f"no scenario is called {str(name)[:40]!a}")
@@ -210,7 +212,7 @@ def _unpacked_recipe(row: object) -> Recipe:
 
 def _unpacked_intervention(row: object) -> Intervention:
     if not isinstance(row, list) or len(row) != len(("at", "verb", "arguments")):
-        raise ValueError("an intervention has an instant, a verb and what it is done to")
+        raise ValueError("an intervention must have a time, a verb and a target")
     at, verb, given = row
     if not isinstance(verb, str) or verb not in VERBS:
         raise ValueError(f"nobody can {str(verb)[:40]!a} here")
@@ -228,7 +230,7 @@ def _list_of_at_most(most: int, rows: object) -> list[Any]:
 
 def _whole_number(value: object) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-        raise ValueError(f"expected a number from 0 on, found {str(value)[:20]!a}")
+        raise ValueError(f"expected a number that is 0 or more, found {str(value)[:20]!a}")
     if value > max(LONGEST_STORY_MILLIS, 2**31):  # an instant or a seed; `Recipe` checks the exact range
         raise ValueError("expected a smaller number")
     return value

@@ -115,7 +115,7 @@ class Recipe:
         is_free_lab = self.name == FREE
         has_lab_settings = self.free is not None
         if is_free_lab != has_lab_settings:
-            raise ValueError("free: is for the free lab, and the free lab needs it")
+            raise ValueError("free: the free lab needs these settings, and no other scenario can have them")
         if len(self.interventions) > MOST_INTERVENTIONS:
             raise ValueError(f"interventions: more than {MOST_INTERVENTIONS}")
         verbs = [intervention.verb for intervention in self.interventions]
@@ -123,7 +123,7 @@ class Recipe:
             raise ValueError(f"interventions: more than {MOST_JOBS} jobs submitted")
         instants = [intervention.at for intervention in self.interventions]
         if instants != sorted(instants):
-            raise ValueError("interventions: are not in the order of their instants")
+            raise ValueError("interventions: must be in chronological order")
         if not self.made_before(self.at) <= self.applied <= self.made_by(self.at):
             raise ValueError(f"applied: {self.applied} interventions cannot have been made at {self.at}")
 

@@ -27,34 +27,34 @@ _JITTERS = (
     ("", "none: the whole backoff"),
     ("full", "full: anything from 0 to the backoff"),
     ("equal", "equal: at least half of the backoff"),
-    ("decorrelated", "decorrelated: up to three times the previous wait"),
+    ("decorrelated", "decorrelated: up to three times the previous delay"),
 )
 
 # Each row is: name, label, help, unit, default, and then the range of a number or of a text's length.
 # Each name is a field of `RuleSettings`, with the same default, and a key in saved links and files.
 RETRIES = (
     Parameter("max_attempts", "Attempts", "After this many failures, a job becomes a dead letter.", Unit.NUMBER, 3, 1, 1000),
-    Parameter("base_backoff_millis", "Backoff", "How long a job waits after its first failure; each further failure doubles it.", Unit.SECONDS, 1000),
+    Parameter("base_backoff_millis", "Backoff", "The delay after a job's first failure. Each further failure doubles the delay.", Unit.SECONDS, 1000),
     Parameter("max_backoff_millis", "Longest backoff", "The backoff never exceeds this.", Unit.SECONDS, 60_000),
-    Parameter("jitter", "Jitter", "How much of each backoff is random, so that failed jobs don't all come back together.", Unit.CHOICE, "", choices=_JITTERS),
-    Parameter("jitter_seed", "Jitter seed", "Another seed draws other random waits.", Unit.NUMBER, 0, 0, LARGEST_SEED),
-    Parameter("retry_budget_percent", "Retry budget, %", "How many retries can run at once, as a percentage of the running first attempts. Empty: no budget.", Unit.NUMBER, None, 0, 1000),
+    Parameter("jitter", "Jitter", "How much of each backoff is random, so that failed jobs don't all retry together.", Unit.CHOICE, "", choices=_JITTERS),
+    Parameter("jitter_seed", "Jitter seed", "A different seed gives different random delays.", Unit.NUMBER, 0, 0, LARGEST_SEED),
+    Parameter("retry_budget_percent", "Retry budget, %", "How many retries can run at the same time, as a percentage of the running first attempts. Leave empty for no budget.", Unit.NUMBER, None, 0, 1000),
     Parameter("retry_budget_floor", "Retry budget, minimum", "This many retries can always run.", Unit.NUMBER, 1, 1, _MOST_PLACES),
-    Parameter("dispatch_ceiling", "Dispatch limit", "How many jobs of a type can run at first; failures halve it, successes raise it. Empty: no limit.", Unit.NUMBER, None, 1, _MOST_PLACES),
+    Parameter("dispatch_ceiling", "Dispatch limit", "How many jobs of one type can run at the same time. Failures halve this limit, and successes raise it again. Leave empty for no limit.", Unit.NUMBER, None, 1, _MOST_PLACES),
     Parameter("dispatch_floor", "Dispatch limit, minimum", "Failures never push the limit below this.", Unit.NUMBER, 1, 1, _MOST_PLACES),
-    Parameter("max_run_millis", "Longest run", "An attempt expires after this time, however often its lease is renewed. Empty: no limit.", Unit.SECONDS, None, 100),
+    Parameter("max_run_millis", "Longest run", "An attempt expires after this time, however often its lease is renewed. Leave empty for no limit.", Unit.SECONDS, None, 100),
 )  # fmt: skip
 
 TURNS = (
-    Parameter("cycle", "Cycle of bands", "Slots for high, normal and low jobs, such as HHHNNL. Empty: strict priority, without bands or tenants.", Unit.TEXT, "", 0, MOST_SLOTS),
-    Parameter("quantum", "Quantum", "The credit that a tenant gets per turn, to pay for its jobs. Empty: tenants take turns, one job each.", Unit.NUMBER, None, 1, 1_000_000),
-    Parameter("aging_millis", "Aging", "A ready job moves up one band each time this much time passes. Empty: never.", Unit.SECONDS, None, 100),
-    Parameter("max_running_per_tenant", "Running per tenant", "How many jobs of one tenant can run at once. Empty: no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_running_high", "Running, band H", "How many high-priority jobs can run at once. Empty: no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_running_normal", "Running, band N", "How many jobs of priority 0 can run at once. Empty: no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_running_low", "Running, band L", "How many low-priority jobs can run at once. Empty: no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_queued", "Waiting, total", "Submits are refused while this many jobs are pending. Empty: no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_queued_per_tenant", "Waiting per tenant", "A tenant's submits are refused while this many of its jobs are pending. Empty: no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
+    Parameter("cycle", "Cycle of bands", "The order of the slots for the high, normal and low bands, such as HHHNNL. Leave empty for strict priority, which ignores bands and tenants.", Unit.TEXT, "", 0, MOST_SLOTS),
+    Parameter("quantum", "Quantum", "How many credits a tenant gets per turn, to pay for its jobs. If empty, each turn is one job.", Unit.NUMBER, None, 1, 1_000_000),
+    Parameter("aging_millis", "Aging", "A ready job moves up one band each time this much time passes. Leave empty for no aging.", Unit.SECONDS, None, 100),
+    Parameter("max_running_per_tenant", "Running per tenant", "How many jobs of one tenant can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
+    Parameter("max_running_high", "Running, band H", "How many high-priority jobs can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
+    Parameter("max_running_normal", "Running, band N", "How many jobs of priority 0 can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
+    Parameter("max_running_low", "Running, band L", "How many low-priority jobs can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
+    Parameter("max_queued", "Waiting, total", "The queue rejects new jobs while this many jobs are pending. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
+    Parameter("max_queued_per_tenant", "Waiting per tenant", "The queue rejects a tenant's new jobs while this many of its jobs are pending. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
 )  # fmt: skip
 
 OPTION_FIELDS = (*RETRIES, *TURNS)

@@ -40,67 +40,70 @@ EFFECT_THEN_CRASH = story(
     lesson="08b_is_your_job_safe",
     exercise="ex14",
     watch=(
-        "there's always a moment between the work and the report, and a crash in it repeats the work",
-        "reporting first and working afterwards doesn't help: then a crash loses the work",
+        (
+            "there's always a gap between the work and the report, and a crash in that gap causes the work to "
+            "be repeated"
+        ),
+        "reporting before doing the work doesn't help, because then a crash loses the work",
         "so a queue delivers at least once, and receivers must tolerate duplicates",
     ),
     guide=Guide(
         Subject.EFFECTS,
         follow=("J1",),
         outside="the customer",
-        teaser="A worker crashes after sending. How many mails arrive?",
+        teaser="A worker crashes after sending. How many emails arrive?",
         setup=(
-            "Worker A sends a mail, and its machine dies just before it can report. Worker B is healthy and "
+            "Worker A sends an email, but crashes just before it can report success. Worker B is healthy and "
             "has nothing to do."
         ),
-        question="How many mails does the customer get?",
-        options=(Option("1 mail", value=1), Option("2 mails", value=2), Option("3 mails", value=3)),
+        question="How many emails does the customer get?",
+        options=(Option("1 email", value=1), Option("2 emails", value=2), Option("3 emails", value=3)),
         premise=2,
         captions=(
             Caption(
                 On("effect", "J1", attempt=1),
-                "A sends the mail.",
-                "The customer has it, but the queue doesn't know yet.",
+                "Worker A sends the email.",
+                "The customer has the email, but the queue doesn't know that yet.",
             ),
             Caption(
                 On("crash", "J1", attempt=1),
-                "A crashes before it can report.",
-                "To the queue, this looks the same as a crash before the mail.",
+                "Worker A crashes before it can report.",
+                "The queue can't tell whether A crashed before or after sending the email.",
             ),
             Caption(
                 On("expire", "J1", attempt=1),
                 "The lease expires.",
-                "No report came, so the queue has to assume that the work isn't done.",
+                "No report has arrived, so the queue has to assume that the work isn't done.",
                 about="A J1 outside",
             ),
             Caption(
                 On("lease", "J1", attempt=2),
-                "B gets the job.",
-                "Nothing in it says that the mail has gone out.",
+                "Worker B gets the job.",
+                "Nothing tells B that the email has already been sent.",
                 about="J1 B outside",
             ),
             Caption(
                 On("done", "J1"),
-                "B sends the mail again, and reports.",
-                "The queue records one success. The customer has two mails.",
+                "Worker B sends the email again, and reports success.",
+                "The queue records one success, but the customer has two emails.",
                 numbers=(Count(On("effect")),),
             ),
         ),
         answer=Answer(
             Count(On("effect")),
-            "2 mails, for one job.",
+            "2 emails arrive for one job.",
             (
-                "There's always a gap between the work and the report. Reporting first would lose the mail "
-                "instead, so a queue delivers at least once."
+                "A worker can always crash between doing the work and reporting it. If it reported first, a "
+                "crash could lose the email instead. That's why queues deliver jobs at least once."
             ),
-            mark="{} mail[s]",
+            mark="{} email[s]",
         ),
         knob=Knob(
             name="attempts",
             setting="With a limit of {}",
             invitation="Allow only {} attempt",
             suggested=1,
-            question="Does that stop the second mail?",
+            question="Does that prevent the second email?",
             turn=of_policy("max_attempts"),
             stops=(
                 Stop(
@@ -108,22 +111,22 @@ EFFECT_THEN_CRASH = story(
                     captions=(
                         Caption(
                             On("crash"),
-                            "A sends the mail, and crashes before it can report.",
+                            "Worker A sends the email, and crashes before it can report.",
                             "That was the job's only attempt.",
                         ),
                         Caption(
                             On("dead"),
                             "The job becomes a dead letter.",
-                            "The queue calls it a failure, but the customer has the mail.",
+                            "The queue counts the job as failed, although the customer has the email.",
                             about="J1 A outside",
                         ),
                     ),
                     answer=Answer(
                         Count(On("effect")),
-                        "1 mail, but only by luck.",
+                        "1 email arrives, but only by luck.",
                         (
-                            "This is at-most-once delivery. Had A crashed a moment earlier, the queue would "
-                            "show the same dead letter, and no mail would have gone out."
+                            "This is at-most-once delivery. If A had crashed a moment earlier, the queue would "
+                            "show the same dead letter, but the customer would have no email."
                         ),
                     ),
                 ),
@@ -135,7 +138,7 @@ EFFECT_THEN_CRASH = story(
 
 LOST_ACKNOWLEDGEMENT = story(
     "lost_acknowledgement",
-    "The lost acknowledgement",
+    "The lost acknowledgment",
     workers=(
         Habits("A", work_millis=1500, lease_millis=6000, mishap=Mishap(MishapKind.LOSE_REPORT)),
         Habits("B", work_millis=1500, lease_millis=6000, first_poll_at=3000),
@@ -145,12 +148,9 @@ LOST_ACKNOWLEDGEMENT = story(
     lesson="08_durability_and_idempotency",
     exercise="ex10",
     watch=(
-        (
-            "the worker thinks that the job is done, the queue thinks that it's running: both are right "
-            "about what they know"
-        ),
+        "the worker thinks that the job is done, while the queue thinks that it's still running",
         "the lease expires, and the card is charged a second time",
-        "the receiver that remembers job ids books the charge once; no token could have done that",
+        "a receiver that remembers job ids records the charge only once, which a token can't achieve",
     ),
     guide=Guide(
         Subject.EFFECTS,
@@ -170,36 +170,38 @@ LOST_ACKNOWLEDGEMENT = story(
         premise=2,
         captions=(
             Caption(
-                On("effect", "J1", attempt=1), "A charges the card.", "All that's left is to tell the queue."
+                On("effect", "J1", attempt=1),
+                "Worker A charges the card.",
+                "All that's left is to tell the queue.",
             ),
             Caption(
                 On("lost", "J1", attempt=1),
                 "The report gets lost.",
-                "A thinks that the job is done. The queue thinks that it's running.",
+                "Worker A thinks that the job is done, while the queue thinks that it's still running.",
             ),
             Caption(
                 On("expire", "J1", attempt=1),
                 "The lease expires.",
-                "The queue can't tell a lost report from a dead worker.",
+                "The queue can't tell whether the report was lost or the worker crashed.",
             ),
             Caption(
                 On("lease", "J1", attempt=2),
-                "B gets the same charge.",
-                "Its token is valid, so nothing will stop it.",
+                "Worker B gets the same job.",
+                "B's token is valid, so nothing stops B from charging the card.",
                 about="J1 B outside",
             ),
             Caption(
                 On("done", "J1"),
                 "The card is charged again.",
-                "The job id is the same both times, so a bank that checked ids would book it only once.",
+                "Both charges have the same job id, so a bank that checked ids would record only one of them.",
             ),
         ),
         answer=Answer(
             Count(On("effect", "J1")),
             "It runs again, so 2 charges reach the bank.",
             (
-                "One dropped message is enough to run a job again. Only the receiver can spot the duplicate: "
-                "by the job's id, or better, the payment's."
+                "One lost message is enough to make a job run again. Only the receiver can detect the "
+                "duplicate, by checking the job's id or, better still, the payment's id."
             ),
             decided_by=(Count(On("effect", "J1")), Count(On("done", "J1"))),
             mark="{} charge[s]",
@@ -210,27 +212,33 @@ LOST_ACKNOWLEDGEMENT = story(
             setting="With a lease of {}",
             invitation="Make the lease {}",
             suggested=60_000,
-            question="Does a longer lease prevent it?",
+            question="Does a longer lease prevent the second charge?",
             turn=of_workers("lease_millis"),
             stops=(
                 Stop(6000),
                 Stop(
                     60_000,
                     captions=(
-                        Caption(On("lost"), "The report gets lost.", "The queue will wait 60 s for it."),
+                        Caption(
+                            On("lost"), "The report gets lost.", "The queue will wait 60 s for the report."
+                        ),
                         Caption(
                             On("expire"),
-                            "The lease expires all the same.",
-                            "A thinks that it has reported, so it never tries again.",
+                            "The lease still expires in the end.",
+                            "Worker A thinks that its report has arrived, so it never sends the report again.",
                         ),
-                        Caption(On("done", "J1"), "The card is charged again.", "It only took longer."),
+                        Caption(
+                            On("done", "J1"),
+                            "The card is charged again.",
+                            "The longer lease only delayed the second charge.",
+                        ),
                     ),
                     answer=Answer(
                         Count(On("effect", "J1")),
-                        "It runs again: 2 charges, a minute apart.",
+                        "It runs again, so the bank gets 2 charges, a minute apart.",
                         (
-                            "No lease is long enough for a report that never comes. Only the bank can stop "
-                            "the duplicate."
+                            "A longer lease doesn't help if the report never arrives. Only the bank can "
+                            "prevent the duplicate charge."
                         ),
                         lead="It runs again",
                     ),
@@ -256,9 +264,12 @@ UNCERTAIN_REDRIVE = story(
     lesson="05b_redrive",
     exercise="ex05",
     watch=(
-        "'lease expired' means that no report came, not that nothing was done",
+        "'lease expired' only means that no report arrived, so the work may still have been done",
         "the redrive ships a second parcel",
-        "before a redrive, check the receiver; or let it remember job ids, because a redrive keeps the id",
+        (
+            "check with the receiver before you redrive, or make it remember job ids, because a redriven job "
+            "keeps its id"
+        ),
     ),
     guide=Guide(
         Subject.EFFECTS,
@@ -266,38 +277,52 @@ UNCERTAIN_REDRIVE = story(
         outside="the customer",
         under="redrive",
         setup=(
-            "To avoid duplicates, a parcel's job gets only one attempt. Its worker crashes, and the job "
-            "becomes a dead letter that says 'lease expired'. An operator redrives it."
+            "To avoid duplicates, a job that ships a parcel gets only one attempt. Its worker crashes, and the "
+            "job becomes a dead letter with the error 'lease expired'. An operator redrives the job."
         ),
         question="What does the dead letter tell the operator about the parcel?",
         options=(Option("It wasn't shipped", value=0), Option("Nothing", value=1)),
         captions=(
-            Caption(On("effect", "J1", attempt=1), "A ships the parcel.", "It hasn't reported yet."),
-            Caption(On("crash", "J1", attempt=1), "A crashes.", "The only witness is gone."),
+            Caption(
+                On("effect", "J1", attempt=1),
+                "Worker A ships the parcel.",
+                "A hasn't reported to the queue yet.",
+            ),
+            Caption(
+                On("crash", "J1", attempt=1),
+                "Worker A crashes.",
+                "Now neither the queue nor any worker knows that the parcel was shipped.",
+            ),
             Caption(
                 On("dead", "J1"),
                 "The job becomes a dead letter.",
-                "'Lease expired' means that no report came, not that nothing was done.",
+                (
+                    "The error 'lease expired' only means that no report arrived. The work may still have been "
+                    "done."
+                ),
                 about="J1 A outside",
             ),
             Caption(
                 On("redrive", "J1"),
-                "An operator redrives it.",
-                "The job looks like a failure, so nobody checks with the warehouse.",
+                "An operator redrives the job.",
+                "The job seems to have failed, so nobody checks with the warehouse.",
                 about="J1 outside",
             ),
             Caption(
                 On("done", "J1"),
-                "B ships another parcel.",
-                "A single attempt stopped the retry, but not the duplicate.",
+                "Worker B ships another parcel.",
+                (
+                    "Allowing only one attempt prevented an automatic retry, but the redrive still caused a "
+                    "duplicate."
+                ),
             ),
         ),
         answer=Answer(
             Count(On("effect")),
-            "Nothing: it had been shipped, and now 2 parcels go out.",
+            "Nothing: the parcel had already been shipped, so 2 parcels go out.",
             (
-                "The queue only knows that the worker went silent. Check the receiver before you redrive, or "
-                "have it remember job ids."
+                "The queue only knows that the worker never reported. Check with the receiver before you "
+                "redrive a job, or make the receiver remember job ids."
             ),
             decided_by=(Count(On("effect"), by=On("dead")),),
             mark="{} parcel[s]",

@@ -50,9 +50,9 @@ BACKOFF = story(
     lesson="04_backoff_and_jitter",
     exercise="ex04",
     watch=(
-        "the job backs off for 1, 2, 4, 8 and again 8 seconds: 8 s is the cap",
-        "a job that backs off blocks nobody: the mails go through",
-        "the last attempt is the first one after the bank is back",
+        "the job backs off for 1, 2, 4, 8 and 8 seconds, because the cap is 8 s",
+        "a job doesn't block other jobs while it backs off, so the emails are sent",
+        "the first attempt after the bank is back up succeeds",
     ),
     guide=Guide(
         Subject.RETRIES,
@@ -60,8 +60,8 @@ BACKOFF = story(
         outside="the bank",
         teaser="The bank is down. How often should you try?",
         setup=(
-            "The bank is down for 20 s, and an invoice needs it. After its first failure the job backs off for "
-            "1 s. Each further failure doubles that, up to a cap of 8 s."
+            "An invoice job needs the bank, which is down for 20 s. After its first failure, the job backs off "
+            "for 1 s. Each further failure doubles this delay, up to a cap of 8 s."
         ),
         question="How many attempts fail before the invoice goes through?",
         options=(
@@ -75,7 +75,7 @@ BACKOFF = story(
             Caption(
                 On("fail", "J1", 1),
                 "The first attempt fails.",
-                "The job backs off for 1 s, in case the trouble is brief.",
+                "The job backs off for only 1 s, in case the outage is short.",
             ),
             Caption(
                 On("fail", "J1", 2),
@@ -85,34 +85,34 @@ BACKOFF = story(
             ),
             Caption(
                 On("done", "J2"),
-                "A mail goes through meanwhile.",
-                "A job that backs off holds no worker and blocks nobody.",
+                "In the meantime, an email is sent.",
+                "While a job backs off, it doesn't occupy a worker or block other jobs.",
                 about="J2 A J1",
             ),
             Caption(
                 On("fail", "J1", 4),
                 "The backoff reaches 8 s.",
-                "The longer the bank is down, the less often it's bothered.",
+                "The longer the bank is down, the less often the job calls it.",
                 (Between(On("fail", "J1", 4), On("due", "J1", 4)),),
             ),
             Caption(
                 On("fail", "J1", 5),
-                "The cap holds it at 8 s.",
-                "Without a cap, a long outage would put the retry off for hours.",
+                "The cap keeps the backoff at 8 s.",
+                "Without a cap, a long outage could delay the retry for hours.",
                 (Between(On("fail", "J1", 5), On("due", "J1", 5)),),
             ),
             Caption(
                 On("done", "J1"),
                 "The invoice goes through.",
-                "The bank was back at 20 s, but the job had to sit out its backoff.",
+                "The bank came back at 20 s, but the job had to wait until its backoff ended.",
             ),
         ),
         answer=Answer(
             Count(On("fail")),
             "5 attempts fail in 20 s.",
             (
-                "Doubling keeps the attempts few while the bank is down. The price is a late finish: the "
-                "invoice is done at 26 s."
+                "Because the backoff doubles, the job rarely calls the bank during the outage. The trade-off "
+                "is that the invoice isn't done until 26 s."
             ),
             numbers=(When(On("done", "J1")),),
             mark="{} failed attempt[s]",
@@ -142,8 +142,8 @@ BACKOFF = story(
                     ),
                     Answer(
                         Count(On("fail")),
-                        "8 attempts fail, and the invoice is a dead letter.",
-                        "Without a growing backoff, the attempts run out before the outage does.",
+                        "8 attempts fail, and the invoice becomes a dead letter.",
+                        "If the backoff doesn't grow, the job runs out of attempts before the outage ends.",
                     ),
                 ),
                 Stop(
@@ -151,13 +151,13 @@ BACKOFF = story(
                     (
                         Caption(
                             On("fail", "J1", 4),
-                            "The cap holds the backoff at 4 s.",
-                            "From here on the job tries at a steady pace.",
+                            "The cap keeps the backoff at 4 s.",
+                            "From now on, the job is retried at regular intervals.",
                         ),
                         Caption(
                             On("fail", "J1", 6),
                             "One more attempt fails.",
-                            "The bank is bothered more often than with a higher cap.",
+                            "With a lower cap, the job calls the bank more often.",
                         ),
                         Caption(
                             On("done", "J1"), "The invoice goes through.", "The bank has been back since 20 s."
@@ -167,8 +167,8 @@ BACKOFF = story(
                         Count(On("fail")),
                         "6 attempts fail, and the invoice is done at 22.5 s.",
                         (
-                            "A lower cap notices sooner that the bank is back. It pays with more calls to a "
-                            "bank that's down."
+                            "With a lower cap, the job finishes sooner after the bank is back. The trade-off "
+                            "is that it calls the bank more often during the outage."
                         ),
                         (When(On("done", "J1")),),
                     ),
@@ -191,18 +191,18 @@ REDRIVE = story(
     lesson="05b_redrive",
     exercise="ex05",
     watch=(
-        "a dead letter stays where it is until an operator decides",
-        "after the redrive it has a new set of attempts: attempt 1 of 3 again",
-        ("its tokens keep counting up: J1:4, not J1:1, or the first worker's late report would be accepted"),
+        "a dead letter isn't retried until an operator redrives it",
+        "after the redrive, the job has a new set of attempts, starting with attempt 1 of 3",
+        "the next token is J1:4, because reusing J1:1 would let a late report from the first attempt through",
     ),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
         outside="the archive",
-        teaser="How does a dead job come back?",
+        teaser="How do you get a dead letter to run again?",
         setup=(
             "The archive is down, so a picture fails all three attempts and becomes a dead letter. Each "
-            "hand-out had its own token, starting with J1:1. An operator repairs the archive and redrives the "
+            "attempt had its own token, starting with J1:1. An operator repairs the archive and redrives the "
             "job."
         ),
         question="Which token does the next worker get?",
@@ -214,42 +214,44 @@ REDRIVE = story(
         premise=2,
         captions=(
             Caption(
-                On("fail", "J1", 1), "The archive is down, so the first attempt fails.", "Its token was J1:1."
+                On("fail", "J1", 1),
+                "The archive is down, so the first attempt fails.",
+                "The token for this attempt was J1:1.",
             ),
             Caption(
                 On("dead", "J1"),
                 "The last attempt fails too.",
-                "The job is a dead letter, and the queue won't try it again by itself.",
+                "The job becomes a dead letter, so the queue won't retry it automatically.",
             ),
             Caption(
                 On("done", "J2"),
-                "Other work goes on.",
-                "The dead letter stays where it is until somebody decides.",
+                "Other jobs continue to run.",
+                "The dead letter stays in the queue until an operator decides what to do with it.",
                 about="J2 A J1",
             ),
             Caption(
                 On("redrive", "J1"),
                 "An operator redrives the job.",
-                "It gets a new set of three attempts.",
+                "The job goes back in line with a new set of three attempts.",
                 about="J1 outside",
             ),
             Caption(
                 On("lease", "J1", 4),
-                "The attempts start over, but the tokens don't.",
-                "A gets J1:4, which no worker has had before.",
+                "The attempt count starts over, but the tokens don't.",
+                "Worker A gets the token J1:4, which no worker has had before.",
             ),
             Caption(
                 On("done", "J1"),
                 "The picture is stored.",
-                "A late report with any older token would have been refused.",
+                "The queue would have rejected a late report with any older token.",
             ),
         ),
         answer=Answer(
             Which("token", On("lease", "J1", 4)),
             "J1:4, a token that no worker has had before.",
             (
-                "A redrive resets the attempts, but the tokens keep counting. Otherwise a zombie from before "
-                "the redrive could pass for the new worker."
+                "A redrive resets the attempt count, but never reuses a token. Otherwise, the queue could "
+                "mistake a zombie from before the redrive for the new worker."
             ),
             mark="token {}",
         ),
@@ -278,14 +280,17 @@ REDRIVE = story(
                         ),
                         Caption(
                             On("refuse"),
-                            "The queue refuses the operator's redrive.",
+                            "The queue rejects the operator's redrive.",
                             "Only a dead letter can be redriven.",
                         ),
                     ),
                     Answer(
                         Which("token", On("lease", "J1", nth=-1)),
-                        "J1:5 finishes the job, and no operator was needed.",
-                        "Retries cover the outages that they outlast. A redrive is for the longer ones.",
+                        "J1:5 is the token of the successful attempt, and no redrive was needed.",
+                        (
+                            "Retries are enough if the outage ends before the job runs out of attempts. You "
+                            "only need a redrive after a longer outage."
+                        ),
                     ),
                 ),
             ),
@@ -315,9 +320,12 @@ DEADLINE = story(
     lesson="05_dead_letters",
     exercise="ex05",
     watch=(
-        ("a job that is still waiting at its deadline dies at that very instant, even if nobody polls"),
-        "a failed job whose retry would start too late dies at once: waiting would be pointless",
-        "a running job is left alone: the deadline is for the start",
+        (
+            "a job that is still waiting at its deadline becomes a dead letter at that moment, even if nobody "
+            "polls"
+        ),
+        "a failed job becomes a dead letter immediately if its retry would start too late",
+        "a running job isn't interrupted, because a deadline only limits when an attempt can start",
     ),
     guide=Guide(
         Subject.RETRIES,
@@ -325,46 +333,51 @@ DEADLINE = story(
         lanes=jobs(1, 4),
         follow_as="code",
         outside="the mail server",
-        teaser="Three codes must start by 6 s. Which ones die?",
+        teaser="Three login codes must start by 6 s. Which ones make it?",
         setup=(
-            "Three login codes have a deadline at 6 s. The first fails at 2.5 s and has a 4 s backoff. At the "
-            "deadline the second is running, and the third is still in line, after a report overtook it."
+            "Three jobs send login codes, each with a deadline at 6 s. The first fails at 2.5 s and has a 4 s "
+            "backoff. At the deadline, the second is running, and the third is still waiting because a report "
+            "overtook it."
         ),
         numbers=(Count(On("submit", ("J1", "J2", "J4"))), When(On("fail", "J1"))),
         question="How many of the login codes become dead letters?",
         options=(Option("None", 0), Option("1 code", 1), Option("2 codes", 2), Option("All 3", 3)),
         premise=1,
         captions=(
-            Caption(On("lease", "J1"), "A tries to send the first code.", "No attempt can start from 6 s on."),
+            Caption(
+                On("lease", "J1"),
+                "Worker A tries to send the first login code.",
+                "Because of the deadline, no attempt can start at 6 s or later.",
+            ),
             Caption(
                 On("dead", "J1"),
-                "It fails, and dies at once.",
+                "The job fails, and immediately becomes a dead letter.",
                 "Its retry would start after the deadline, so there's no point in waiting.",
             ),
             Caption(
                 On("lease", "J2"),
-                "B starts the second code in time.",
-                "Both workers are busy now, and the third code has to wait.",
+                "Worker B starts the second login code in time.",
+                "Both workers are busy now, so the third code has to wait.",
                 about="J2 J4 workers J3",
             ),
             Caption(
                 On("dead", "J4"),
-                "The deadline comes, and the waiting code dies.",
-                "The running one is left alone.",
+                "At the deadline, the waiting job becomes a dead letter.",
+                "The job that is already running isn't interrupted.",
                 about="J4 J2 B",
             ),
             Caption(
                 On("done", "J2"),
-                "The second code succeeds, long after the deadline.",
-                "A deadline limits when a job starts, not when it ends.",
+                "The second login code is sent, long after the deadline.",
+                "A deadline only limits when an attempt can start.",
             ),
         ),
         answer=Answer(
             Count(On("dead")),
-            "2 codes die, and the running one survives.",
+            "2 codes become dead letters, but the running job finishes.",
             (
-                "The queue gives up a job as soon as it can't start in time. It never interrupts an attempt "
-                "for a deadline."
+                "The queue gives up on a job as soon as the job can't start in time. A deadline never "
+                "interrupts a running attempt."
             ),
             mark="{} dead letter[s]",
         ),
@@ -373,7 +386,7 @@ DEADLINE = story(
             "With a deadline at {}",
             "Move the deadline to {}",
             20_000,
-            "Does any code still die?",
+            "Does any job still become a dead letter?",
             _with_deadline,
             (
                 Stop(6000),
@@ -382,25 +395,27 @@ DEADLINE = story(
                     (
                         Caption(
                             On("fail"),
-                            "The first code fails, and backs off.",
-                            "This time its retry can start before the deadline.",
+                            "The first login code fails, and backs off.",
+                            "This time, its retry can start before the deadline.",
                         ),
                         Caption(
-                            On("lease", "J4"), "The third code gets a worker.", "It had to wait for the report."
+                            On("lease", "J4"),
+                            "The third login code gets a worker.",
+                            "It had to wait until the report was done.",
                         ),
                         Caption(
                             On("done", "J1"),
-                            "The first code goes out at 11 s.",
-                            "Its user has waited all that time.",
+                            "The first login code is sent at 11 s.",
+                            "The user has been waiting for it all this time.",
                             (When(On("done", "J1")),),
                         ),
                     ),
                     Answer(
                         Count(On("dead")),
-                        "0 codes die, but they arrive late.",
+                        "0 codes become dead letters, but they arrive late.",
                         (
-                            "Set a deadline to when a job stops being useful. A login code that nobody waits "
-                            "for isn't worth sending."
+                            "Set the deadline to the time when a job stops being useful. A login code isn't "
+                            "worth sending once the user has given up."
                         ),
                     ),
                 ),
@@ -422,72 +437,78 @@ JITTER = story(
     lesson="04_backoff_and_jitter",
     exercise="ex04",
     watch=(
-        "the waits are spread out: the shortest is below 1 s, the longest above 6 s",
-        ("each draw depends only on the seed, the job and the attempt: play it again, and nothing changes"),
-        "no draw exceeds the cap of 8 s",
+        "the delays are spread out: the shortest is below 1 s, and the longest is above 6 s",
+        (
+            "each random delay depends only on the seed, the job and the attempt, so a replay gives the same "
+            "delays"
+        ),
+        "no delay exceeds the cap of 8 s",
     ),
     guide=Guide(
         Subject.RETRIES,
         follow=jobs(1, 6),
         outside="the bank",
-        teaser="Six jobs fail together. How many retry at once?",
+        teaser="Six jobs fail together. How many retry together?",
         beside="no_jitter",
         labels=("With jitter", "Without jitter"),
         setup=(
-            "Six workers call the bank together, and it drops all six payments. Their backoff is 8 s, but with "
-            "jitter each job waits only a random part of it. The lower queue has no jitter."
+            "Six workers call the bank at the same time, and all six payments fail. The backoff is 8 s, but "
+            "with jitter, each job waits for only a random part of that time. The lower queue has no jitter."
         ),
-        question="With jitter, how many retries are at the bank at the busiest instant?",
+        question="With jitter, what is the largest number of retries that run at the same time?",
         options=(Option("2 retries", 2), Option("4 retries", 4), Option("All 6", 6)),
         premise=1,
         captions=(
             Caption(
                 On("lease", "J6", 1),
-                "Six payments hit the bank at once.",
-                "Each has a worker of its own.",
+                "Six payments reach the bank at the same time.",
+                "Each payment has its own worker.",
                 about="jobs workers outside",
             ),
             Caption(
                 On("fail", "J6", 1),
-                "They all fail together.",
-                "Above, each job draws its own wait. Below, they all wait equally long.",
+                "All the payments fail together.",
+                (
+                    "In the upper queue, each job gets a random delay. In the lower queue, they all get the "
+                    "same delay."
+                ),
                 about="jobs workers outside",
             ),
             Caption(
                 On("due", "J1"),
-                "The first is ready after only 0.7 s.",
-                "The others are spread out below the cap.",
+                "The first retry is ready after only 0.7 s.",
+                "The other jobs have longer delays, all below the cap.",
                 (Between(On("fail", "J1"), On("due", "J1")),),
                 about="J1 jobs",
             ),
             Caption(
                 On("lease", "J6", 2),
                 "Two retries happen to start together.",
-                "That's as crowded as it gets.",
+                "The bank never has to handle more retries than this at the same time.",
                 (Overlap(On("lease", attempt=2)),),
                 about="J6 J3 C D outside",
             ),
             Caption(
                 On("done", "J5"),
                 "The last payment is done.",
-                "It drew the longest wait, 6.4 s.",
+                "This job got the longest random delay, 6.4 s.",
                 (Between(On("fail", "J5"), On("due", "J5")),),
             ),
             Caption(
                 On("lease", "J6", 2, twin=True),
-                "Without jitter, all six come back at once.",
-                "The bank gets the same rush that it has just dropped.",
+                "Without jitter, all six retries start at the same time.",
+                "The bank gets the same burst of calls as before.",
                 about="jobs workers outside",
             ),
         ),
         answer=Answer(
             Overlap(On("lease", attempt=2)),
-            "2 retries at once, instead of all 6.",
+            "2 retries run at the same time, instead of all 6.",
             (
-                "Jobs that fail together would retry together, and could knock the bank over again. Jitter "
-                "spreads them out."
+                "Without jitter, jobs that fail together also retry together, which could overload the bank "
+                "again. Jitter spreads the retries out."
             ),
-            mark="{} at once",
+            mark="{} at a time",
         ),
         knob=Knob(
             "backoff",
@@ -502,30 +523,30 @@ JITTER = story(
                     (
                         Caption(
                             On("fail", "J6", 1),
-                            "They all fail together.",
-                            "Jitter now has only 2 s to spread them over.",
+                            "All the payments fail together.",
+                            "This time, jitter can spread the retries over only 2 s.",
                             about="jobs workers outside",
                         ),
                         Caption(
                             On("lease", "J2", 2),
-                            "Four retries are at the bank at once.",
-                            "Each takes a second, and the next ones are due before it ends.",
+                            "Four retries are calling the bank at the same time.",
+                            "Each call takes a second, and the next retries start before it ends.",
                             (Overlap(On("lease", attempt=2)),),
                             about="jobs workers outside",
                         ),
                         Caption(
                             On("lease", "J6", 2, twin=True),
-                            "Without jitter, it's all six.",
-                            "They failed together, and waited equally long.",
+                            "Without jitter, all six retries run at the same time.",
+                            "The jobs failed together, and they all got the same delay.",
                             about="jobs workers outside",
                         ),
                     ),
                     Answer(
                         Overlap(On("lease", attempt=2)),
-                        "4 retries at once: a short backoff leaves little room.",
+                        "4 retries run at the same time, because the backoff is short.",
                         (
-                            "Jitter can only spread the retries within the backoff. That has to be long "
-                            "compared with the work."
+                            "Jitter can only spread the retries over the length of the backoff. So the backoff "
+                            "must be much longer than one attempt."
                         ),
                     ),
                 ),
@@ -567,8 +588,8 @@ RETRY_STORM = story(
     lesson="10_capacity_and_overload",
     exercise="ex04",
     watch=(
-        "retries get in line ahead of new payments, whose first attempts start later and later",
-        "the first new payment waits 4.5 s for its first attempt, the last one 7.5 s",
+        "retries get in line ahead of newer payments, so each new payment waits longer for its first attempt",
+        "the first new payment waits 4.5 s for its first attempt, and the last one waits 7.5 s",
         "18 attempts are made during the outage, and all of them fail",
     ),
     guide=Guide(
@@ -578,11 +599,12 @@ RETRY_STORM = story(
         crowd_as="old",
         outside="the bank",
         beside="retry_storm_budget",
-        teaser="The bank is down. Who gets the workers?",
+        teaser="The bank is down. Do retries crowd out new jobs?",
         labels=("Without a budget", "With a retry budget"),
         setup=(
-            "The bank is down for ten seconds, so ten payments keep failing and coming back. Meanwhile a new "
-            "one arrives every second. The lower queue limits its retries; guess for the upper one."
+            "The bank is down for ten seconds, so ten payments keep failing and being retried. Meanwhile, a "
+            "new payment arrives every second. The question is about the upper queue, which doesn't limit its "
+            "retries."
         ),
         question="The first new payment waits 4.5 s for a worker. How long does the last one wait?",
         numbers=(wait("J11"),),
@@ -604,14 +626,14 @@ RETRY_STORM = story(
             ),
             Caption(
                 On("lease", "J11", 1),
-                "It gets a worker after 4.5 s.",
-                "It will fail too, and join the retries.",
+                "The new payment gets a worker after 4.5 s.",
+                "It will fail too, and will need a retry like the others.",
                 (wait("J11"),),
             ),
             Caption(
                 On("lease", "J6", 2),
                 "Both workers are busy with retries, while five new payments wait.",
-                "Every failure comes back, so the line keeps growing.",
+                "Every failed job rejoins the line, so the line keeps growing.",
                 (InLine(jobs(13, 18), On("lease", "J6", 2)),),
                 about="workers retries followed",
             ),
@@ -624,15 +646,21 @@ RETRY_STORM = story(
             Caption(
                 On("lease", "J18", 1),
                 "The last new payment starts after 7.5 s.",
-                "The bank has been up for six seconds. Below, a budget lets new jobs pass the retries.",
+                (
+                    "The bank has been up for six seconds. In the lower queue, a retry budget lets new jobs "
+                    "overtake the retries."
+                ),
                 (wait("J18"), Between(On("done"), On("lease", "J18", 1))),
                 about="J18 workers outside",
             ),
         ),
         answer=Answer(
             wait("J18"),
-            "Longer: 7.5 s, though the bank is back by then.",
-            "All 18 failures rejoined the line. A retry budget cuts the wait to 3.5 s, and delays the retries.",
+            "Longer: 7.5 s, although the bank is back by then.",
+            (
+                "Each of the 18 failures put a job back in line. A retry budget cuts this waiting time to 3.5 "
+                "s, by making the retries wait instead."
+            ),
             numbers=(Count(On("fail")), wait("J18", twin=True)),
             decided_by=(Compared(wait("J18"), wait("J11")),),
             mark="the last new payment waits {}",
@@ -653,29 +681,29 @@ RETRY_STORM = story(
                         Caption(
                             On("done"),
                             "The bank is back after only four failures.",
-                            "Few retries have joined the line.",
+                            "Only a few retries have joined the line.",
                             (Count(On("fail")),),
                             about="outside retries",
                         ),
                         Caption(
                             On("lease", "J11", 1),
                             "The first new payment still waits 4.5 s.",
-                            "It's behind the first payments and their retries.",
+                            "It's in line behind the original payments and their retries.",
                             (wait("J11"),),
                         ),
                         Caption(
                             On("lease", "J18", 1),
-                            "The last one waits only 1.5 s.",
+                            "The last new payment waits only 1.5 s.",
                             "The workers are catching up.",
                             (wait("J18"),),
                         ),
                     ),
                     Answer(
                         wait("J18"),
-                        "Less: 1.5 s. The wait shrinks instead of growing.",
+                        "Less: 1.5 s, because the line shrinks instead of growing.",
                         (
-                            "A short outage leaves only a few retries, and spare workers clear them. The "
-                            "budget hardly matters here."
+                            "A short outage causes only a few retries, so the workers soon catch up. A retry "
+                            "budget makes little difference here."
                         ),
                         lead="Less",
                     ),
@@ -701,12 +729,15 @@ RETRY_STORM_BUDGET = story(
     exercise="ex04",
     watch=(
         (
-            "one worker is always free for first attempts: the last new payment waits 3.5 s, as long as "
-            "the first one"
+            "one worker is always free for first attempts, so the last new payment waits 3.5 s, just like the "
+            "first one"
         ),
-        ("the price: retries run one at a time, and the last payment is done at 23 s instead of 18 s"),
-        ("a retry beyond the budget is on hold (`budget`); it's never lost, and never dies because of it"),
-        ("a crashed worker doesn't use up the budget: when its lease expires, its slot is free again"),
+        "the trade-off: retries run one at a time, so the last payment is done at 23 s instead of 18 s",
+        "a retry that exceeds the budget is held back (`budget`), but the budget never makes it a dead letter",
+        (
+            "a crashed worker doesn't use up the budget for good, because its retry stops counting when the "
+            "lease expires"
+        ),
     ),
     guide=Guide(
         Subject.RETRIES,
@@ -718,9 +749,9 @@ RETRY_STORM_BUDGET = story(
         under="retry_storm",
         labels=("With a retry budget", "Without a budget"),
         setup=(
-            "The bank is down for ten seconds. Two workers face ten failing payments, and new ones keep "
-            "arriving. In the upper queue only one retry can run at a time. The lower queue has no such "
-            "budget."
+            "The bank is down for ten seconds. Two workers keep retrying ten failed payments, while new "
+            "payments arrive. The upper queue has a retry budget, so it runs only one retry at a time. The "
+            "lower queue has no budget."
         ),
         question="Which queue finishes all its payments first?",
         options=(
@@ -733,33 +764,36 @@ RETRY_STORM_BUDGET = story(
             Caption(
                 On("submit", "J11"),
                 "A new payment arrives during the outage.",
-                "So far, both queues do the same.",
+                "So far, both queues behave the same way.",
                 about="J11 outside",
             ),
             Caption(
                 On("lease", "J11", 1),
                 "One retry is running, so the budget is used up.",
-                "Above, B skips the other retries and takes the new payment.",
+                "In the upper queue, worker B skips the other retries and gets the new payment.",
                 about="J11 workers retries",
             ),
             Caption(
                 On("done"),
                 "The bank is back.",
-                "Above, three new payments still wait for their first attempt. Below, five do.",
+                (
+                    "Three new payments haven't started yet in the upper queue, compared with five in the "
+                    "lower queue."
+                ),
                 (InLine(jobs(16, 18), On("done")), InLine(jobs(14, 18), On("done", twin=True))),
                 about="followed outside",
             ),
             Caption(
                 On("lease", "J18", 1),
                 "The last new payment starts after 3.5 s.",
-                "Below, it will wait 7.5 s.",
+                "In the lower queue, the same payment will wait 7.5 s.",
                 (wait("J18"), wait("J18", twin=True)),
                 about="J18 workers",
             ),
             Caption(
                 On("empty"),
-                "A worker is idle while retries wait.",
-                "That's the price of the budget: retries run one at a time.",
+                "A worker is idle while retries are waiting.",
+                "That's the trade-off: the budget allows only one retry at a time.",
                 about="retries workers",
             ),
             Caption(
@@ -771,9 +805,9 @@ RETRY_STORM_BUDGET = story(
         ),
         answer=Answer(
             Between(On("done", nth=-1, twin=True), On("done", nth=-1)),
-            "The one without: with the budget, it takes 5 s longer.",
+            "The one without finishes first, and the other takes 5 s longer.",
             (
-                "A budget protects new work and makes the retries pay. The last new payment waits 3.5 s "
+                "A retry budget helps new jobs by making retries wait. The last new payment waits 3.5 s "
                 "instead of 7.5 s."
             ),
             numbers=(wait("J18"), wait("J18", twin=True)),

@@ -40,8 +40,11 @@ HHHNNL = story(
     lesson=_LESSON,
     exercise="ex08",
     watch=(
-        ("low jobs are rare, but they do get a turn: strict priority would let them wait for all the others"),
-        ("after every six hand-outs the actual shares match the target, as long as all bands have work"),
+        (
+            "low-priority jobs get a turn in every round; with strict priority, they would wait for all the "
+            "other jobs"
+        ),
+        "after every six deliveries, each band has had its exact share, as long as all bands have ready jobs",
     ),
     guide=Guide(
         Subject.BANDS,
@@ -49,54 +52,58 @@ HHHNNL = story(
         follow_as="low",
         teaser="High, normal, low: whose turn is it?",
         setup=(
-            "Seven high jobs, five normal and three low ones wait for one worker. The queue serves the bands "
-            "by the cycle HHHNNL: three high, two normal, one low."
+            "Seven high-priority jobs, five normal ones and three low-priority ones are waiting for one "
+            "worker. The queue serves these bands in the cycle HHHNNL, which has three high slots, two normal "
+            "slots and one low slot."
         ),
-        question="How many high jobs are still waiting when the first low job starts?",
+        question="How many high-priority jobs are still waiting when the first low-priority job starts?",
         options=(Option("None", 0), Option("1 job", 1), Option("3 jobs", 3), Option("4 jobs", 4)),
         captions=(
             Caption(
                 On("lease", "J9"),
-                "The cycle starts with a high slot.",
-                "Each hand-out moves the pointer to the next slot.",
+                "The cycle starts with a slot for the high band.",
+                "Each delivery moves the cycle's pointer to the next slot.",
             ),
             Caption(
                 On("lease", "J4"),
-                "High has used its three slots.",
-                "Now it's normal's turn, although high jobs are waiting.",
+                "The high band has used its three slots.",
+                "Now it's the normal band's turn, although high-priority jobs are still waiting.",
                 (Count(On("lease", band="H"), by=On("lease", "J4")),),
                 about="J4 A H",
             ),
             Caption(
                 On("lease", "J1"),
-                "A low job starts while four high jobs wait.",
-                "Strict priority would have made it wait for all of them.",
+                "A low-priority job starts while four high-priority jobs wait.",
+                "With strict priority, it would have had to wait for all of them.",
                 (InLine(jobs(9, 15), On("lease", "J1")),),
                 about="J1 A H",
             ),
             Caption(
                 On("lease", "J12"),
                 "The cycle starts again.",
-                "High gets the next slots, so it never waits long.",
+                "The high band gets the next slots, so its turn always comes again soon.",
             ),
             Caption(
                 On("lease", "J2"),
-                "Another round, the same shares.",
-                "Started so far: 6 high, 4 normal and 2 low.",
+                "In the next round, each band gets the same share again.",
+                "So far, the worker has started 6 high, 4 normal and 2 low-priority jobs.",
                 tuple(Count(On("lease", band=band), by=On("lease", "J2")) for band in "HNL"),
                 about="J2 A done",
             ),
             Caption(
                 On("done", "J3"),
                 "Every band had a turn in every round.",
-                "Once a band runs out of jobs, the pointer skips its slots: they're lent to the others.",
+                "When a band runs out of jobs, the pointer skips its slots, so the other bands get that time.",
                 about="done",
             ),
         ),
         answer=Answer(
             InLine(jobs(9, 15), On("lease", "J1")),
-            "4 high jobs wait while a low one runs.",
-            "The cycle gives low one slot in every round. High gets the most, but it can't starve the others.",
+            "4 high-priority jobs wait while a low-priority job runs.",
+            (
+                "The cycle gives the low band one slot in every round. The high band gets the most slots, but "
+                "it can't starve the other bands."
+            ),
             mark="{} high jobs still wait",
             line="the first low job starts",
         ),
@@ -105,7 +112,7 @@ HHHNNL = story(
             "With the cycle {}",
             "Make the cycle {}",
             "HNL",
-            "What is left of priority?",
+            "Does priority still make a difference?",
             of_options("scheduler", WeightedBands),
             (
                 Stop("HHHNNL"),
@@ -114,30 +121,33 @@ HHHNNL = story(
                     (
                         Caption(
                             On("lease", "J4"),
-                            "High has only one slot now.",
-                            "Normal is next already.",
+                            "The high band now has only one slot.",
+                            "It's already the normal band's turn.",
                             about="J4 A H",
                         ),
                         Caption(
                             On("lease", "J1"),
-                            "A low job starts while six high jobs wait.",
-                            "Every band has the same share.",
+                            "A low-priority job starts while six high-priority jobs wait.",
+                            "Every band gets the same share of the worker.",
                             (InLine(jobs(9, 15), On("lease", "J1")),),
                             about="J1 A H",
                         ),
                         Caption(
                             On("lease", "J15"),
-                            "The last job of all is a high one.",
-                            "High had the most jobs, and no more turns than the others.",
+                            "The very last job to start has a high priority.",
+                            (
+                                "The high band had the most jobs, but it got no more turns per round than the "
+                                "other bands."
+                            ),
                             about="J15 A done",
                         ),
                     ),
                     Answer(
                         InLine(jobs(9, 15), On("lease", "J1")),
-                        "6 high jobs wait while a low one runs.",
+                        "6 high-priority jobs wait while a low-priority job runs.",
                         (
-                            "With equal slots, a band is only a label. Its share of the cycle is all the "
-                            "priority that it has."
+                            "A band's priority comes only from its share of the cycle. If all bands have the "
+                            "same number of slots, priority makes no difference."
                         ),
                     ),
                 ),
@@ -161,12 +171,15 @@ BORROWING = story(
     lesson=_LESSON,
     exercise="ex08",
     watch=(
-        "the order is H H N N L N N L N N L: two normal, one low, as in the cycle",
+        "the order is H H N N L N N L N N L, with two normal jobs for each low-priority job, as in the cycle",
         (
-            "if the highest band with work got every borrowed slot, there would be five normal jobs for "
-            "each low one"
+            "if every unused slot went to the highest band with jobs, five normal jobs would run for each "
+            "low-priority job"
         ),
-        ("a high job that arrives later gets the next high slot: nobody has to pay back what was borrowed"),
+        (
+            "a high-priority job that arrives later gets the next high slot, and no band has to pay back "
+            "borrowed slots"
+        ),
     ),
     guide=Guide(
         Subject.BANDS,
@@ -174,44 +187,50 @@ BORROWING = story(
         follow_as="low",
         under="hhhnnl",
         setup=(
-            "The cycle is HHHNNL, but only two high jobs are waiting. Once they're done, the high slots have "
-            "no jobs of their own. Normal and low have plenty."
+            "The cycle is HHHNNL, but only two high-priority jobs are waiting. Once they're done, the high "
+            "band has no jobs for its slots. The normal and low bands have plenty of jobs."
         ),
-        question="Once the high jobs are done, how many normal jobs run for each low one?",
+        question="After that, how many normal jobs run for each low-priority job?",
         options=(Option("2 jobs", 2), Option("3 jobs", 3), Option("5 jobs", 5)),
         captions=(
             Caption(
                 On("lease", "J2"),
-                "The last high job starts.",
-                "The next slot is high's too, but high has nothing left.",
+                "The last high-priority job starts.",
+                "The next slot also belongs to the high band, which has no jobs left.",
             ),
             Caption(
                 On("lease", "J3"),
-                "The pointer skips the empty slot.",
-                "The worker doesn't wait: normal's turn just comes sooner.",
+                "The pointer skips the unused slot.",
+                "The worker doesn't have to wait, because the normal band's turn comes sooner.",
             ),
             Caption(
                 On("lease", "J12"),
-                "Low's turn comes sooner too.",
-                "The skipped slot wasn't given to any one band.",
+                "The low band's turn comes sooner too.",
+                "Skipping a slot helps all the remaining bands.",
             ),
             Caption(
                 On("lease", "J13"),
-                "Two normal, one low, as in the cycle.",
-                "They share the spare time in their usual proportion.",
+                "Two normal jobs run for each low-priority job.",
+                "The normal and low bands share the spare time in the same ratio as in the cycle.",
                 (Count(On("lease", band="N"), after=On("lease", "J12"), by=On("lease", "J13")),),
                 about="J13 A done",
             ),
-            Caption(On("submit", "J16"), "A high job arrives.", "Its slots are still in the cycle."),
             Caption(
-                On("lease", "J16"), "It gets the next high slot.", "Nobody has to pay back what was borrowed."
+                On("submit", "J16"),
+                "A high-priority job arrives.",
+                "The high band's slots are still in the cycle.",
+            ),
+            Caption(
+                On("lease", "J16"),
+                "The new job gets the next high slot.",
+                "The other bands don't have to pay back the time that they borrowed.",
             ),
         ),
         answer=Answer(
             Count(On("lease", band="N"), after=On("lease", "J12"), by=On("lease", "J13")),
-            "2 normal jobs for each low one, as before.",
+            "2 normal jobs run for each low-priority job, as before.",
             (
-                "The pointer skips a slot whose band is empty. So the other bands keep their proportion, and "
+                "The pointer skips a slot if its band has no jobs. So the other bands keep their ratio, and "
                 "the worker is never idle."
             ),
             mark="{} normal jobs in between",
@@ -228,19 +247,19 @@ _NEIGHBOURS = (
 
 NOISY_NEIGHBOUR = story(
     "noisy_neighbour",
-    "The noisy neighbour",
+    "The noisy neighbor",
     workers=_QUICK,
     tasks=_NEIGHBOURS,
     teaser_at=6000,
     lesson=_LESSON,
     exercise="ex09",
     watch=(
-        "overall, things look fine: one job done every second, no worker idle",
+        "the totals look fine: one job is done every second, and the worker is never idle",
         (
-            "bo's picture waits 10.5 s behind the whole archive, and the age of bo's oldest ready job "
-            "grows as long"
+            "bo's picture waits 10.5 s behind acme's whole archive, which shows in the age of bo's oldest "
+            "ready job"
         ),
-        "a total hides who is waiting; `fair_neighbours` is the same story with turns",
+        "totals don't show which tenant is waiting; in `fair_neighbours`, the same tenants take turns",
     ),
     guide=Guide(
         Subject.TENANTS,
@@ -250,56 +269,64 @@ NOISY_NEIGHBOUR = story(
         teaser="acme sends 12 pictures. How long does bo wait?",
         labels=("In order of arrival", "Tenants take turns"),
         setup=(
-            "Two tenants share one worker, who resizes a picture a second. The upper queue serves them in "
-            "order of arrival; in the lower one they take turns."
+            "Two tenants, acme and bo, share one worker, which resizes one picture per second. The upper queue "
+            "runs jobs in order of arrival. In the lower queue, the tenants take turns."
         ),
         question=(
-            "acme sends 12 pictures at once, then bo sends two. How long does bo's first one wait in the upper "
-            "queue?"
+            "acme submits 12 pictures together, and then bo submits two. How long does bo's first picture wait "
+            "in the upper queue?"
         ),
         options=(Option("About 1 s", 1000), Option("About 5 s", 5000), Option("About 10 s", 10_500)),
         premise=1,
         captions=(
             Caption(
                 On("lease", "J1"),
-                "acme sends its whole archive.",
-                "So far, both queues do the same.",
+                "Tenant acme submits its whole archive.",
+                "So far, both queues behave the same way.",
                 about="acme A",
             ),
             Caption(
                 On("submit", "J13"),
-                "bo sends one picture.",
-                "Above, ten are ahead of it. Below, it is next.",
+                "Tenant bo submits one picture.",
+                "In the upper queue, ten jobs are ahead of it. In the lower queue, it's next.",
                 (Ahead(On("submit", "J13")),),
                 about="bo acme",
             ),
-            Caption(On("submit", "J14"), "bo sends another.", "Above, the first is still waiting.", about="bo"),
+            Caption(
+                On("submit", "J14"),
+                "Tenant bo submits another picture.",
+                "In the upper queue, bo's first picture is still waiting.",
+                about="bo",
+            ),
             Caption(
                 On("lease", "J9"),
-                "Both queues have finished 8 jobs. Only one of them has served bo.",
-                "A total hides who is waiting: above, bo is still stuck behind acme.",
+                "Both queues have finished 8 jobs, but only one has served bo.",
+                "The totals don't show that bo is still stuck behind acme in the upper queue.",
                 (Count(On("done"), by=On("lease", "J9")), Count(On("done", twin=True), by=On("lease", "J9"))),
                 about="bo done",
             ),
             Caption(
                 On("lease", "J13"),
-                "After 10.5 s it is bo's turn at last.",
-                "The whole archive went first, and bo's second picture still waits.",
+                "After 10.5 s, bo's first picture finally starts.",
+                "All of acme's archive went first, and bo's second picture is still waiting.",
                 (wait("J13"),),
                 about="bo A done",
             ),
             Caption(
                 On("empty"),
-                "Both queues finish together.",
-                "Taking turns cost acme two seconds.",
+                "Both queues finish at the same time.",
+                "Taking turns delayed acme's last picture by only two seconds.",
                 (Between(On("done", "J12"), On("done", "J12", twin=True)),),
                 about="done",
             ),
         ),
         answer=Answer(
             wait("J13"),
-            "10.5 s for a one-second job.",
-            "The worker was never idle, so the totals looked fine. With turns, bo waits 0.5 s.",
+            "10.5 s, although the job itself takes only one second.",
+            (
+                "The worker was never idle, so the totals looked fine. When the tenants take turns, bo waits "
+                "only 0.5 s."
+            ),
             numbers=(wait("J13", twin=True),),
             mark="bo waits {}",
         ),
@@ -308,7 +335,7 @@ NOISY_NEIGHBOUR = story(
             "With {} pictures from acme",
             "Let acme send {}",
             24,
-            "Who pays for the larger archive?",
+            "Does bo have to wait even longer?",
             of_task(0, "times"),
             (
                 Stop(12),
@@ -317,23 +344,26 @@ NOISY_NEIGHBOUR = story(
                     (
                         Caption(
                             On("submit", tenant="bo"),
-                            "bo sends one picture.",
-                            "Above, 22 are ahead of it. Below, it is still next.",
+                            "Tenant bo submits one picture.",
+                            "In the upper queue, 22 jobs are ahead of it. In the lower queue, it's still next.",
                             (Ahead(On("submit", tenant="bo")),),
                             about="bo acme",
                         ),
                         Caption(
                             On("lease", tenant="bo"),
-                            "After 22.5 s it is bo's turn.",
-                            "Below, both of bo's pictures are long done.",
+                            "After 22.5 s, bo's first picture finally starts.",
+                            "The lower queue finished both of bo's pictures long ago.",
                             (wait("J25"),),
                             about="bo A done",
                         ),
                     ),
                     Answer(
                         wait("J25"),
-                        "22.5 s: bo's wait grows with acme's archive.",
-                        "With turns, bo still waits 0.5 s, however much acme sends.",
+                        "22.5 s, because the more acme submits, the longer bo waits.",
+                        (
+                            "When the tenants take turns, bo still waits only 0.5 s, however many jobs acme "
+                            "submits."
+                        ),
                         (wait("J25", twin=True),),
                     ),
                 ),
@@ -344,7 +374,7 @@ NOISY_NEIGHBOUR = story(
 
 FAIR_NEIGHBOURS = story(
     "fair_neighbours",
-    "Fair neighbours",
+    "Fair neighbors",
     workers=_QUICK,
     tasks=_NEIGHBOURS,
     options=ScenarioOptions(scheduler=WeightedBands()),
@@ -353,10 +383,10 @@ FAIR_NEIGHBOURS = story(
     exercise="ex09",
     watch=(
         (
-            "bo's picture is next, however much acme has waiting: it waits half a second for the worker, "
-            "and no longer"
+            "bo's picture is next, however many jobs acme has waiting, so it waits only half a second for the "
+            "worker"
         ),
-        "acme isn't punished: while bo has no jobs, every turn is acme's",
+        "acme isn't slowed down needlessly: while bo has no jobs, acme gets every turn",
     ),
     guide=Guide(
         Subject.TENANTS,
@@ -366,11 +396,12 @@ FAIR_NEIGHBOURS = story(
         under="noisy_neighbour",
         labels=("Tenants take turns", "In order of arrival"),
         setup=(
-            "acme sends 12 pictures at once, and bo sends two a little later. Each takes a second. In the "
-            "upper queue tenants take turns; the lower one serves them in order of arrival."
+            "Tenant acme submits 12 pictures together, and tenant bo submits two a little later. Each picture "
+            "takes a second. In the upper queue, the tenants take turns. The lower queue runs jobs in order of "
+            "arrival."
         ),
         numbers=(Count(On("submit", tenant="bo")),),
-        question="How much later does acme finish because of the turns?",
+        question="How much later does acme finish when the tenants take turns?",
         options=(
             Option("No later", 0),
             Option("2 s later", 2000),
@@ -381,47 +412,47 @@ FAIR_NEIGHBOURS = story(
         captions=(
             Caption(
                 On("lease", "J2"),
-                "acme has the worker to itself.",
-                "While no other tenant is waiting, every turn is acme's.",
+                "Tenant acme has the worker to itself.",
+                "While no other tenant is waiting, acme gets every turn.",
                 about="acme A",
             ),
             Caption(
                 On("submit", "J13"),
-                "bo sends a picture.",
-                "Above, it's next, however long acme's line is.",
+                "Tenant bo submits a picture.",
+                "In the upper queue, this picture is next, however many jobs acme has waiting.",
                 about="bo",
             ),
             Caption(
                 On("lease", "J13"),
                 "bo's picture starts after 0.5 s.",
-                "It only had to wait for the job that was running.",
+                "It only had to wait for the job that was already running.",
                 (wait("J13"),),
                 about="bo A",
             ),
             Caption(
                 On("lease", "J3"),
-                "acme gets every turn again.",
-                "No turn is kept free for a tenant without jobs.",
+                "Tenant acme gets every turn again.",
+                "The queue doesn't reserve turns for a tenant that has no jobs.",
                 about="acme A",
             ),
             Caption(
                 On("lease", "J14"),
-                "bo's second picture is just as quick.",
-                "Below, the first one is still waiting.",
+                "bo's second picture starts just as quickly.",
+                "In the lower queue, bo's first picture is still waiting.",
                 about="bo A",
             ),
             Caption(
                 On("done", "J12"),
                 "acme's archive is done.",
-                "Below, it was done at 12 s, and bo paid for that.",
+                "The lower queue finished the archive at 12 s, but only by making bo wait.",
                 (When(On("done", "J12", twin=True)),),
                 about="done",
             ),
         ),
         answer=Answer(
             Between(On("done", "J12", twin=True), On("done", "J12")),
-            "2 s later: just the time that bo's pictures take.",
-            "Turns cost the big tenant little. They cut bo's wait from 10.5 s to 0.5 s.",
+            "2 s later, which is the time that bo's pictures take.",
+            "Taking turns barely delays the big tenant, but it cuts bo's waiting time from 10.5 s to 0.5 s.",
             numbers=(wait("J13", twin=True), wait("J13")),
             mark="acme is done {} later",
             line="acme is done",
@@ -443,17 +474,17 @@ STARVATION = story(
     lesson=_LESSON,
     exercise="ex09",
     watch=(
-        "the low job is ready the whole time and gets nothing until the flood is over",
-        "no rule is broken: strict priority promises it nothing",
+        "the low-priority job is ready the whole time, but doesn't run until the payments stop",
+        "the queue breaks no rule, because strict priority doesn't promise that a low-priority job will run",
     ),
     guide=Guide(
         Subject.BANDS,
         follow=("J1",),
         follow_as="low",
-        teaser="Urgent jobs keep coming. When does a low one run?",
+        teaser="Urgent jobs keep coming. When do the others run?",
         setup=(
             "A low-priority report is submitted first. Then a high-priority payment arrives every second, 30 "
-            "in all, and each takes the only worker a second. The queue uses strict priority."
+            "in all. There's only one worker, and each job takes a second. The queue uses strict priority."
         ),
         question="How many payments run before the report?",
         options=(Option("None", 0), Option("1 payment", 1), Option("5 payments", 5), Option("All 30", 30)),
@@ -462,26 +493,26 @@ STARVATION = story(
             Caption(
                 On("lease", "J2"),
                 "The payment goes first.",
-                "The report is older, but priority beats age.",
+                "The report is older, but the payment has a higher priority.",
                 about="J2 A J1",
             ),
             Caption(
                 On("lease", "J3"),
                 "The next payment arrives just in time.",
-                "Whenever the worker polls, a high job is ready.",
+                "Whenever the worker polls, a high-priority job is ready.",
                 about="J3 A J1",
             ),
             Caption(
                 On("lease", "J17"),
                 "The report has waited 15 s.",
-                "The line is short and no rule is broken, so nothing looks wrong.",
+                "The line is short and the queue isn't breaking any rule, so nothing looks wrong.",
                 (Between(On("submit", "J1"), On("lease", "J17")),),
                 about="J1 done",
             ),
             Caption(
                 On("lease", "J1"),
                 "The payments stop, and the report starts.",
-                "If they had kept coming, it would never have run.",
+                "If the payments had kept coming, the report would never have run.",
                 about="J1 A done",
             ),
         ),
@@ -489,8 +520,8 @@ STARVATION = story(
             Count(On("lease", band="H"), by=On("lease", "J1")),
             "30 payments overtake one report.",
             (
-                "Strict priority promises a low job nothing. It starves for as long as high jobs keep the "
-                "worker busy."
+                "With strict priority, a low-priority job may never run. It starves for as long as "
+                "high-priority jobs keep the worker busy."
             ),
             mark="{} payment[s] before the report",
             line="the report starts",
@@ -510,26 +541,26 @@ STARVATION = story(
                         Caption(
                             On("lease", "J2"),
                             "The payment goes first.",
-                            "The report is older, but priority beats age.",
+                            "The report is older, but the payment has a higher priority.",
                             about="J2 A J1",
                         ),
                         Caption(
                             On("lease", "J1"),
                             "No payment is waiting, so the report starts.",
-                            "One gap was all that it needed.",
+                            "The report only needed one gap between payments.",
                         ),
                         Caption(
                             On("lease", "J3"),
-                            "The next payment starts at once.",
-                            "The report has cost it nothing.",
+                            "The next payment starts immediately.",
+                            "The report hasn't delayed it at all.",
                         ),
                     ),
                     Answer(
                         Count(On("lease", band="H"), by=On("lease", "J1")),
                         "1 payment overtakes the report.",
                         (
-                            "Strict priority works while the workers have time to spare. Low jobs starve only "
-                            "when high jobs fill all of it."
+                            "Strict priority works well as long as the workers have spare time. Low-priority "
+                            "jobs starve only when high-priority jobs keep all workers busy."
                         ),
                     ),
                 ),
@@ -550,9 +581,9 @@ AGING = story(
     lesson=_LESSON,
     exercise="ex09",
     watch=(
-        "the low job counts as normal at exactly 6 s and as high at exactly 12 s",
-        "then it's ahead of the newer high jobs and gets the next hand-out",
-        "only ready jobs age: a job that backs off doesn't",
+        "the low-priority job moves to the normal band at exactly 6 s, and to the high band at exactly 12 s",
+        "in the high band, it's ahead of the newer jobs, so the next poll returns it",
+        "only ready jobs age, so time spent backing off doesn't count",
     ),
     guide=Guide(
         Subject.BANDS,
@@ -560,8 +591,9 @@ AGING = story(
         follow_as="low",
         under="starvation",
         setup=(
-            "A low report waits while 30 high payments arrive, one every second. The queue always serves the "
-            "high band first. But for every 6 s that a job waits, it moves up: to normal, then to high."
+            "A low-priority report waits while 30 high-priority payments arrive, one every second. The queue "
+            "always serves the high band first. But for every 6 s that a job waits, it moves up a band: first "
+            "to normal, then to high."
         ),
         question="When does the report start?",
         options=(
@@ -580,28 +612,28 @@ AGING = story(
             ),
             Caption(
                 On("age", "J1"),
-                "After 6 s the report counts as normal.",
-                "That isn't enough while high jobs keep coming.",
+                "After 6 s, the report moves up to the normal band.",
+                "It still can't run while high-priority jobs keep arriving.",
             ),
             Caption(
                 On("lease", "J1"),
-                "After 12 s it counts as high, and starts.",
-                "In its new band, it's the job that has waited longest.",
+                "After 12 s, the report reaches the high band and starts.",
+                "It has waited longer than any other job in that band.",
                 (wait("J1"),),
             ),
             Caption(
                 On("lease", "J14"),
-                "The payments go on, 1 s behind.",
-                "That's all the report has cost them.",
+                "The payments continue, 1 s later than before.",
+                "That's the only delay that the report has caused.",
                 (wait("J14"),),
             ),
         ),
         answer=Answer(
             wait("J1"),
-            "12 s: from low to normal to high.",
+            "12 s, when the report reaches the high band.",
             (
-                "Aging lifts a waiting job until nothing newer can overtake it. The flood can go on, but it "
-                "can't starve the report."
+                "Aging raises a waiting job's band until no newer job can overtake it. So even an endless "
+                "stream of payments can't starve the report."
             ),
             mark="the report waits {}",
         ),
@@ -632,19 +664,20 @@ LONG_JOBS = story(
     lesson=_LESSON,
     exercise="ex09",
     watch=(
-        "by count it's even: one thumbnail, one film, one thumbnail, one film",
-        "by time, bo has had the worker for a minute before acme's third thumbnail is made",
+        "each tenant gets the same number of jobs: one thumbnail, one film, one thumbnail, one film",
+        "but bo has used the worker for a minute before acme's third thumbnail is made",
     ),
     guide=Guide(
         Subject.TENANTS,
         follow=jobs(3, 42),
         follow_as="acme",
         beside="long_jobs_by_cost",
-        teaser="One job each: is that fair?",
+        teaser="Is one job per turn always fair?",
         labels=("Turns by count", "Turns by cost"),
         setup=(
-            "acme has 40 thumbnails of 10 ms each, and bo has two films of 30 s each. In the upper queue they "
-            "take turns at one worker, a job each. The lower queue counts what a job costs."
+            "Tenant acme has 40 thumbnails that take 10 ms each, and tenant bo has two films that take 30 s "
+            "each. They share one worker. In the upper queue, each turn is one job. The lower queue takes each "
+            "job's cost into account."
         ),
         question="In the upper queue, how many thumbnails are done after a minute?",
         options=(
@@ -656,42 +689,42 @@ LONG_JOBS = story(
         captions=(
             Caption(
                 On("lease", "J3"),
-                "acme's turn: one thumbnail.",
+                "On acme's turn, one thumbnail runs.",
                 "It needs the worker for 10 ms.",
                 about="acme A",
             ),
             Caption(
                 On("lease", "J1"),
-                "bo's turn: one film.",
-                "It needs the worker for 30 s. Below, acme's turn goes on.",
+                "On bo's turn, one film runs.",
+                "It needs the worker for 30 s. In the lower queue, acme is still making thumbnails.",
                 about="bo A acme",
             ),
             Caption(
                 On("lease", "J4"),
-                "acme's second thumbnail starts at last.",
-                "Below, 30 are done.",
+                "acme's second thumbnail finally starts.",
+                "In the lower queue, 30 thumbnails are already done.",
                 (Count(On("done", tenant="acme", twin=True), by=On("lease", "J4")),),
                 about="acme A",
             ),
             Caption(
                 On("lease", "J2"),
                 "Then it's bo's turn again.",
-                "By the count of jobs, the tenants are even.",
+                "If you only count jobs, both tenants have had the same share.",
                 about="bo A",
             ),
             Caption(
                 On("lease", "J5"),
-                "A minute has passed, and bo has had nearly all of it.",
-                "Below, all of acme's thumbnails are done.",
+                "A minute has passed, and bo's films have used nearly all of it.",
+                "In the lower queue, all of acme's thumbnails are done.",
                 about="acme A done",
             ),
         ),
         answer=Answer(
             Count(On("done", tenant="acme"), by=On("done", "J2")),
-            "2 thumbnails in a minute.",
+            "2 thumbnails are done after a minute.",
             (
-                "Equal turns are only fair if the jobs are about the same size. Counting jobs gives the worker "
-                "to the tenant with the longest ones."
+                "One job per turn is only fair if the jobs are about the same size. Otherwise, the tenant with "
+                "the longest jobs gets most of the worker's time."
             ),
             mark="{} thumbnail[s] done",
             line="both films are done",
@@ -701,7 +734,7 @@ LONG_JOBS = story(
             "With films of {}",
             "Make a film take {}",
             1000,
-            "Are turns by count fair now?",
+            "Is one job per turn fair now?",
             _with_films,
             (
                 Stop(
@@ -709,22 +742,25 @@ LONG_JOBS = story(
                     (
                         Caption(
                             On("lease", "J1"),
-                            "bo's turn: one short film.",
-                            "It holds the worker for only 1 s.",
+                            "On bo's turn, one short film runs.",
+                            "It needs the worker for only 1 s.",
                             about="bo A acme",
                         ),
                         Caption(
                             On("lease", "J5"),
                             "Both films are done after 2 s.",
-                            "acme has the worker to itself.",
+                            "Now acme has the worker to itself.",
                             (When(On("lease", "J5")),),
                             about="acme A done",
                         ),
                     ),
                     Answer(
                         When(On("done", nth=-1)),
-                        "2.4 s, and everything is done in both queues.",
-                        "The closer the jobs are in size, the less it matters how you count them.",
+                        "2.4 s is enough for both queues to finish all their jobs.",
+                        (
+                            "The more similar the jobs are in size, the less it matters whether you count jobs "
+                            "or their cost."
+                        ),
                         mark="all done at {}",
                     ),
                 ),
@@ -748,8 +784,8 @@ LONG_JOBS_BY_COST = story(
     exercise="ex09",
     watch=(
         "one turn pays for ten thumbnails, so thirty are made in acme's first three turns",
-        ("bo can pay for its film on its third turn, before acme's last ten thumbnails: later, but not never"),
-        "a wrong cost makes the shares wrong: the queue trusts the number that it's given",
+        "bo can afford its film on its third turn, so the film starts before acme's last ten thumbnails",
+        "the queue trusts the cost that each job is submitted with, so a wrong cost leads to unfair shares",
     ),
     guide=Guide(
         Subject.TENANTS,
@@ -759,8 +795,9 @@ LONG_JOBS_BY_COST = story(
         under="long_jobs",
         labels=("Turns by cost", "Turns by count"),
         setup=(
-            "In the upper queue, each turn gives a tenant 10 credits to spend or save. acme goes first, with "
-            "40 thumbnails that cost 1 each. bo's films cost 30 each. The lower queue just counts jobs."
+            "In the upper queue, each turn gives a tenant 10 credits to spend on jobs or to save. Tenant acme "
+            "goes first, with 40 thumbnails that cost 1 credit each. Tenant bo's films cost 30 each. The lower "
+            "queue just counts jobs."
         ),
         question="In the upper queue, how many thumbnails run before the first film?",
         options=(
@@ -771,41 +808,44 @@ LONG_JOBS_BY_COST = story(
         ),
         captions=(
             Caption(
-                On("lease", "J3"), "acme gets 10 credits.", "That pays for ten thumbnails.", about="acme A"
+                On("lease", "J3"),
+                "Tenant acme gets 10 credits.",
+                "That's enough to pay for ten thumbnails.",
+                about="acme A",
             ),
             Caption(
                 On("lease", "J13"),
-                "bo can't afford a film yet.",
-                "It saves its 10 credits, and acme gets another turn.",
+                "Tenant bo can't afford a film yet.",
+                "So bo saves its 10 credits, and acme gets another turn.",
                 about="bo acme",
             ),
             Caption(
                 On("lease", "J1"),
-                "On its third turn, bo has saved enough.",
-                "The film starts only 0.3 s late, and 30 thumbnails are done.",
+                "On its third turn, bo has saved enough for a film.",
+                "The film has waited only 0.3 s, and 30 thumbnails are already done.",
                 (wait("J1"), Count(On("done", tenant="acme"), by=On("lease", "J1"))),
                 about="bo A done",
             ),
             Caption(
                 On("lease", "J33"),
-                "bo's credit is spent, so acme goes on.",
-                "Below, only two thumbnails are done.",
+                "bo has spent its credits, so it's acme's turn again.",
+                "In the lower queue, only two thumbnails are done.",
                 (Count(On("done", tenant="acme", twin=True), by=On("lease", "J33")),),
                 about="acme A",
             ),
             Caption(
                 On("lease", "J2"),
-                "acme is finished, and the second film starts.",
-                "Below, acme will wait until that film is over.",
+                "acme's jobs are done, and the second film starts.",
+                "In the lower queue, acme has to wait until the second film is done.",
                 about="bo A acme",
             ),
         ),
         answer=Answer(
             Count(On("lease", tenant="acme"), by=On("lease", "J1")),
-            "30 thumbnails: as much as one film costs.",
+            "30 thumbnails, which together cost as much as one film.",
             (
-                "Both tenants get the same credit, so they get the same amount of work. That only holds if the "
-                "costs are honest: the queue trusts them."
+                "Both tenants get the same number of credits, so they get the same amount of work done. This "
+                "only works if the costs are accurate, because the queue doesn't check them."
             ),
             mark="{} thumbnail[s] before a film",
             line="the first film starts",
@@ -824,8 +864,8 @@ BAND_LIMIT = story(
     lesson=_LESSON,
     exercise="ex08",
     watch=(
-        "two workers stay idle although low jobs are ready: that's the price of the limit",
-        "both payments are taken at the next poll",
+        "the trade-off: two workers stay idle although low-priority jobs are ready",
+        "both payments start at the next poll",
         "when a band is at its limit, other bands borrow its slots, as if it were empty",
     ),
     guide=Guide(
@@ -835,8 +875,8 @@ BAND_LIMIT = story(
         follow_as="payment",
         teaser="Should a worker stay idle while jobs wait?",
         setup=(
-            "Three workers face three low-priority reports of 20 s each, and the low band can run only one job "
-            "at a time. Two urgent payments arrive soon after."
+            "There are three workers, and three low-priority reports that take 20 s each. The low band may run "
+            "only one job at a time. Soon after the start, two urgent payments arrive."
         ),
         question="When is the last report done?",
         options=(
@@ -849,33 +889,33 @@ BAND_LIMIT = story(
         captions=(
             Caption(
                 On("lease", "J1"),
-                "A takes a report.",
-                "The low band is now at its limit, so B and C get nothing.",
+                "Worker A gets a report.",
+                "The low band is now at its limit, so workers B and C get nothing.",
                 about="J1 L workers",
             ),
             Caption(
                 On("submit", "J4"),
                 "Two payments arrive.",
-                "Priority can't interrupt a running job, so they need a free worker.",
+                "They can't interrupt a running job, despite their priority, so they need a free worker.",
                 about="H workers",
             ),
             Caption(
                 On("lease", "J5"),
-                "Both start after 0.5 s.",
+                "Both payments start after 0.5 s.",
                 "Without the limit, every worker would be busy with a report.",
                 (wait("J5"),),
                 about="H B C",
             ),
             Caption(
                 On("done", "J5"),
-                "B and C are done, and stay idle while reports wait.",
-                "The limit holds even when there's no urgent work.",
+                "Workers B and C finish, and stay idle while reports wait.",
+                "The limit applies even when there's no urgent work.",
                 about="L B C",
             ),
             Caption(
                 On("lease", "J2"),
-                "The next report starts only now.",
-                "They run one after another.",
+                "The next report can finally start.",
+                "Because of the limit, the reports run one after another.",
                 about="J2 L A",
             ),
             Caption(
@@ -887,10 +927,10 @@ BAND_LIMIT = story(
         ),
         answer=Answer(
             When(On("done", "J3")),
-            "60 s for the reports, so that payments wait only 0.5 s.",
+            "60 s, but in return the payments wait only 0.5 s.",
             (
-                "A limit keeps workers free for urgent jobs. You pay for it with idle workers and slower "
-                "background work."
+                "A limit on a band keeps workers free for urgent jobs. The trade-off is that workers are "
+                "sometimes idle, and background jobs take longer."
             ),
             numbers=(wait("J5"),),
             mark="last report done at {}",
@@ -900,7 +940,7 @@ BAND_LIMIT = story(
             "With a limit of {}",
             "Raise the limit to {}",
             3,
-            "Who waits then?",
+            "Which jobs have to wait then?",
             of_options("limits", lambda most: Limits(max_running_per_band={"L": most})),
             (
                 Stop(1),
@@ -909,26 +949,26 @@ BAND_LIMIT = story(
                     (
                         Caption(
                             On("lease", "J2"),
-                            "A and B take a report each.",
-                            "The limit keeps C free.",
+                            "Workers A and B each get a report.",
+                            "The limit keeps worker C free.",
                             about="J2 L workers",
                         ),
                         Caption(
                             On("lease", "J5"),
-                            "C does both payments.",
-                            "The second one has waited 2.5 s.",
+                            "Worker C runs both payments.",
+                            "The second payment has waited 2.5 s.",
                             (wait("J5"),),
                             about="H C",
                         ),
                         Caption(
                             On("lease", "J3"),
                             "The last report starts.",
-                            "It had to wait for a free place under the limit.",
+                            "Because of the limit, it had to wait until another report was done.",
                         ),
                     ),
                     Answer(
                         When(On("done", "J3")),
-                        "40 s for the reports, and payments wait up to 2.5 s.",
+                        "40 s, and the payments wait up to 2.5 s.",
                         "One spare worker is enough for a few urgent jobs.",
                         (wait("J5"),),
                     ),
@@ -938,28 +978,31 @@ BAND_LIMIT = story(
                     (
                         Caption(
                             On("lease", "J3"),
-                            "Every worker takes a report.",
-                            "Nobody is kept free.",
+                            "Every worker gets a report.",
+                            "No worker is left for urgent jobs.",
                             about="L workers",
                         ),
                         Caption(
                             On("submit", "J4"),
                             "Two payments arrive, and have to wait.",
-                            "Priority can't interrupt a running job.",
+                            "Even a high-priority job can't interrupt a running job.",
                             about="H workers L",
                         ),
                         Caption(
                             On("lease", "J5"),
                             "The payments start after 16.5 s.",
-                            "They waited for the reports to end.",
+                            "They had to wait until the reports were done.",
                             (wait("J5"),),
                             about="H A B",
                         ),
                     ),
                     Answer(
                         When(On("done", "J3")),
-                        "20 s for the reports, but payments wait 16.5 s.",
-                        "A limit as high as the number of workers is no limit. The urgent jobs pay for it.",
+                        "20 s, but the payments wait 16.5 s.",
+                        (
+                            "If the limit equals the number of workers, it doesn't keep any worker free. So "
+                            "the urgent jobs have to wait."
+                        ),
                         (wait("J5"),),
                     ),
                 ),

@@ -28,52 +28,52 @@ LATE_BY_ONE = story(
     flaw=Flaw(
         queues.LateByOne,
         queues.LateByOne.lifecycle,
-        ("at one instant two workers can think that they hold the job: one lease ends, the other begins"),
+        "a lease is still accepted at its expiry time, so two workers can hold the job at that moment",
         "current_lease",
     ),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
         under="late_poll",
-        switch="Count the end as part of the lease",
+        switch="Accept a report at the expiry time",
         setup=(
-            "A has a 5 s lease, and its work takes exactly 5 s. The flawed queue treats the instant at which a "
-            "lease ends as part of the lease."
+            "Worker A has a 5 s lease, and its work takes exactly 5 s. The flawed queue treats a lease as "
+            "still valid at its exact expiry time."
         ),
         question="Which queue accepts A's report?",
         options=(
             Option("Both", (1, 1)),
             Option("The flawed one", (1, 0)),
-            Option("The right one", (0, 1)),
+            Option("The correct one", (0, 1)),
             Option("Neither", (0, 0)),
         ),
         premise=1,
         captions=(
             Caption(
                 On("lease", "J1", 1),
-                "A gets a lease until 5 s.",
-                "It's valid before that instant, but not at it.",
+                "Worker A gets a lease that expires at 5 s.",
+                "The lease is valid only before that time.",
             ),
-            Caption(On("effect", "J1", 1), "A finishes at exactly 5 s.", "The lease has just run out."),
+            Caption(On("effect", "J1", 1), "Worker A finishes at exactly 5 s.", "Its lease has just expired."),
             Caption(
                 On("done", "J1", 1),
-                "The flawed queue accepts an expired lease.",
-                "It's off by one: at this instant the job should no longer be A's.",
+                "The flawed queue accepts a report on an expired lease.",
+                "This is an off-by-one error: at this moment, A should have lost the job.",
                 is_crack=True,
             ),
             Caption(
                 On("submit", "J2"),
-                "The right queue refused A, and B has the job.",
-                "That repeats the work, but the end of a lease means the same to everyone.",
+                "The correct queue rejected A's report, and gave the job to B.",
+                "The work is repeated, but there's never any doubt about who holds the job.",
                 about="J1 A B",
             ),
         ),
         answer=Answer(
             Count(On("done", "J1", 1)),
-            "The flawed one accepts 1 report that comes too late.",
+            "The flawed one accepts 1 report that arrives too late.",
             (
-                "A lease is valid while now is less than its end. If the end counts too, one worker's lease "
-                "can overlap the next one's."
+                "A lease is valid only before its expiry time. If it were still valid at that time, it could "
+                "overlap with the next worker's lease."
             ),
             decided_by=(Count(On("done", "J1", 1)), Count(On("done", "J1", 1, twin=True))),
             mark="{} late report[s] accepted",
@@ -97,7 +97,7 @@ SWEEPS_ONLY_IN_POLL = story(
     flaw=Flaw(
         queues.SweepsOnlyInPoll,
         queues.SweepsOnlyInPoll,
-        "whether a lease counts depends on whether another worker has polled since",
+        "an expired lease stays valid until another worker happens to poll",
         "ends_in_time",
         method="_expire_due",
     ),
@@ -108,46 +108,46 @@ SWEEPS_ONLY_IN_POLL = story(
         under="late_poll",
         switch="Expire leases only in a poll",
         setup=(
-            "The flawed queue looks for expired leases only when a worker polls. A freezes with a 10 s lease "
-            "and reports at 17 s. B is busy with a long film the whole time."
+            "The flawed queue checks for expired leases only when a worker polls. Worker A freezes with a 10 s "
+            "lease, and reports at 17 s. Worker B is busy with a long film the whole time."
         ),
         numbers=(When(On("done", "J1")),),
         question="What does the flawed queue do with A's report?",
-        options=(Option("Accepts it", 1), Option("Refuses it", 0)),
+        options=(Option("Accepts it", 1), Option("Rejects it", 0)),
         premise=2,
         captions=(
             Caption(
                 On("lease", "J2"),
                 "Both workers have a job.",
-                "Neither will poll again until it's finished.",
+                "Neither worker will poll again until its job is finished.",
                 about="jobs workers",
             ),
-            Caption(On("freeze", "J1"), "A freezes.", "Its lease runs until 10 s."),
+            Caption(On("freeze", "J1"), "Worker A freezes.", "Its lease lasts until 10 s."),
             Caption(
                 On("broken"),
-                "The lease is over, but the job still shows as running.",
-                "Only a poll would expire it here, and nobody polls.",
+                "The lease has expired, but the job still shows as running.",
+                "This queue only notices an expired lease during a poll, and no worker is polling.",
                 is_crack=True,
                 about="J1 A",
             ),
             Caption(
                 On("wake", "J1"),
-                "A wakes up and carries on.",
-                "In the right queue, the job is already back in line.",
+                "Worker A wakes up and continues.",
+                "In the correct queue, the job is already back in line.",
             ),
             Caption(
                 On("done", "J1"),
                 "The queue accepts a report that is 7 s late.",
-                "Had any worker polled in between, it would have refused.",
+                "If any worker had polled in the meantime, the queue would have rejected the report.",
                 (Between(On("broken"), On("done", "J1")),),
             ),
         ),
         answer=Answer(
             Between(On("broken"), On("done", "J1")),
-            "It accepts it, 7 s after the lease ended.",
+            "It accepts it, 7 s after the lease expired.",
             (
-                "Here a lease lasts until some other worker happens to poll. The right queue expires what is "
-                "due before every operation."
+                "In the flawed queue, a lease lasts until another worker happens to poll. The correct queue "
+                "checks for expired leases before every operation."
             ),
             decided_by=(Count(On("done", "J1", 1)),),
             mark="accepted {} too late",
@@ -163,50 +163,52 @@ DATES_BY_THE_SWEEP = story(
     flaw=Flaw(
         queues.DatesByTheSweep,
         queues.DatesByTheSweep.lifecycle,
-        "the backoff counts from the moment somebody polls, so a quiet queue delays every retry",
+        "the backoff starts only when a worker polls, so every retry is late when the queue is quiet",
         "ends_in_time",
     ),
-    watch=("only a poll expires leases here; at 60 s B gets nothing, because the retry is put off until 61 s",),
+    watch=(
+        "this queue expires leases only during a poll, so B gets nothing at 60 s, and has to wait until 61 s",
+    ),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
         under="late_poll",
-        switch="Back off from when it's noticed",
+        switch="Start the backoff at the next poll",
         setup=(
-            "A crashes with a 5 s lease, and nobody polls until B starts at 60 s. The backoff is 1 s. The "
-            "flawed queue dates a failure by the moment it notices it."
+            "Worker A crashes with a 5 s lease, and no worker polls until B starts at 60 s. The backoff is 1 "
+            "s. The flawed queue starts the backoff only when it notices the expired lease."
         ),
         question="When does B get the job?",
         options=(Option("At 60 s", 60_000), Option("At 61 s", 61_000), Option("At 66 s", 66_000)),
         premise=1,
         captions=(
-            Caption(On("crash", "J1"), "A crashes.", "Its lease runs until 5 s."),
+            Caption(On("crash", "J1"), "Worker A crashes.", "Its lease lasts until 5 s."),
             Caption(
                 On("broken"),
-                "The lease is over, but this queue records nothing.",
-                "The attempt has failed now, and the backoff should start now.",
+                "The lease expires, but this queue doesn't record that.",
+                "The attempt has failed at this moment, so the backoff should start now.",
                 is_crack=True,
                 about="J1 A",
             ),
             Caption(
                 On("expire", "J1"),
-                "B polls, and the queue dates the failure 60 s.",
-                "The backoff only starts now, so B gets nothing. The right queue hands the job over.",
+                "Worker B polls, and the queue records a failure at 60 s.",
+                "The backoff only starts now, so B gets nothing. The correct queue gives B the job.",
                 about="J1 A B",
             ),
             Caption(
                 On("lease", "J1", 2),
-                "B gets the job on its next poll.",
-                "It should have been ready since 6 s.",
+                "Worker B gets the job on its next poll.",
+                "The job should have been ready since 6 s.",
                 (When(On("due", "J1", twin=True)),),
             ),
         ),
         answer=Answer(
             When(On("lease", "J1", 2)),
-            "61 s: the job backs off after it has waited all night.",
+            "61 s, because the backoff didn't start until B polled.",
             (
-                "An attempt fails when its lease ends, however late the queue notices. Count from the poll, "
-                "and a quiet queue delays every retry."
+                "An attempt fails when its lease expires, however late the queue notices. If the backoff "
+                "starts at the next poll instead, every retry is late when the queue is quiet."
             ),
             mark="B gets the job at {}",
         ),
@@ -220,10 +222,7 @@ LEAVES_THE_LAST_RUNNING = story(
     flaw=Flaw(
         queues.LeavesTheLastRunning,
         queues.LeavesTheLastRunning.lifecycle,
-        (
-            "the job stays RUNNING forever, though no worker has it: nobody can take it, and no operator "
-            "finds it"
-        ),
+        "the job stays RUNNING forever, so no worker can get it, and it never shows up as a dead letter",
         "ends_in_time",
     ),
     guide=Guide(
@@ -245,25 +244,25 @@ LEAVES_THE_LAST_RUNNING = story(
         captions=(
             Caption(
                 On("expire", "J1", 1),
-                "A crashes, and its lease expires.",
+                "Worker A crashes, and its lease expires.",
                 "The job has attempts left, so both queues retry it.",
             ),
             Caption(
                 On("crash", "J1", 3),
-                "A crashes on the last attempt.",
-                "When this lease ends, there's nothing left to retry.",
+                "Worker A crashes on the last attempt.",
+                "When this lease expires, the job will have no attempts left.",
             ),
             Caption(
                 On("broken"),
-                "The last lease never expires.",
+                "The flawed queue never expires the last lease.",
                 "The job should be a dead letter now, but it still shows as running.",
                 is_crack=True,
                 about="J1 A",
             ),
             Caption(
                 On("done", "J2"),
-                "Other work goes on, and the job is stuck.",
-                "No worker has it, and none can take it.",
+                "Other jobs continue to run, but this job is stuck.",
+                "No worker is running it, and no worker can get it.",
                 about="J1 J2 A",
             ),
         ),
@@ -271,8 +270,8 @@ LEAVES_THE_LAST_RUNNING = story(
             Count(On("dead")),
             "Still running, forever, with 0 dead letters.",
             (
-                "The last expiry needs an ending too. Without one, no operator finds the job, and nobody can "
-                "redrive it."
+                "When the last lease expires, the job must become a dead letter. Otherwise, operators won't "
+                "find the job, and can't redrive it."
             ),
             decided_by=(Count(On("lease", "J1")), Count(On("dead"))),
             mark="{} dead letter[s]",
@@ -301,12 +300,12 @@ COUNTS_AT_THE_END = story(
         queues.CountsAtTheEnd,
         queues.CountsAtTheEnd.lifecycle,
         (
-            "a job that kills its workers never becomes a dead letter: a dead worker can't report, so "
-            "nothing is counted"
+            "a job that crashes its workers never becomes a dead letter, because only reported attempts are "
+            "counted"
         ),
         "attempts_count",
     ),
-    watch=("every hand-out is called attempt 1 again",),
+    watch=("every delivery is numbered as attempt 1",),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
@@ -316,44 +315,46 @@ COUNTS_AT_THE_END = story(
             "A job is allowed three attempts. Its worker crashes on the first five tries, and works properly "
             "after that. The flawed queue counts an attempt when the worker reports."
         ),
-        question="How many times is the job handed out?",
+        question="How many times is the job delivered?",
         options=(Option("3 times", 3), Option("4 times", 4), Option("5 times", 5), Option("6 times", 6)),
         premise=1,
         captions=(
             Caption(
-                On("crash", "J1", 1), "A crashes without reporting.", "So this queue has nothing to count."
+                On("crash", "J1", 1),
+                "Worker A crashes without reporting.",
+                "So the flawed queue doesn't count this attempt.",
             ),
             Caption(
                 On("lease", "J1", 2),
-                "The retry is called the first attempt again.",
-                "The crash wasn't counted. An attempt should count from its hand-out.",
+                "The queue treats the retry as the first attempt again.",
+                "The crash wasn't counted. The queue should count an attempt as soon as a worker gets the job.",
                 is_crack=True,
             ),
             Caption(
                 On("expire", "J1", 3),
-                "Three crashes, and the job goes back in line.",
-                "The right queue makes it a dead letter here.",
+                "After three crashes, the job still goes back in line.",
+                "At this point, the correct queue makes it a dead letter.",
                 (Count(On("crash"), by=On("expire", "J1", 3)),),
             ),
             Caption(
                 On("crash", "J1", 5),
                 "The job is still on its first attempt.",
-                "No number of crashes can use up the limit.",
+                "However often the worker crashes, the job never runs out of attempts.",
             ),
             Caption(
                 On("done", "J1"),
                 "The loop ends only because A stops crashing.",
-                "A job that kills every worker would go round forever.",
+                "A job that crashes every worker would be retried forever.",
             ),
         ),
         answer=Answer(
             Count(On("lease")),
-            "6 hand-outs, with a limit of 3.",
+            "6 deliveries, although the limit is 3 attempts.",
             (
-                "A dead worker can't report. If only reports count, the limit misses exactly the jobs that do "
-                "the most harm."
+                "A crashed worker can't report. So if only reported attempts count, the limit doesn't stop the "
+                "jobs that do the most harm."
             ),
-            mark="{} hand-out[s]",
+            mark="delivered {} time[s]",
         ),
     ),
 )
@@ -365,17 +366,20 @@ RENEWALS_ADD_UP = story(
     flaw=Flaw(
         queues.RenewalsAddUp,
         queues.RenewalsAddUp.lifecycle,
-        ("each renewal adds a whole lease to the last one, so a dead worker keeps its job for the sum of them"),
+        (
+            "each renewal adds a whole lease length to the expiry time, so a crashed worker keeps its job for "
+            "far too long"
+        ),
         "lease_length",
     ),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
         under="heartbeat",
-        switch="Add each renewal to the old end",
+        switch="Add each renewal to the old expiry time",
         setup=(
-            "A has a 3 s lease, renews it every second, and dies at 5.5 s. The flawed queue adds each "
-            "renewal to the end of the lease."
+            "Worker A has a 3 s lease, renews it every second, and crashes at 5.5 s. The flawed queue adds "
+            "each renewal to the lease's old expiry time."
         ),
         question="When does A's lease expire?",
         options=(
@@ -388,36 +392,36 @@ RENEWALS_ADD_UP = story(
         captions=(
             Caption(
                 On("lease", "J1", 1),
-                "A takes a short lease.",
-                "If A dies, the queue should find out within 3 s.",
+                "Worker A gets a short lease.",
+                "If A crashes, the queue should find out within 3 s.",
             ),
             Caption(
                 On("renew", "J1", 1),
-                "The renewal is added to the old end.",
-                "The lease now runs until 6 s. Counted from now, it would end at 4 s.",
+                "The queue adds the renewal to the old expiry time.",
+                "The lease now expires at 6 s. Measured from the renewal, it would expire at 4 s.",
                 (Until(On("renew")), Until(On("renew", twin=True))),
                 is_crack=True,
             ),
             Caption(
                 On("crash", "J1"),
-                "A dies after five renewals.",
-                "They've piled up to 18 s. The right lease ends at 8 s.",
+                "Worker A crashes after five renewals.",
+                "Its lease now lasts until 18 s. In the correct queue, it expires at 8 s.",
                 (Count(On("renew", "J1", 1)), When(On("expire")), When(On("expire", twin=True))),
             ),
             Caption(
                 On("expire", "J1"),
-                "The dead worker's lease finally expires.",
-                "In the right queue, B finished the job at 12 s.",
+                "The crashed worker's lease finally expires.",
+                "In the correct queue, worker B finished the job at 12 s.",
                 (When(On("done", twin=True)),),
                 about="A J1 B",
             ),
         ),
         answer=Answer(
             When(On("expire")),
-            "18 s, though A died at 5.5 s.",
+            "18 s, although A crashed at 5.5 s.",
             (
-                "A renewal must count from now. If renewals add up, then the longer a worker has lived, the "
-                "longer its death goes unnoticed."
+                "A renewed lease must be measured from the time of the renewal. If renewals add up, then the "
+                "longer a worker has been running, the longer its crash goes unnoticed."
             ),
             mark="A's lease expires at {}",
         ),
@@ -443,7 +447,7 @@ RENEWS_AFTER_THE_END = story(
     flaw=Flaw(
         queues.RenewsAfterTheEnd,
         queues.RenewsAfterTheEnd.lifecycle,
-        "an attempt that has already failed comes back to life, and will end a second time",
+        "an attempt that has already failed starts running again, so it ends a second time",
         "current_lease",
     ),
     guide=Guide(
@@ -452,8 +456,8 @@ RENEWS_AFTER_THE_END = story(
         under="heartbeat",
         switch="Renew a lease that has expired",
         setup=(
-            "A freezes, and its lease expires. Then it wakes up and asks to renew. No other worker has taken "
-            "the job, so the flawed queue says yes."
+            "Worker A freezes, and its lease expires. Then A wakes up and tries to renew the lease. No other "
+            "worker has taken the job, so the flawed queue accepts the renewal."
         ),
         question="How many times does A's first attempt end in the flawed queue?",
         options=(
@@ -464,30 +468,33 @@ RENEWS_AFTER_THE_END = story(
         ),
         premise=2,
         captions=(
-            Caption(On("freeze", "J1"), "A freezes.", "It stops renewing, so its lease runs down."),
+            Caption(On("freeze", "J1"), "Worker A freezes.", "While it's frozen, it can't renew its lease."),
             Caption(
                 On("expire", "J1"),
-                "The lease expires, and the attempt has failed.",
-                "That's on the record, and the job goes back in line.",
+                "The lease expires, so the attempt has failed.",
+                "The queue records the failure, and puts the job back in line.",
             ),
             Caption(
                 On("renew", "J1", nth=2),
-                "The queue renews a lease that no longer exists.",
-                "A failed attempt is running again. The right queue refuses, and A polls for a new one.",
+                "The flawed queue renews a lease that has already expired.",
+                (
+                    "The failed attempt is running again. The correct queue rejects the renewal, so A has to "
+                    "poll again."
+                ),
                 is_crack=True,
             ),
             Caption(
                 On("done", "J1"),
-                "The same attempt ends again, as a success.",
-                "The record now says that it both failed and succeeded.",
+                "The same attempt ends again, this time as a success.",
+                "The job's history now says that this attempt both failed and succeeded.",
             ),
         ),
         answer=Answer(
             Count(On(("expire", "done"), "J1", 1)),
-            "Twice: one attempt has 2 endings.",
+            "Twice: the queue records 2 outcomes for one attempt.",
             (
-                "An expiry is final, even if no other worker wants the job. A late worker has to poll again, "
-                "and gets a new attempt with a new token."
+                "An expired lease can't be renewed, even if no other worker wants the job. The worker has to "
+                "poll again, which starts a new attempt with a new token."
             ),
             decided_by=(Count(On("expire", "J1", 1)), Count(On("done", "J1", 1))),
             mark="the first attempt ends {} time[s]",

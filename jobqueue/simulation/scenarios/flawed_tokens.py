@@ -50,17 +50,17 @@ BELIEVES_ANYBODY = story(
     flaw=Flaw(
         queue=queues.BelievesAnybody,
         changed=queues.BelievesAnybody.lifecycle,
-        breaks="the zombie completes B's job, and then B completes it once more",
+        breaks="the zombie completes the job while B holds it, and then B completes it again",
         lamp="current_lease",
     ),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
         under="zombie",
-        switch="Don't look at the token",
+        switch="Don't check the token",
         setup=(
-            "A freezes, so its job goes to B. Then A wakes up, and both report success. The flawed queue "
-            "finds the job by its id and checks nothing else."
+            "Worker A freezes, so its job goes to worker B. Then A wakes up, and both workers report success. "
+            "The flawed queue finds the job by its id, and checks nothing else."
         ),
         question="Whose report does the flawed queue accept?",
         options=(
@@ -70,32 +70,32 @@ BELIEVES_ANYBODY = story(
         ),
         premise=2,
         captions=(
-            Caption(On("freeze", "J1"), "A freezes with the job.", "Its token is J1:1."),
+            Caption(On("freeze", "J1"), "Worker A freezes while it holds the job.", "Its token is J1:1."),
             Caption(
                 On("lease", "J1", attempt=2),
-                "The lease has expired, and B gets the job.",
-                "From now on, only J1:2 should count.",
+                "A's lease has expired, so B gets the job.",
+                "The queue should now accept only B's token, J1:2.",
                 about="J1 B A",
             ),
             Caption(
                 On("done", "J1", attempt=1),
-                "The zombie completes B's job.",
-                "The queue never looks at the token, so A's old one is good enough.",
+                "A, now a zombie, completes the job that B holds.",
+                "This queue never checks the token, so it accepts A's old one.",
                 is_crack=True,
                 about="A J1 B",
             ),
             Caption(
                 On("done", "J1", attempt=2),
-                "B completes the job again.",
-                "It had already succeeded, and the queue doesn't notice that either.",
+                "Worker B completes the job again.",
+                "The job had already succeeded, but the queue doesn't check that either.",
             ),
         ),
         answer=Answer(
             Count(On("done", "J1")),
-            "Both: 2 reports count, and one job succeeds twice.",
+            "Both: the queue accepts 2 reports, so one job succeeds twice.",
             (
-                "An id says which job a report is about, but not who holds it. Only the token can tell the "
-                "zombie from the current worker."
+                "A job's id doesn't tell the queue which worker holds the job. The queue needs the token to "
+                "tell a zombie from the current worker."
             ),
             decided_by=(Count(On("done", "J1", attempt=1)), Count(On("done", "J1", attempt=2))),
             mark="{} report[s] accepted",
@@ -111,7 +111,10 @@ BELIEVES_WHILE_RUNNING = story(
     flaw=Flaw(
         queue=queues.BelievesWhileRunning,
         changed=queues.BelievesWhileRunning.lifecycle,
-        breaks="the zombie's report is accepted, and the worker that holds the lease is refused",
+        breaks=(
+            "the queue accepts the zombie's report, and then rejects the report from the worker that held the "
+            "lease"
+        ),
         lamp="current_lease",
     ),
     guide=Guide(
@@ -120,8 +123,8 @@ BELIEVES_WHILE_RUNNING = story(
         under="zombie",
         switch="Only check that the job is running",
         setup=(
-            "A freezes, so its job goes to B. Then A wakes up and reports, and B reports a little later. The "
-            "flawed queue accepts a report only while the job is running."
+            "Worker A freezes, so its job goes to worker B. Then A wakes up and reports, and B reports a "
+            "little later. The flawed queue accepts any report as long as the job is running."
         ),
         question="Whose report does the flawed queue accept?",
         options=(
@@ -133,30 +136,35 @@ BELIEVES_WHILE_RUNNING = story(
         captions=(
             Caption(
                 On("expire", "J1"),
-                "A is frozen, and its lease expires.",
-                "The job isn't running, so right now the check would stop A.",
+                "Worker A is frozen, and its lease expires.",
+                "The job isn't running at the moment, so the queue would reject a report from A.",
             ),
             Caption(
                 On("lease", "J1", attempt=2),
-                "B gets the job, and it's running again.",
-                "The status is the same as when A had it.",
+                "Worker B gets the job, so it's running again.",
+                "The job has the same status as when A held it.",
                 about="J1 B A",
             ),
             Caption(
                 On("done", "J1"),
-                "The zombie's report passes the check.",
-                "The job is running, but on B, and the queue doesn't ask whose lease it is.",
+                "The queue accepts the report from A, the zombie.",
+                "The job is running, and the queue doesn't check which worker holds the lease.",
                 is_crack=True,
                 about="A J1 B",
             ),
             Caption(
-                On("refuse", "J1"), "B is refused.", "It held the valid lease, but A has already ended the job."
+                On("refuse", "J1"),
+                "The queue rejects B's report.",
+                "B had the valid lease, but A has already completed the job.",
             ),
         ),
         answer=Answer(
             Count(On("done", "J1")),
-            "Only A's: 1 report counts, and it's the zombie's.",
-            "The status says that somebody holds the job, but not who. The right queue compares the token.",
+            "Only A's: the queue accepts 1 report, and it's from the zombie.",
+            (
+                "The status only shows that some worker holds the job. The correct queue compares tokens to "
+                "check which worker it is."
+            ),
             decided_by=(Count(On("done", "J1", attempt=1)), Count(On("done", "J1", attempt=2))),
             mark="{} report[s] accepted",
             lead="Only A's",
@@ -171,21 +179,21 @@ COUNTS_TOKENS_ANEW = story(
     flaw=Flaw(
         queue=queues.CountsTokensAnew,
         changed=queues.CountsTokensAnew.lifecycle,
-        breaks="B gets the very token that A still has, so the zombie's report passes the check",
+        breaks="B gets the same token that A still has, so the queue accepts the zombie's report",
         lamp="new_tokens",
     ),
-    watch=("the queue records that B reported, but it was A",),
+    watch=("the queue records the report as B's, although it came from A",),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
         under="zombie",
         switch="Restart the tokens at each retry",
         setup=(
-            "A freezes, so its job goes to B. Then A reports at 35 s, and B at 41 s. The flawed queue checks "
-            "every token, but it restarts their numbers at each retry."
+            "Worker A freezes, so its job goes to worker B. Then A reports at 35 s, and B reports at 41 s. The "
+            "flawed queue checks every token, but it restarts the token numbers at each retry."
         ),
         numbers=(When(On("effect", "J1", attempt=1)), When(On("effect", "J1", attempt=2))),
-        question="Which report does the flawed queue refuse?",
+        question="Which report does the flawed queue reject?",
         options=(
             Option("A's, at 35 s", value=35_000),
             Option("B's, at 41 s", value=41_000),
@@ -193,31 +201,36 @@ COUNTS_TOKENS_ANEW = story(
         ),
         premise=1,
         captions=(
-            Caption(On("freeze", "J1"), "A freezes with the job.", "It keeps its token, J1:1."),
+            Caption(
+                On("freeze", "J1"), "Worker A freezes while it holds the job.", "It keeps its token, J1:1."
+            ),
             Caption(
                 On("lease", "J1", attempt=2),
-                "B gets the very token that A still has.",
-                "The numbers started over, so the queue can't tell the workers apart.",
+                "Worker B gets the same token that A still has.",
+                "The token numbers started over, so the queue can't tell the workers apart.",
                 is_crack=True,
                 about="J1 B A",
             ),
             Caption(
                 On("done", "J1"),
-                "A's report passes the check.",
-                "The queue even records it as B's.",
+                "The queue accepts A's report, because the token matches.",
+                "It even records the report as coming from B.",
                 about="A J1 B",
             ),
             Caption(
                 On("refuse", "J1"),
-                "B's own report is refused.",
-                "The job has already succeeded, and the log blames A for this try.",
+                "The queue rejects B's own report.",
+                "The job has already succeeded. The log wrongly shows this report as coming from A.",
             ),
         ),
         answer=Answer(
             When(On("refuse", "J1")),
-            "B's, at 41 s: the queue refuses the rightful worker.",
-            "Checking a token only helps if no token is ever used again. The right queue gives B J1:2.",
-            mark="refuses a report at {}",
+            "B's, at 41 s, although B was the worker that held the lease.",
+            (
+                "Checking tokens only helps if the queue never reuses a token. The correct queue gives B the "
+                "new token J1:2."
+            ),
+            mark="rejects a report at {}",
             lead="B's, at 41 s",
         ),
     ),
@@ -240,8 +253,9 @@ DOUBLES_TOO_EARLY = story(
         under="backoff",
         switch="Double before the first retry",
         setup=(
-            "The bank is down, and an invoice keeps failing. The policy says to start with a backoff of 1 s "
-            "and double it each time. The flawed queue doubles it once for every attempt so far."
+            "The bank is down, so an invoice keeps failing. The retry policy says to start with a backoff of 1 "
+            "s, and to double it after each further failure. The flawed queue doubles the backoff once for "
+            "every attempt so far."
         ),
         question="How long is the first backoff in the flawed queue?",
         options=(Option("1 s", value=1000), Option("2 s", value=2000), Option("4 s", value=4000)),
@@ -250,19 +264,19 @@ DOUBLES_TOO_EARLY = story(
             Caption(
                 On("lease", "J1", attempt=1),
                 "The first attempt starts.",
-                "It already counts, though nothing has failed yet.",
+                "The attempt count has already gone up, although nothing has failed yet.",
             ),
             Caption(
                 On("fail", "J1", attempt=1),
                 "The first backoff is already doubled.",
-                "The job waits 2 s, and the policy says 1 s.",
+                "The job waits 2 s, although the policy says 1 s.",
                 numbers=(Between(On("fail", "J1", attempt=1), On("due", "J1", attempt=1)),),
                 is_crack=True,
             ),
             Caption(
                 On("fail", "J1", attempt=2),
-                "The error carries on: 4 s instead of 2 s.",
-                "This queue is always one doubling ahead.",
+                "The next backoff is too long as well: 4 s instead of 2 s.",
+                "This queue always doubles the backoff once too often.",
                 numbers=(
                     Between(On("fail", "J1", attempt=2), On("due", "J1", attempt=2)),
                     Between(On("fail", "J1", attempt=2, twin=True), On("due", "J1", attempt=2, twin=True)),
@@ -271,16 +285,16 @@ DOUBLES_TOO_EARLY = story(
             Caption(
                 On("fail", "J1", attempt=4),
                 "At the cap, both queues wait 8 s.",
-                "A test that only looks at late retries would miss the bug.",
+                "A test that only checks later retries would miss the bug.",
                 numbers=(Between(On("fail", "J1", attempt=4), On("due", "J1", attempt=4)),),
             ),
         ),
         answer=Answer(
             Between(On("fail", "J1", attempt=1), On("due", "J1", attempt=1)),
-            "2 s, twice what the policy says.",
+            "2 s, which is twice what the policy says.",
             (
-                "The first backoff is the base itself. Doubling starts with the second failure, so the "
-                "exponent is the attempt minus one."
+                "The first backoff must equal the base value. Doubling starts with the second failure, so the "
+                "exponent is the attempt number minus one."
             ),
             mark="the first backoff is {}",
         ),
@@ -294,7 +308,7 @@ NO_CAP = story(
     flaw=Flaw(
         queue=queues.NoCap,
         changed=queues.NoCap.lifecycle,
-        breaks="after a long outage, jobs back off for hours although everything works again",
+        breaks="after a long outage, jobs back off for hours, although the service is working again",
         lamp="rests",
     ),
     guide=Guide(
@@ -304,7 +318,7 @@ NO_CAP = story(
         under="backoff",
         switch="Ignore the cap",
         setup=(
-            "The bank is down for 20 s, and an invoice keeps failing. Its backoff starts at 1 s and doubles "
+            "The bank is down for 20 s, so an invoice keeps failing. Its backoff starts at 1 s and doubles "
             "each time. The policy has a cap of 8 s, which the flawed queue ignores."
         ),
         question="When does the invoice go through?",
@@ -319,34 +333,34 @@ NO_CAP = story(
             Caption(
                 On("fail", "J1", attempt=1),
                 "The first backoff is 1 s.",
-                "Below the cap, both queues do the same.",
+                "Until the backoff reaches the cap, both queues behave the same way.",
             ),
             Caption(
                 On("fail", "J1", attempt=4),
                 "The backoff reaches the cap.",
-                "It should stay at 8 s from here on.",
+                "It should stay at 8 s from now on.",
                 numbers=(Between(On("fail", "J1", attempt=4), On("due", "J1", attempt=4)),),
             ),
             Caption(
                 On("fail", "J1", attempt=5),
-                "It doubles past the cap, to 16 s.",
-                "The bank will be back soon, but the job won't be there to notice.",
+                "The backoff doubles to 16 s, which exceeds the cap.",
+                "The bank will be back soon, but the job will still be backing off.",
                 numbers=(Between(On("fail", "J1", attempt=5), On("due", "J1", attempt=5)),),
                 is_crack=True,
             ),
             Caption(
                 On("done", "J1"),
                 "The invoice finally goes through.",
-                "The right queue was done at 26 s.",
+                "The correct queue finished it at 26 s.",
                 numbers=(When(On("done", "J1", twin=True)),),
             ),
         ),
         answer=Answer(
             When(On("done", "J1")),
-            "34 s, though the bank was back at 20 s.",
+            "34 s, although the bank was back at 20 s.",
             (
-                "Without a cap, the backoff grows as long as the outage has lasted. After a bad night, jobs "
-                "wait for hours while everything works."
+                "Without a cap, the backoff grows to about the length of the outage. After a long outage, jobs "
+                "can wait for hours while everything is working again."
             ),
             mark="goes through at {}",
         ),
@@ -360,7 +374,7 @@ JITTER_ON_TOP = story(
     flaw=Flaw(
         queue=queues.JitterOnTop,
         changed=queues.JitterOnTop.lifecycle,
-        breaks="no job ever waits less than the full backoff, and the longest wait is twice the cap",
+        breaks="every job waits at least the full backoff, and a delay can be up to twice the cap",
         lamp="rests",
     ),
     guide=Guide(
@@ -371,10 +385,10 @@ JITTER_ON_TOP = story(
         under="jitter",
         switch="Add the jitter to the backoff",
         setup=(
-            "Six payments fail together. Their backoff is 8 s, which is also the cap. Each job draws a "
-            "random part of that, and the flawed queue adds the draw to the backoff."
+            "Six payments fail together. Their backoff is 8 s, which is also the cap. Jitter picks a random "
+            "part of that time for each job. The flawed queue adds this random delay to the full backoff."
         ),
-        question="How long does the unluckiest payment wait?",
+        question="What is the longest delay that a payment gets?",
         options=(
             Option("About 6 s", value=6000),
             Option("Exactly 8 s", value=8000),
@@ -386,13 +400,13 @@ JITTER_ON_TOP = story(
             Caption(
                 On("lease", "J6", attempt=1),
                 "Six payments call the bank.",
-                "It's about to drop them all.",
+                "All of these calls are about to fail.",
                 about="jobs workers outside",
             ),
             Caption(
                 On("fail", "J1"),
-                "The draw is added on top of the cap.",
-                "J1 will wait 8.7 s. It should wait only its draw, 0.7 s.",
+                "The queue adds the random delay to the full backoff.",
+                "J1 will wait 8.7 s. It should wait only for its random delay, 0.7 s.",
                 numbers=(
                     Between(On("fail", "J1"), On("due", "J1")),
                     Between(On("fail", "J1", twin=True), On("due", "J1", twin=True)),
@@ -401,23 +415,23 @@ JITTER_ON_TOP = story(
             ),
             Caption(
                 On("due", "J1"),
-                "The first retry is ready only now.",
-                "The right queue has finished all six.",
+                "The first retry is finally ready.",
+                "The correct queue has already finished all six payments.",
                 numbers=(Count(On("done", twin=True), by=On("due", "J1")),),
                 about="J1 done",
             ),
             Caption(
                 On("lease", "J5", attempt=2),
                 "The last retry starts.",
-                "The retries are spread out, but every one of them broke the cap.",
+                "The retries are spread out, but every delay was longer than the cap.",
             ),
         ),
         answer=Answer(
             Between(On("fail", "J5"), On("due", "J5")),
-            "14.4 s, with a cap of 8 s.",
+            "14.4 s, although the cap is 8 s.",
             (
-                "Jitter should pick a wait within the backoff. Added on top, it can make the wait almost twice "
-                "the cap."
+                "Jitter should pick a delay that is no longer than the backoff. If you add the random delay to "
+                "the backoff, a job can wait almost twice as long as the cap."
             ),
             mark="J5 waits {}",
         ),
@@ -432,7 +446,7 @@ KEEPS_ATTEMPTS = story(
     flaw=Flaw(
         queue=queues.KeepsAttempts,
         changed=queues.KeepsAttempts.lifecycle,
-        breaks="the redriven job dies again before any worker gets it",
+        breaks="the redriven job becomes a dead letter again before any worker gets it",
         lamp="attempts_count",
     ),
     guide=Guide(
@@ -440,38 +454,40 @@ KEEPS_ATTEMPTS = story(
         follow=("J1",),
         outside="the archive",
         under="redrive",
-        switch="Keep the old count of attempts",
+        switch="Keep the old attempt count",
         setup=(
-            "A picture fails all three attempts and becomes a dead letter. An operator redrives it. The "
-            "flawed queue puts the job back in line and leaves its count of attempts as it is."
+            "A picture fails all three attempts and becomes a dead letter. An operator redrives it. The flawed "
+            "queue puts the job back in line, but doesn't reset its attempt count."
         ),
-        question="How many more times is the job handed out?",
+        question="How many more times is the job delivered?",
         options=(Option("Not once", value=0), Option("Once", value=1), Option("3 times", value=3)),
         premise=2,
         captions=(
             Caption(On("fail", "J1", attempt=1), "The archive is down.", "Each failure uses up an attempt."),
-            Caption(On("dead", "J1"), "No attempts are left.", "Both queues make the job a dead letter."),
+            Caption(
+                On("dead", "J1"), "The job has no attempts left.", "Both queues make the job a dead letter."
+            ),
             Caption(
                 On("redrive", "J1"),
-                "The redrive keeps the old count.",
-                "The job is back in line with no attempts left. It should have three new ones.",
+                "The redrive keeps the old attempt count.",
+                "The job is back in line with no attempts left. It should have three new attempts.",
                 is_crack=True,
             ),
             Caption(
                 On("dead", "J1", nth=2),
-                "The job dies again before a worker gets it.",
-                "The right queue hands it out, and it will succeed at 22 s.",
+                "The job becomes a dead letter again without running.",
+                "The correct queue delivers the job, which will succeed at 22 s.",
                 numbers=(When(On("done", "J1", twin=True)),),
             ),
         ),
         answer=Answer(
             Count(On("lease", "J1"), after=On("redrive")),
-            "0 hand-outs: the redrive achieves nothing.",
+            "0 deliveries, so the redrive has no effect.",
             (
-                "A dead letter has spent its attempts. A redrive must reset them, or the job goes straight "
-                "back to the dead letters."
+                "This dead letter has used up its attempts. A redrive must reset the attempt count, or the job "
+                "immediately becomes a dead letter again."
             ),
-            mark="{} hand-out[s] after the redrive",
+            mark="delivered {} time[s] after the redrive",
         ),
     ),
 )
@@ -506,31 +522,34 @@ COUNTS_TOKENS_ANEW_AFTER_REDRIVE = story(
         captions=(
             Caption(
                 On("lease", "J1", attempt=1),
-                "The first hand-out has the token J1:1.",
-                "A worker that froze now would keep it for good.",
+                "The first delivery has the token J1:1.",
+                "If the worker froze now, it would still have this token when it woke up.",
             ),
-            Caption(On("dead", "J1"), "The job becomes a dead letter.", "Its tokens have reached J1:3."),
+            Caption(On("dead", "J1"), "The job becomes a dead letter.", "Its latest token was J1:3."),
             Caption(
                 On("lease", "J1", attempt=4),
-                "After the redrive, J1:1 is valid again.",
-                "The tokens started over with the attempts. The right queue goes on to J1:4.",
+                "After the redrive, the token J1:1 is valid again.",
+                (
+                    "The redrive reset the token numbers as well as the attempt count. The correct queue "
+                    "continues with J1:4."
+                ),
                 is_crack=True,
             ),
             Caption(
                 On("done", "J1"),
-                "The job succeeds, by luck.",
+                "The job succeeds, but only by luck.",
                 "No zombie held the old token this time, so nothing looks wrong.",
             ),
         ),
         answer=Answer(
             Count(On("lease", token="J1:1")),  # noqa: S106 - a lease token
-            "Yes, the first one: 2 hand-outs share J1:1.",
+            "Yes, the first one: 2 deliveries have the token J1:1.",
             (
-                "A zombie from before the redrive could have completed the new attempt. Attempts can start "
-                "over, but tokens never can."
+                "A zombie from before the redrive could have completed the new attempt. A redrive must reset "
+                "the attempt count, but never the token numbers."
             ),
             decided_by=(Which("token", On("lease", "J1", attempt=4)),),
-            mark="{} hand-out[s] with token J1:1",
+            mark="token J1:1 is used {} time[s]",
             lead="Yes",
         ),
     ),
@@ -555,15 +574,18 @@ CHECKS_THEN_ACTS = story(
         queue=queues.ChecksThenActs,
         changed=queues.ChecksThenActs,
         breaks=(
-            "a worker that looks between another worker's look and its take gets the same job, and the "
-            "work is done twice"
+            "if a worker polls after another has found a job but before it has claimed it, both get the job, "
+            "and the work is done twice"
         ),
         lamp="one_worker",
         method="_hand_out",
     ),
     watch=(
-        "at 1.0 s the board says that J2 is next; B gets J1, because it looked before that",
-        "a new token doesn't help: one of the two reports is refused, but the mail has gone out twice",
+        (
+            "at 1.0 s, the board says that J2 is next, but B gets J1, because B's poll found J1 before A "
+            "claimed it"
+        ),
+        "a new token doesn't help: one of the two reports is rejected, but the email has been sent twice",
     ),
     guide=Guide(
         Subject.EFFECTS,
@@ -572,62 +594,64 @@ CHECKS_THEN_ACTS = story(
         outside="the customer",
         teaser="Can two workers get one job?",
         setup=(
-            "Two mails are waiting, and B polls 5 ms after A. The flawed queue looks for the best job and "
-            "takes it a little later, with no lock in between. Its tokens work properly."
+            "Two emails are waiting, and worker B polls 5 ms after worker A. The flawed queue finds the next "
+            "job and claims it a little later, without holding a lock. Its tokens work correctly."
         ),
         numbers=(Count(On("submit")), Between(On("lease", worker="A"), On("lease", worker="B"))),
-        question="How many mails go out in all?",
+        question="How many emails are sent in total?",
         options=(
-            Option("1 mail", value=1),
-            Option("2 mails", value=2),
-            Option("3 mails", value=3),
-            Option("4 mails", value=4),
+            Option("1 email", value=1),
+            Option("2 emails", value=2),
+            Option("3 emails", value=3),
+            Option("4 emails", value=4),
         ),
         captions=(
             Caption(
                 On("lease", "J1", attempt=2),
-                "A and B both look, and see the same mail.",
-                "Neither has taken it yet.",
+                "Workers A and B both poll, and find the same email.",
+                "Neither worker has claimed the job yet.",
                 about="J1 A B",
                 before_millis=GAP_MILLIS,
             ),
             Caption(
                 On("lease", "J1", attempt=1),
-                "A takes the first mail.",
-                "But B has already looked, and it saw the same job.",
+                "Worker A claims the first email.",
+                "But B's poll has already found the same job.",
                 about="J1 A B",
             ),
             Caption(
                 On("lease", "J1", attempt=2),
-                "B takes the same mail.",
-                "It acts on what it saw before A's take. Looking and taking must be one step.",
+                "Worker B claims the same email.",
+                "B found the job before A claimed it. Finding and claiming a job must be one atomic step.",
                 is_crack=True,
                 about="J1 B A",
             ),
             Caption(
                 On("refuse", "J1"),
-                "A sends the mail, and its report is refused.",
-                "B's token has replaced A's, but the mail is out.",
+                "Worker A sends the email, but its report is rejected.",
+                "B's token has replaced A's, but the customer already has the email.",
             ),
             Caption(
-                On("done", "J1"), "B sends the same mail again.", "No worker crashed, and no lease expired."
+                On("done", "J1"),
+                "Worker B sends the same email again.",
+                "This duplicate happened without a crash or an expired lease.",
             ),
             Caption(
                 On("done", "J2"),
-                "The second mail goes out last.",
-                "In the right queue, each worker took one mail and sent it once.",
+                "The second email is sent last.",
+                "In the correct queue, each worker got one email and sent it once.",
                 about="J2 workers outside",
             ),
         ),
         answer=Answer(
             Count(On("effect")),
-            "3 mails for 2 jobs.",
+            "3 emails are sent for 2 jobs.",
             (
-                "This is a race condition: both workers saw J1 before either took it. A token can refuse a "
-                "report, but only a lock prevents the double hand-out."
+                "This is a race condition: both workers found J1 before either had claimed it. A token lets "
+                "the queue reject a report, but it takes a lock to prevent the double delivery."
             ),
             numbers=(Count(On("submit")),),
-            mark="{} mail[s]",
+            mark="{} email[s]",
         ),
         knob=Knob(
             name="start",
@@ -642,28 +666,31 @@ CHECKS_THEN_ACTS = story(
                     1020,
                     captions=(
                         Caption(
-                            On("lease", "J1"), "A takes the first mail.", "B hasn't looked yet.", about="J1 A B"
+                            On("lease", "J1"),
+                            "Worker A claims the first email.",
+                            "Worker B hasn't polled yet.",
+                            about="J1 A B",
                         ),
                         Caption(
                             On("lease", "J2"),
-                            "B looks, and sees the second mail.",
-                            "A's take was over before B's look began.",
+                            "Worker B polls, and finds the second email.",
+                            "A had already claimed the first email when B's poll began.",
                             about="J2 B",
                             before_millis=GAP_MILLIS,
                         ),
                         Caption(
                             On("done", "J2"),
-                            "Each mail goes out once.",
-                            "Both queues did the same.",
+                            "Each email is sent once.",
+                            "Both queues behaved the same way.",
                             about="jobs workers outside",
                         ),
                     ),
                     answer=Answer(
                         Count(On("effect")),
-                        "2 mails, and the bug is still there.",
+                        "2 emails are sent, but the bug is still there.",
                         (
-                            "A race shows only when the timing is unlucky. That's why it passes the tests, "
-                            "and fails in production."
+                            "A race condition only causes trouble when the timing is unlucky. That's why such "
+                            "code can pass its tests and still fail in production."
                         ),
                     ),
                 ),

@@ -21,9 +21,14 @@ LENDS_TO_THE_HIGHEST = story(
     flaw=Flaw(
         queues.LendsToTheHighest,
         turns.LendingTurns,
-        "normal gets five hand-outs for each one of low; the cycle says two",
+        "the normal band gets five deliveries for each one in the low band, although the cycle says two",
     ),
-    watch=("no lamp goes red: low still gets its own slot, but the borrowed slots go to the wrong band",),
+    watch=(
+        (
+            "no guarantee is broken, because the low band still gets its own slot, but the unused slots all go "
+            "to one band"
+        ),
+    ),
     guide=Guide(
         Subject.BANDS,
         follow=jobs(12, 15),
@@ -31,39 +36,39 @@ LENDS_TO_THE_HIGHEST = story(
         under="hhhnnl",
         switch="Lend empty slots to the highest band",
         setup=(
-            "The cycle is HHHNNL, and high soon runs out of jobs. The flawed queue lends each unused slot to "
-            "the highest band that has work."
+            "The cycle is HHHNNL, and the high band soon runs out of jobs. The flawed queue lends each unused "
+            "slot to the highest band that has jobs."
         ),
-        question="In a round without high jobs, how many normal jobs run for each low one?",
+        question="Once the high band is empty, how many normal jobs run for each low-priority job?",
         options=(Option("2 jobs", 2), Option("3 jobs", 3), Option("5 jobs", 5), Option("Low never runs", None)),
         captions=(
             Caption(
                 On("lease", "J3"),
-                "High is empty, so its slot is lent to normal.",
-                "The right queue skips that slot, and is already on normal's own.",
+                "The high band is empty, so its slot goes to the normal band.",
+                "The correct queue skips that slot, and uses one of the normal band's own slots.",
             ),
             Caption(
                 On("lease", "J5"),
-                "Normal gets an extra job where low should have its turn.",
-                "It has used the lent slot on top of its own.",
+                "An extra normal job runs when it should be the low band's turn.",
+                "The normal band has used the borrowed slot in addition to its own slots.",
                 is_crack=True,
                 about="J5 A L",
             ),
             Caption(
                 On("lease", "J12"),
-                "Low gets its own slot, and no more.",
-                "It doesn't starve, so none of the promises is broken.",
+                "The low band gets only its own slot.",
+                "The low band doesn't starve, so the queue isn't breaking any of its promises.",
             ),
             Caption(
                 On("lease", "J8"),
-                "Normal has taken all three high slots.",
-                "Its own two are still to come.",
+                "The normal band has taken all three high slots.",
+                "It will also get its own two slots.",
                 about="J8 A done",
             ),
             Caption(
                 On("lease", "J13"),
-                "Low's next turn comes after five normal jobs.",
-                "In the right queue it came after two.",
+                "The low band's next turn comes after five normal jobs.",
+                "In the correct queue, it came after two.",
                 (
                     Count(On("lease", band="N"), after=On("lease", "J12"), by=On("lease", "J13")),
                     Count(
@@ -77,10 +82,10 @@ LENDS_TO_THE_HIGHEST = story(
         ),
         answer=Answer(
             Count(On("lease", band="N"), after=On("lease", "J12"), by=On("lease", "J13")),
-            "5 normal jobs for each low one, where the cycle says 2.",
+            "5 normal jobs run for each low-priority job, although the cycle says 2.",
             (
-                "Lending upwards gives all the spare time to one band. Skipping the empty slots keeps the "
-                "proportion that you asked for."
+                "If unused slots go to the highest band with jobs, that band gets all the spare time. Skipping "
+                "the unused slots keeps the ratio that you asked for."
             ),
             mark="{} normal jobs in between",
             line="a low job starts",
@@ -104,9 +109,14 @@ MOVES_WHILE_IDLE = story(
     flaw=Flaw(
         queues.MovesWhileIdle,
         turns.RestlessTurns,
-        "who goes first after an idle time depends on how many polls found nothing",
+        "after an idle period, the band that goes first depends on how many polls found nothing",
     ),
-    watch=("no lamp goes red: each band still gets its slots, but nobody can predict where the cycle starts",),
+    watch=(
+        (
+            "no guarantee is broken, because each band still gets its slots, but you can't predict where the "
+            "cycle starts"
+        ),
+    ),
     guide=Guide(
         Subject.BANDS,
         follow=("J1", "J2"),
@@ -114,8 +124,8 @@ MOVES_WHILE_IDLE = story(
         under="hhhnnl",
         switch="Move the cycle on empty polls",
         setup=(
-            "The cycle is HHHNNL, and the flawed queue moves its pointer even when a poll finds nothing. The "
-            "worker polls an empty queue five times. Then jobs of every band arrive together."
+            "The cycle is HHHNNL, and the flawed queue moves to the next slot even when a poll finds nothing. "
+            "The worker polls the empty queue five times. Then jobs arrive in all bands at the same time."
         ),
         numbers=(Polls(On("empty")),),
         question="Which band is served first?",
@@ -124,16 +134,16 @@ MOVES_WHILE_IDLE = story(
         captions=(
             Caption(
                 On("submit", "J1"),
-                "Jobs of every band arrive.",
-                "Nothing has been handed out yet, so the cycle should be at its start.",
+                "Jobs arrive in all bands.",
+                "No job has been delivered yet, so the cycle should still be at its first slot.",
                 about="jobs",
             ),
             Caption(
                 On("lease", "J4"),
-                "The low job goes first.",
+                "The low-priority job goes first.",
                 (
-                    "Five empty polls have used up the high and normal slots. Only a hand-out should move the "
-                    "pointer."
+                    "Five empty polls have used up the high and normal slots. Only a delivery should move the "
+                    "cycle's pointer."
                 ),
                 (Polls(On("empty")),),
                 is_crack=True,
@@ -141,23 +151,23 @@ MOVES_WHILE_IDLE = story(
             ),
             Caption(
                 On("lease", "J1"),
-                "The first high job starts 1 s late.",
-                "With one more empty poll, it would have been first.",
+                "The first high-priority job starts 1 s late.",
+                "After one more empty poll, this job would have gone first.",
                 (Between(On("lease", "J1", twin=True), On("lease", "J1")),),
             ),
             Caption(
                 On("done", "J3"),
-                "Every job is done, in an order nobody chose.",
-                "Each band got its slots, so none of the promises is broken.",
+                "All jobs are done, but their order was down to chance.",
+                "Each band got its slots, so the queue didn't break any of its promises.",
                 about="done",
             ),
         ),
         answer=Answer(
             Polls(On("empty")),
-            "Low: 5 empty polls have moved the cycle to its slot.",
+            "Low, because 5 empty polls have moved the cycle to the low slot.",
             (
-                "The order now depends on how often idle workers poll. In the right queue, a poll that gets "
-                "nothing changes nothing."
+                "In the flawed queue, the order of jobs depends on how often idle workers poll. In the correct "
+                "queue, an empty poll doesn't move the cycle."
             ),
             decided_by=(Which("band", On("lease")),),
             mark="{} empty polls",
@@ -173,7 +183,7 @@ NO_TENANTS = story(
     flaw=Flaw(
         queues.NoTenants,
         turns.NoTurns,
-        "everybody waits for one tenant's archive",
+        "all other tenants have to wait until one tenant's large batch is done",
         "tenants_take_turns",
     ),
     guide=Guide(
@@ -183,8 +193,8 @@ NO_TENANTS = story(
         under="noisy_neighbour",
         switch="Always pick the oldest job",
         setup=(
-            "Tenants are meant to take turns, but the flawed queue always picks the oldest job. acme sends "
-            "12 pictures of a second each, and bo sends one at 1.5 s."
+            "Tenants are meant to take turns, but the flawed queue always picks the oldest job. Tenant acme "
+            "submits 12 pictures that take a second each, and tenant bo submits one at 1.5 s."
         ),
         question="How many of acme's pictures start while bo waits?",
         options=(Option("None", 0), Option("1 picture", 1), Option("10 pictures", 10), Option("All 12", 12)),
@@ -193,37 +203,39 @@ NO_TENANTS = story(
             Caption(
                 On("lease", "J2"),
                 "acme is the only tenant so far.",
-                "With one tenant, the flaw can't show.",
+                "With only one tenant, the bug has no effect.",
                 about="acme A",
             ),
-            Caption(On("submit", "J13"), "bo sends a picture.", "The next turn should be bo's.", about="bo"),
+            Caption(
+                On("submit", "J13"), "Tenant bo submits a picture.", "The next turn should be bo's.", about="bo"
+            ),
             Caption(
                 On("lease", "J3"),
-                "acme takes bo's turn.",
-                "This queue looks at the age of a job, and never at its tenant.",
+                "Tenant acme gets the turn that should be bo's.",
+                "This queue picks the oldest job, and ignores which tenant it belongs to.",
                 is_crack=True,
                 about="acme A bo",
             ),
             Caption(
                 On("lease", "J9"),
                 "bo's first picture is still waiting.",
-                "The right queue has finished both of bo's.",
+                "The correct queue has already finished both of bo's pictures.",
                 about="bo done",
             ),
             Caption(
                 On("lease", "J13"),
-                "bo starts after 10.5 s.",
-                "acme's whole archive went first.",
+                "bo's first picture starts after 10.5 s.",
+                "All of acme's pictures went first.",
                 (wait("J13"),),
                 about="bo A done",
             ),
         ),
         answer=Answer(
             Count(On("lease", tenant="acme"), after=On("submit", "J13"), by=On("lease", "J13")),
-            "10 pictures: all that acme had left.",
+            "10 pictures, which is all that acme had left.",
             (
-                "Without turns, the busiest tenant decides how long everyone waits. In the right queue, bo "
-                "waits 0.5 s."
+                "If tenants don't take turns, everyone has to wait behind the busiest tenant. In the correct "
+                "queue, bo waits only 0.5 s."
             ),
             numbers=(wait("J13", twin=True),),
             mark="{} picture[s] while bo waits",
@@ -248,7 +260,10 @@ KEEPS_CREDIT = story(
     flaw=Flaw(
         queues.KeepsCredit,
         turns.SavingTurns,
-        ("an idle tenant comes back with all the turns that it missed, and the others have to wait"),
+        (
+            "a tenant saves up unused credits while it's idle, and later spends them all while the other "
+            "tenants wait"
+        ),
         "tenants_take_turns",
     ),
     guide=Guide(
@@ -258,9 +273,9 @@ KEEPS_CREDIT = story(
         under="long_jobs",
         switch="Let idle tenants keep their credit",
         setup=(
-            "Each turn gives a tenant 10 credits. bo always has films waiting. acme sends four single "
-            "thumbnails that cost 1 each, and then 40 at once. The flawed queue lets an idle tenant keep its "
-            "credit."
+            "Each turn gives a tenant 10 credits. Tenant bo always has films waiting. Tenant acme submits four "
+            "thumbnails one by one, and then 40 together. Each costs 1 credit. The flawed queue lets an idle "
+            "tenant keep its credits."
         ),
         question="How many of acme's thumbnails run in a row?",
         options=(
@@ -272,43 +287,46 @@ KEEPS_CREDIT = story(
         captions=(
             Caption(
                 On("lease", "J15"),
-                "acme gets 10 credits and spends 1.",
-                "Its line is empty now, so the rest should be dropped. This queue keeps it.",
+                "Tenant acme gets 10 credits and spends 1.",
+                (
+                    "Now acme has no jobs waiting, so it should lose the other credits. This queue lets acme "
+                    "keep them."
+                ),
                 about="acme A",
             ),
             Caption(
                 On("lease", "J18"),
-                "Each small job adds to acme's savings.",
-                "You can't see that yet: both queues hand out the same jobs.",
+                "With each small job, acme saves up more credits.",
+                "You can't see the bug yet, because both queues deliver the same jobs.",
                 about="acme A",
             ),
             Caption(
                 On("submit", "J19"),
-                "acme sends 40 thumbnails.",
-                "One turn should pay for ten of them.",
+                "Tenant acme submits 40 thumbnails.",
+                "One turn should pay for only ten of them.",
                 about="acme",
             ),
             Caption(
                 On("lease", "J29"),
-                "acme's turn should be over, but it goes on.",
-                "It's spending credit from the times when it had no work, and bo has to wait.",
+                "acme's turn should be over, but it continues.",
+                "While bo waits, acme spends the credits that it saved when it had no jobs.",
                 is_crack=True,
                 about="acme A bo",
             ),
             Caption(
                 On("lease", "J9"),
-                "bo gets the worker back after the whole batch.",
-                "In the right queue, this film started at 4.7 s.",
+                "bo's next film has to wait for acme's whole batch.",
+                "In the correct queue, this film started at 4.7 s.",
                 (When(On("lease", "J9", twin=True)),),
                 about="bo A done",
             ),
         ),
         answer=Answer(
             Count(On("lease", tenant="acme"), after=On("lease", "J8"), by=On("lease", "J9")),
-            "40 in a row, where a turn pays for 10.",
+            "40 thumbnails run in a row, although one turn pays for only 10.",
             (
-                "Credit is for saving up for a job that is waiting. A tenant whose line is empty must lose it, "
-                "or quiet times turn into a burst."
+                "A tenant may only save credits for a job that is already waiting. If an idle tenant keeps its "
+                "credits, it can later take over the worker for a long time."
             ),
             mark="{} in a row",
         ),
@@ -331,7 +349,10 @@ ONE_TURN_FOR_ALL_BANDS = story(
     flaw=Flaw(
         queues.OneTurnForAllBands,
         turns.OneTurn,
-        ("each turn in one band uses up the turn in the other: acme gets every high slot, bo every normal one"),
+        (
+            "a turn in one band also counts in the other, so acme gets every high slot, and bo gets every "
+            "normal slot"
+        ),
         "tenants_take_turns",
     ),
     guide=Guide(
@@ -341,45 +362,47 @@ ONE_TURN_FOR_ALL_BANDS = story(
         under="noisy_neighbour",
         switch="Share one turn between the bands",
         setup=(
-            "acme and bo each have three high and three normal jobs. The bands alternate, and so do the "
-            "tenants, starting with high and acme. The flawed queue keeps a single record of whose turn it "
-            "is."
+            "Tenants acme and bo each have three high-priority jobs and three normal ones. The bands "
+            "alternate, starting with the high band, and so do the tenants, starting with acme. The flawed "
+            "queue tracks whose turn it is only once for all bands."
         ),
         question="How many of the first three high slots does bo get?",
         options=(Option("None", 0), Option("1 slot", 1), Option("2 slots", 2), Option("All 3", 3)),
         captions=(
-            Caption(On("lease", "J1"), "acme gets the first high slot.", "The next high slot should be bo's."),
+            Caption(
+                On("lease", "J1"), "Tenant acme gets the first high slot.", "The next high slot should be bo's."
+            ),
             Caption(
                 On("lease", "J10"),
-                "bo's turn is spent on a normal job.",
-                "Both bands share one turn here. Each band should keep its own.",
+                "bo's turn is used up by a normal job.",
+                "In this queue, both bands share one turn order. Each band should have its own.",
                 is_crack=True,
             ),
             Caption(
                 On("lease", "J2"),
-                "So the next high slot is acme's again.",
-                "Bands and tenants now alternate in step.",
+                "So acme gets the next high slot too.",
+                "Whenever it's the high band's turn, it's also acme's turn.",
                 about="J2 A bo",
             ),
             Caption(
                 On("lease", "J3"),
-                "acme gets every high slot.",
-                "bo's mails go out while its urgent payments wait.",
+                "Tenant acme gets every high slot.",
+                "bo's emails are sent while its urgent payments wait.",
                 about="J3 A bo done",
             ),
             Caption(
                 On("lease", "J4"),
                 "bo's first payment starts after 6 s.",
-                "In the right queue it waited 2 s.",
+                "In the correct queue, it waited only 2 s.",
                 (wait("J4"), wait("J4", twin=True)),
             ),
         ),
         answer=Answer(
             Count(On("lease", band="H", tenant="bo"), by=On("lease", band="H", nth=3)),
-            "0 high slots for bo, until acme runs out.",
+            "0 high slots go to bo until acme runs out of high-priority jobs.",
             (
-                "Both tenants get the same number of jobs, so the totals look fair. But each band needs its "
-                "own turn, or one tenant can get all the urgent slots."
+                "Both tenants get the same number of jobs, so the totals look fair. But unless each band "
+                "tracks its own turns, one tenant can get all the high slots."
             ),
             mark="bo gets {} high slot[s]",
             line="the third high slot",
@@ -399,7 +422,7 @@ LIMIT_ONCE_PER_BATCH = story(
     flaw=Flaw(
         queues.LimitOncePerBatch,
         queues.LimitOncePerBatch,
-        ("a limit that is checked once per batch is no limit: the larger the batch, the more jobs run"),
+        "the limit is checked only once per batch, so a large batch can exceed it",
         "limits_hold",
     ),
     guide=Guide(
@@ -408,47 +431,47 @@ LIMIT_ONCE_PER_BATCH = story(
         under="band_limit",
         switch="Check the limit once per batch",
         setup=(
-            "A tenant can have at most two jobs running. acme has six waiting, and a worker asks for four in "
-            "one poll. The flawed queue checks the limit at the start of each poll."
+            "A tenant may have at most two jobs running. Tenant acme has six jobs waiting, and a worker asks "
+            "for four in one poll. The flawed queue checks the limit only at the start of each poll."
         ),
         question="How many jobs does the worker get?",
         options=(Option("None", 0), Option("2 jobs", 2), Option("3 jobs", 3), Option("4 jobs", 4)),
         captions=(
             Caption(
                 On("lease", "J1"),
-                "The poll passes the check.",
-                "None of acme's jobs was running.",
+                "The queue checks the limit, and allows the poll.",
+                "None of acme's jobs were running yet.",
                 about="jobs A",
             ),
             Caption(
                 On("lease", "J2"),
-                "acme is at its limit.",
-                "The right queue ends the batch here.",
+                "Tenant acme has reached its limit.",
+                "The correct queue ends the batch here.",
                 about="jobs A",
             ),
             Caption(
                 On("lease", "J3"),
-                "A third job goes out.",
-                "This queue doesn't check again, though each hand-out changes the count.",
+                "The worker gets a third job.",
+                "This queue doesn't check the limit again, although each delivery adds a running job.",
                 is_crack=True,
                 about="jobs A",
             ),
             Caption(
                 On("lease", "J4"),
-                "Four jobs are running, with a limit of two.",
-                "A bigger batch would have taken all six.",
+                "Four jobs are running, although the limit is two.",
+                "With a bigger batch, the worker would have gotten all six.",
                 (AtOnce(On("lease")),),
                 about="jobs A",
             ),
         ),
         answer=Answer(
             AtOnce(On("lease")),
-            "4 jobs, twice the limit.",
+            "4 jobs, which is twice the limit.",
             (
-                "A limit must hold for every hand-out. If it's checked once per batch, the size of the batch "
-                "decides how many jobs run."
+                "The queue must check the limit before every delivery. If it checks only once per batch, a "
+                "large batch can exceed the limit."
             ),
-            mark="{} jobs at once",
+            mark="{} jobs at a time",
         ),
     ),
 )

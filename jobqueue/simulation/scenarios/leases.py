@@ -45,73 +45,76 @@ LIFE_OF_A_JOB = story(
     lesson="01_life_of_a_job",
     exercise="ex01",
     watch=(
-        "the invoice overtakes the mails: priority beats age",
-        "a failed mail backs off, then comes back as attempt 2",
-        "a scheduled job isn't ready before its time, even if the worker is idle",
+        "the invoice overtakes the emails, because its priority is higher",
+        "a failed email backs off, and then runs again as attempt 2",
+        "a scheduled job isn't ready before its scheduled time, even if the worker is idle",
     ),
     guide=Guide(
         Subject.RETRIES,
         follow=("J1",),
         lanes=jobs(1, 3),
         outside="the mail server",
-        teaser="Two mails wait, and an urgent invoice arrives. Which is done first?",
+        teaser="Two emails are waiting when an urgent invoice arrives. Which is done first?",
         setup=(
-            "One worker has two mails to send, but the mail server is down until 4 s. While it tries the first "
-            "mail, an urgent invoice arrives."
+            "One worker has two emails to send, but the mail server is down until 4 s. While the worker tries "
+            "to send the first email, an urgent invoice arrives."
         ),
         numbers=(Count(On("submit"), by=On("lease")),),
         question="Which job is done first?",
         options=(
             Option("The invoice", value="J3"),
-            Option("The first mail", value="J1"),
-            Option("The second mail", value="J2"),
+            Option("The first email", value="J1"),
+            Option("The second email", value="J2"),
         ),
         premise=1,
         captions=(
             Caption(
                 On("lease", "J1", attempt=1),
-                "A polls and gets the oldest job.",
-                "It holds a lease on J1, so no other worker can take it.",
+                "Worker A polls and gets the oldest job.",
+                "A holds a lease on J1, so no other worker can get that job.",
             ),
             Caption(
                 On("submit", "J3"),
                 "An urgent invoice arrives.",
-                "Its priority puts it at the front of the line. The resize job is scheduled for later.",
+                "Its high priority puts it at the front of the line. The resize job is scheduled for later.",
                 about="J3 J4",
             ),
             Caption(
                 On("fail", "J1", attempt=1),
-                "The first mail fails.",
-                "It backs off for 1 s, and A is free for the invoice.",
+                "The first email fails.",
+                "The job backs off for 1 s, so worker A is free to run the invoice.",
             ),
             Caption(
                 On("done", "J3"),
                 "The invoice is done first.",
-                "It came after the mails, but priority beats age.",
+                "It arrived after the emails, but it has a higher priority.",
                 about="J3 A",
             ),
             Caption(
                 On("lease", "J1", attempt=2),
-                "The first mail gets another attempt.",
-                "It rejoined the line behind the second mail, and the server is back.",
+                "The first email gets another attempt.",
+                "It rejoined the line behind the second email. By now, the mail server is back up.",
                 about="J1 A outside",
             ),
             Caption(
                 On("cancel", "J5"),
                 "An operator cancels the newsletter.",
-                "No worker has started it, so it never runs.",
+                "No worker has started that job, so it never runs.",
             ),
             Caption(
                 On("lease", "J4"),
-                "The scheduled job starts at last.",
-                "A was idle, but J4 wasn't ready before 14.5 s.",
+                "The scheduled job finally starts.",
+                "Worker A was idle, but J4 wasn't ready until 14.5 s.",
                 numbers=(When(On("due", "J4")),),
             ),
         ),
         answer=Answer(
             Which("job", On("done")),
-            "The invoice is done first, though it came last.",
-            "A failed job backs off and blocks nobody. Among the ready jobs, the highest priority goes first.",
+            "The invoice is done first, although it arrived after the emails.",
+            (
+                "A failed job doesn't block other jobs while it backs off. Among the ready jobs, the one with "
+                "the highest priority goes first."
+            ),
             mark="{} is done first",
             lead="The invoice",
         ),
@@ -120,7 +123,7 @@ LIFE_OF_A_JOB = story(
             setting="With the invoice at priority {}",
             invitation="Give the invoice priority {}",
             suggested=0,
-            question="Does it still overtake the mails?",
+            question="Does the invoice still overtake the emails?",
             turn=of_task(index=2, field="priority"),
             stops=(
                 Stop(
@@ -129,26 +132,26 @@ LIFE_OF_A_JOB = story(
                         Caption(
                             On("submit", "J3"),
                             "The invoice joins the back of the line.",
-                            "Its priority is the same as the mails', so age decides.",
+                            "It has the same priority as the emails, so the older jobs go first.",
                             about="J3 J2",
                         ),
                         Caption(
                             On("done", "J2"),
-                            "The second mail is done first.",
-                            "The first one failed, and had to back off.",
+                            "The second email is done first.",
+                            "The first email failed, and had to back off.",
                         ),
                         Caption(
                             On("lease", "J3"),
-                            "The invoice still beats the retry.",
-                            "A retry joins the line when its backoff ends, not at its old place.",
+                            "The invoice still runs before the retry.",
+                            "When a job's backoff ends, the job joins the back of the line.",
                             about="J3 A J1",
                         ),
                     ),
                     answer=Answer(
                         Which("job", On("done")),
-                        "The second mail is done first, and then the invoice.",
+                        "The second email is done first, and then the invoice.",
                         "Among jobs of equal priority, the one that has been ready longest goes first.",
-                        lead="The second mail",
+                        lead="The second email",
                     ),
                 ),
                 Stop(5),
@@ -169,17 +172,17 @@ LATE_POLL = story(
     lesson="02_leases_and_expiry",
     exercise="ex02",
     watch=(
-        "the attempt failed at 5.0 s, when the lease expired, not when somebody noticed",
-        "the backoff counts from there, so the retry was due at 6.0 s",
-        "B gets the job at once, as attempt 2",
+        "the attempt failed when the lease expired, at 5.0 s, although nobody noticed until later",
+        "the backoff starts when the lease expires, so the retry was due at 6.0 s",
+        "B gets the job immediately, as attempt 2",
     ),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
         teaser="A worker crashes. When is its job ready again?",
         setup=(
-            "A takes a job with a 5 s lease and crashes. A failed job backs off for 1 s. It's night, and the "
-            "next worker doesn't poll until 60 s."
+            "Worker A gets a job with a 5 s lease, and then crashes. A failed job backs off for 1 s. It's a "
+            "quiet night, so the next worker doesn't poll until 60 s."
         ),
         question="When is the job ready for its retry?",
         options=(
@@ -190,31 +193,33 @@ LATE_POLL = story(
         ),
         premise=2,
         captions=(
-            Caption(On("lease", "J1", attempt=1), "A takes the job.", "Its lease lasts 5 s."),
+            Caption(On("lease", "J1", attempt=1), "Worker A gets the job.", "Its lease lasts 5 s."),
             Caption(
                 On("crash", "J1", attempt=1),
-                "A crashes.",
-                "A dead worker can't report, so the queue still counts on it.",
+                "Worker A crashes.",
+                "A crashed worker can't report, so the queue assumes that A is still working.",
             ),
             Caption(
                 On("expire", "J1", attempt=1),
-                "The lease expires, though nobody is looking.",
-                "The attempt fails at this instant, and the backoff counts from here.",
+                "The lease expires, even though no worker is polling.",
+                "The attempt counts as failed at this moment, so the backoff starts now.",
             ),
-            Caption(On("due", "J1"), "The retry is ready.", "All it needs now is a worker."),
+            Caption(
+                On("due", "J1"), "The job is ready for its retry.", "It will run as soon as a worker polls."
+            ),
             Caption(
                 On("lease", "J1", attempt=2),
-                "B polls and gets the job at once.",
-                "It has been ready for 54 s.",
+                "Worker B polls and gets the job immediately.",
+                "The job has been ready for 54 s.",
                 numbers=(Between(On("due", "J1"), On("lease", "J1", attempt=2)),),
             ),
         ),
         answer=Answer(
             When(On("due", "J1")),
-            "6 s: the end of the lease, plus the backoff.",
+            "6 s, which is the lease's expiry time plus the backoff.",
             (
-                "A lease expires at its end, not when somebody notices. So a quiet night doesn't make the "
-                "backoff any longer."
+                "The backoff starts at the lease's expiry time, even if nobody notices the expiry until later. "
+                "So a quiet night doesn't delay the retry."
             ),
             mark="ready at {}",
         ),
@@ -223,55 +228,59 @@ LATE_POLL = story(
             setting="With a lease of {}",
             invitation="Make the lease {}",
             suggested=90_000,
-            question="Does B still get the job at once?",
+            question="Does B still get the job immediately?",
             turn=of_workers("lease_millis"),
             stops=(
                 Stop(5000),
                 Stop(
                     30_000,
                     captions=(
-                        Caption(On("crash"), "A crashes.", "The queue counts on it until 30 s."),
+                        Caption(
+                            On("crash"), "Worker A crashes.", "The queue will wait for A's report until 30 s."
+                        ),
                         Caption(
                             On("expire"),
                             "The lease expires.",
-                            "Nobody is polling yet, so the longer wait has cost nothing.",
+                            "No other worker is polling yet, so the longer lease hasn't delayed anything.",
                         ),
                         Caption(
                             On("lease", "J1", attempt=2),
-                            "B still gets the job at once.",
-                            "It has been ready for 29 s.",
+                            "Worker B still gets the job immediately.",
+                            "The job has been ready for 29 s.",
                             numbers=(Between(On("due"), On("lease", "J1", attempt=2)),),
                         ),
                     ),
                     answer=Answer(
                         When(On("due")),
-                        "31 s: later, but still before B polls.",
-                        "A long lease costs time only when another worker is waiting for the job.",
+                        "31 s, which is still before B's first poll.",
+                        "A long lease delays the retry only if another worker is waiting for the job.",
                     ),
                 ),
                 Stop(
                     90_000,
                     captions=(
-                        Caption(On("crash"), "A crashes.", "The queue counts on it until 90 s."),
+                        Caption(
+                            On("crash"), "Worker A crashes.", "The queue will wait for A's report until 90 s."
+                        ),
                         Caption(
                             On("empty"),
-                            "B polls and gets nothing.",
+                            "Worker B polls and gets nothing.",
                             "As far as the queue knows, A is still working.",
                             about="B J1 A",
                         ),
                         Caption(
                             On("lease", "J1", attempt=2),
-                            "B gets the job at last.",
-                            "It has polled in vain for 31 s.",
+                            "Worker B finally gets the job.",
+                            "B has been polling for 31 s without getting a job.",
                             numbers=(Between(On("empty"), On("lease", "J1", attempt=2)),),
                         ),
                     ),
                     answer=Answer(
                         When(On("due")),
-                        "91 s, though A died at 2 s.",
+                        "91 s, although A crashed at 2 s.",
                         (
-                            "A lease is how long a crash can go unnoticed. Nobody else can have the job until "
-                            "it expires."
+                            "The longer the lease is, the longer a crash can go unnoticed. No other worker can "
+                            "get the job until the lease expires."
                         ),
                     ),
                 ),
@@ -299,17 +308,17 @@ HEARTBEAT = story(
     lesson="02b_heartbeats",
     exercise="ex02",
     watch=(
-        "each renewal moves the end of the lease to 3 s from now",
-        "A keeps its job for longer than its lease, and B gets nothing",
-        "when A dies the renewals stop, and the lease expires 3 s after the last one",
+        "each renewal moves the lease's expiry time to 3 s after the renewal",
+        "A keeps its job for longer than its first lease, so B gets nothing",
+        "when A crashes, the renewals stop, and the lease expires 3 s after the last one",
     ),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
         teaser="What if the work takes longer than the lease?",
         setup=(
-            "A needs 12 s for a film, and its lease is only 3 s. So it renews the lease every second: a "
-            "heartbeat. At 5.5 s, A dies."
+            "Worker A needs 12 s to encode a film, but its lease lasts only 3 s. So A renews the lease every "
+            "second, which is called a heartbeat. At 5.5 s, A crashes."
         ),
         question="When does A's lease expire?",
         options=(
@@ -322,41 +331,41 @@ HEARTBEAT = story(
         captions=(
             Caption(
                 On("lease", "J1", attempt=1),
-                "A takes a long job with a short lease.",
-                "The work takes 12 s, and the lease lasts 3 s.",
+                "Worker A gets a long job with a short lease.",
+                "The work takes 12 s, but the lease lasts only 3 s.",
             ),
             Caption(
                 On("renew", "J1", attempt=1),
-                "A renews its lease.",
-                "The new end counts from now, so it's at 4 s.",
+                "Worker A renews its lease.",
+                "The renewed lease is measured from now, so it expires at 4 s.",
                 numbers=(Until(On("renew")),),
             ),
             Caption(
                 On("renew", "J1", attempt=1, nth=4),
-                "A renews, and the lease is full again.",
-                "It has worked for 4 s on a lease of 3 s.",
+                "Worker A keeps renewing its lease.",
+                "That's how A has kept the job for 4 s with a 3 s lease.",
                 numbers=(When(On("renew", nth=4)),),
             ),
             Caption(
                 On("crash"),
-                "A dies, and the heartbeats stop.",
-                "The queue doesn't know yet, but the lease is running down.",
+                "Worker A crashes, so its heartbeats stop.",
+                "The queue won't find out until the lease expires.",
             ),
-            Caption(On("expire"), "The lease expires.", "That's 3 s after the last heartbeat."),
+            Caption(On("expire"), "The lease expires.", "The last heartbeat was 3 s ago."),
             Caption(
                 On("lease", "J1", attempt=2),
-                "B takes over.",
-                "The film was without a worker for only 3.5 s. B is faster, and needs just 3 s.",
+                "Worker B takes over the job.",
+                "The job was without a worker for only 3.5 s. B is faster than A, and needs just 3 s.",
                 numbers=(Between(On("crash"), On("lease", "J1", attempt=2)),),
                 about="J1 B A",
             ),
         ),
         answer=Answer(
             When(On("expire")),
-            "8 s: one lease after the last heartbeat.",
+            "8 s, which is one lease length after the last heartbeat.",
             (
-                "A living worker keeps its job for as long as the work takes. A dead one loses it within one "
-                "short lease, here to a faster worker."
+                "With heartbeats, a healthy worker keeps its job for as long as the work takes. If the worker "
+                "crashes, its short lease soon expires, and another worker can take over."
             ),
             mark="A's lease expires at {}",
         ),
@@ -374,25 +383,27 @@ HEARTBEAT = story(
                     captions=(
                         Caption(
                             On("renew", "J1", attempt=1),
-                            "A renews with 1 s to spare.",
-                            "One late heartbeat would cost it the job.",
+                            "Worker A renews its lease with 1 s to spare.",
+                            "If one heartbeat is delayed for that long, A loses the job.",
                         ),
                         Caption(
                             On("crash"),
-                            "A dies.",
+                            "Worker A crashes.",
                             "Its last heartbeat was at 4 s.",
                             numbers=(When(On("renew", worker="A", nth=-1)),),
                         ),
                         Caption(
-                            On("expire"), "The lease expires.", "Again that's 3 s after the last heartbeat."
+                            On("expire"),
+                            "The lease expires.",
+                            "As before, that happens 3 s after the last heartbeat.",
                         ),
                     ),
                     answer=Answer(
                         When(On("expire")),
-                        "7 s: it still works, with little margin.",
+                        "7 s: the heartbeats still work, but there's little margin.",
                         (
-                            "Fewer heartbeats are less work for the queue. But if a single one gets lost, the "
-                            "lease expires."
+                            "Fewer heartbeats mean less work for the queue. But if a single heartbeat gets "
+                            "lost, the lease expires."
                         ),
                     ),
                 ),
@@ -402,21 +413,26 @@ HEARTBEAT = story(
                         Caption(
                             On("expire"),
                             "The lease expires before the first heartbeat.",
-                            "A is healthy, and still working.",
+                            "Worker A is healthy, and is still working on the job.",
                         ),
                         Caption(
-                            On("refuse"), "A's heartbeat comes too late.", "The queue refuses it, so A stops."
+                            On("refuse"),
+                            "A's heartbeat comes too late.",
+                            "The queue rejects the renewal, so A stops working.",
                         ),
                         Caption(
                             On("lease", "J1", attempt=2),
-                            "B starts the film again.",
-                            "A's 4 s of work are lost. B is faster, and needs 3 s.",
+                            "Worker B starts the film from the beginning.",
+                            "A's 4 s of work are wasted. B is faster than A, and needs 3 s.",
                         ),
                     ),
                     answer=Answer(
                         When(On("expire")),
-                        "3 s: a healthy worker loses its job.",
-                        "A heartbeat must come well within the lease. A third of it is a common choice.",
+                        "3 s, so a healthy worker loses its job.",
+                        (
+                            "A worker must renew its lease well before it expires. A common choice is to renew "
+                            "after a third of the lease."
+                        ),
                     ),
                 ),
             ),
@@ -445,10 +461,10 @@ ZOMBIE = story(
     lesson="03_zombies_and_fencing",
     exercise="ex03",
     watch=(
-        "the lease expires at 30.0 s: for the queue, attempt 1 has failed",
+        "when the lease expires at 30.0 s, the queue counts attempt 1 as failed",
         "B gets the same job with a new token",
-        "A still has the old token, and that's how the queue tells them apart",
-        "the invoice is made twice: the token protects the queue's record, not the world outside",
+        "A still has the old token, which is how the queue tells the two workers apart",
+        "the invoice is sent twice, because rejecting A's report doesn't undo A's work",
     ),
     guide=Guide(
         Subject.EFFECTS,
@@ -456,8 +472,8 @@ ZOMBIE = story(
         outside="the customer",
         teaser="A frozen worker wakes up. Whose report counts?",
         setup=(
-            "Worker A freezes in the middle of an invoice, so the queue gives the job to B. Then A wakes up "
-            "and carries on, and both report success."
+            "Worker A freezes while it's preparing an invoice, so the queue gives the job to worker B. Then A "
+            "wakes up and continues, and both workers report success."
         ),
         question="Whose report counts, and how many invoices go out?",
         options=(
@@ -470,42 +486,42 @@ ZOMBIE = story(
         captions=(
             Caption(
                 On("lease", "J1", attempt=1),
-                "A takes the job.",
-                "It gets a 30 s lease, and a token to prove it.",
+                "Worker A gets the job.",
+                "A has a 30 s lease, and a token that identifies this lease.",
             ),
             Caption(
                 On("freeze", "J1", attempt=1),
-                "A freezes.",
-                "The queue can't tell, and the lease keeps running down.",
+                "Worker A freezes.",
+                "The queue doesn't know that, so it keeps waiting for A's report.",
             ),
             Caption(
                 On("expire", "J1", attempt=1),
-                "The lease expires.",
-                "The queue gives up on A, but A doesn't know.",
+                "A's lease expires, so its token stops working.",
+                "The queue will retry the job, but A doesn't know that it has lost the lease.",
             ),
             Caption(
                 On("lease", "J1", attempt=2),
-                "B gets the same job, with a new token.",
-                "A's token is now worthless. B is slower than A, and needs 10 s.",
+                "Worker B gets the same job, with a new token.",
+                "B will take 10 s to send the invoice.",
                 about="J1 B A",
             ),
             Caption(
                 On("refuse", "J1", attempt=1),
-                "A, awake again, sends the invoice and reports.",
-                "Its token is old, so the queue refuses.",
+                "A wakes up, sends the invoice and reports success.",
+                "The queue rejects the report, because A's token is out of date.",
             ),
             Caption(
                 On("done", "J1", attempt=2),
-                "B finishes the same job, and a second invoice goes out.",
-                "The token protects the queue's record, not the world outside.",
+                "B sends the invoice too, so the customer gets it twice.",
+                "Rejecting A's report didn't undo A's work.",
             ),
         ),
         answer=Answer(
             Count(On("effect", "J1")),
             "B's report counts, but 2 invoices reach the customer.",
             (
-                "A showed an old token, so the queue refused its report. But A had already sent its invoice, "
-                "and no token can take that back."
+                "The queue rejected A's report, because A's token was out of date. But A had already sent its "
+                "invoice, and the queue can't undo that."
             ),
             decided_by=(Which("worker", On("done", "J1")), Count(On("effect", "J1"))),
             mark="{} invoice[s]",
@@ -524,30 +540,33 @@ ZOMBIE = story(
                     captions=(
                         Caption(
                             On("lease", "J1", attempt=2),
-                            "A's lease has expired, and B gets the job.",
-                            "B needs 10 s, and its lease is no longer than that.",
+                            "A's lease has expired, so B gets the job.",
+                            (
+                                "B needs 10 s for the work, which leaves no time to report before its lease "
+                                "expires."
+                            ),
                             about="J1 B A",
                         ),
                         Caption(
                             On("refuse", "J1", attempt=2),
                             "B sends the invoice, but its lease has just expired.",
-                            "The queue refuses a healthy worker.",
+                            "The queue rejects B's report, even though B is healthy.",
                         ),
                         Caption(
                             On("refuse", "J1", attempt=3),
                             "B tries again, and is too late again.",
-                            "That was the last attempt, so the job is a dead letter.",
+                            "That was the last attempt, so the job has become a dead letter.",
                         ),
                         Caption(
                             On("refuse", "J1", attempt=1),
-                            "A, awake again, sends one more invoice.",
-                            "The queue refuses that report too.",
+                            "Worker A wakes up and sends yet another invoice.",
+                            "The queue rejects A's report too.",
                         ),
                     ),
                     answer=Answer(
                         Count(On("effect", "J1")),
-                        "3 invoices go out, and the job is a dead letter.",
-                        "A lease that's too short for the work turns healthy workers into zombies.",
+                        "3 invoices go out, and the job becomes a dead letter.",
+                        "If the lease is too short for the work, even healthy workers become zombies.",
                     ),
                 ),
                 Stop(
@@ -555,50 +574,50 @@ ZOMBIE = story(
                     captions=(
                         Caption(
                             On("lease", "J1", attempt=2),
-                            "A's lease has expired, and B gets the job.",
-                            "A is still frozen.",
+                            "A's lease has expired, so B gets the job.",
+                            "Worker A is still frozen.",
                             about="J1 B A",
                         ),
                         Caption(
                             On("done", "J1"),
-                            "B sends the invoice and reports.",
+                            "Worker B sends the invoice and reports success.",
                             "The job is done before A wakes up.",
                         ),
                         Caption(
                             On("refuse", "J1"),
-                            "A wakes up and sends the invoice too.",
-                            "The queue refuses its report, because the job is over.",
+                            "Worker A wakes up and sends the invoice too.",
+                            "The queue rejects A's report, because the job is already done.",
                         ),
                     ),
                     answer=Answer(
                         Count(On("effect", "J1")),
-                        "2 invoices, in the other order.",
-                        "A shorter lease gets the job done sooner. It doesn't stop the zombie.",
+                        "2 invoices go out, and this time B's is first.",
+                        "With a shorter lease, the job is done sooner, but the zombie still sends its invoice.",
                     ),
                 ),
                 Stop(30_000),
                 Stop(
                     40_000,
                     captions=(
-                        Caption(On("freeze"), "A freezes.", "This time its lease runs until 40 s."),
+                        Caption(On("freeze"), "Worker A freezes.", "This time, its lease lasts until 40 s."),
                         Caption(
                             On("wake"),
-                            "A wakes up in time.",
-                            "The job is still its own, so B never gets it.",
+                            "Worker A wakes up before its lease expires.",
+                            "A still holds the job, so B never gets it.",
                             about="A J1 B",
                         ),
                         Caption(
                             On("done", "J1"),
-                            "A sends the invoice and reports.",
-                            "Its token is still the current one.",
+                            "Worker A sends the invoice and reports success.",
+                            "The queue accepts the report, because A's token is still valid.",
                         ),
                     ),
                     answer=Answer(
                         Count(On("effect", "J1")),
-                        "1 invoice: the lease outlasts the freeze.",
+                        "1 invoice goes out, because A wakes up before its lease expires.",
                         (
-                            "A reports at 35 s, and its lease is still good. The price: a worker that really "
-                            "died would keep its job for 40 s."
+                            "When A reports at 35 s, its lease is still valid. The trade-off is that a crashed "
+                            "worker would block its job for 40 s."
                         ),
                         numbers=(When(On("done", "J1")),),
                     ),
@@ -629,19 +648,19 @@ CRASH_LOOP = story(
     lesson="05_dead_letters",
     exercise="ex05",
     watch=(
-        "an attempt counts from the hand-out, so every crash uses one up",
-        "each lease expires by itself: at 1.0 s, 6.0 s and 11.0 s",
-        "after the third attempt the job is a dead letter, and the worker is free for the next one",
+        "an attempt is counted when a worker gets the job, so every crash uses up an attempt",
+        "the leases expire at 1.0 s, 6.0 s and 11.0 s, although the worker never reports",
+        "after the third attempt, the job becomes a dead letter, and the worker is free for the next job",
     ),
     guide=Guide(
         Subject.LEASES,
         follow=("J1",),
-        teaser="One picture crashes every worker. How often?",
+        teaser="A broken picture crashes its worker. How many times?",
         setup=(
             "A broken picture crashes any worker that opens it, and a supervisor restarts the worker each "
             "time. The queue allows three attempts, but a crashed worker never reports a failure."
         ),
-        question="How often does the picture crash the worker?",
+        question="How many times does the picture crash the worker?",
         options=(
             Option("Once", value=1),
             Option("3 times", value=3),
@@ -650,34 +669,38 @@ CRASH_LOOP = story(
         ),
         premise=1,
         captions=(
-            Caption(On("crash", "J1", attempt=1), "The picture crashes A.", "Nobody tells the queue."),
+            Caption(
+                On("crash", "J1", attempt=1),
+                "The picture crashes worker A.",
+                "A can't report the failure to the queue.",
+            ),
             Caption(
                 On("expire", "J1", attempt=1),
-                "The lease expires, and that counts as a failure.",
-                "The attempt was counted when the job was handed out.",
+                "The lease expires, which counts as a failed attempt.",
+                "The queue already counted this attempt when A got the job.",
             ),
             Caption(
                 On("crash", "J1", attempt=2),
-                "A restarts, gets the same job, and crashes again.",
-                "It remembers nothing, so only the queue can end this loop.",
+                "Worker A restarts, gets the same job, and crashes again.",
+                "A doesn't remember its earlier crash, so only the queue can end this loop.",
             ),
             Caption(
                 On("dead", "J1"),
-                "The last attempt is used up.",
-                "The job becomes a dead letter and waits for an operator.",
+                "The job has used up its last attempt.",
+                "It becomes a dead letter, and waits for an operator.",
             ),
             Caption(
                 On("done", "J2"),
-                "The next picture goes through.",
-                "With the broken one out of the line, A can work again.",
+                "The next picture is resized successfully.",
+                "Now that the broken picture is out of the line, A can work again.",
             ),
         ),
         answer=Answer(
             Count(On("crash")),
-            "3 crashes, then the job is a dead letter.",
+            "3 crashes, and then the job becomes a dead letter.",
             (
-                "Every hand-out uses up an attempt, whether or not a report follows. That's how a queue stops "
-                "a job that kills its workers."
+                "Every delivery uses up an attempt, even if the worker never reports. That's how a queue stops "
+                "a job that crashes its workers."
             ),
             mark="{} crash[es]",
         ),
@@ -686,25 +709,27 @@ CRASH_LOOP = story(
             setting="With a limit of {}",
             invitation="Allow {} attempt[s]",
             suggested=5,
-            question="Do more attempts save the picture?",
+            question="Does the job succeed with more attempts?",
             turn=of_policy("max_attempts"),
             stops=(
                 Stop(
                     1,
                     captions=(
-                        Caption(On("crash"), "The picture crashes A.", "That was its only attempt."),
+                        Caption(
+                            On("crash"), "The picture crashes worker A.", "That was the job's only attempt."
+                        ),
                         Caption(
                             On("dead"),
-                            "The lease expires, and the job is a dead letter.",
-                            "The queue can't tell whether the picture or the machine was to blame.",
+                            "The lease expires, and the job becomes a dead letter.",
+                            "The queue can't tell whether the picture or the machine caused the crash.",
                         ),
                     ),
                     answer=Answer(
                         Count(On("crash")),
-                        "1 crash, and no second chance.",
+                        "1 crash, and the job is never retried.",
                         (
-                            "That's right for a broken picture. But a healthy job on an unlucky machine would "
-                            "die too."
+                            "That's what you want for a broken picture. But a good job would also become a "
+                            "dead letter if its machine happened to crash."
                         ),
                     ),
                 ),
@@ -714,25 +739,27 @@ CRASH_LOOP = story(
                     captions=(
                         Caption(
                             On("crash", "J1", attempt=4),
-                            "The picture crashes A yet again.",
-                            "It's as broken as it was the first time.",
+                            "The picture crashes worker A yet again.",
+                            "Retrying doesn't help, because the picture is still broken.",
                         ),
                         Caption(
                             On("lease", "J2"),
-                            "A good picture has waited 4 s.",
-                            "Its only worker was restarting.",
+                            "A good picture has had to wait for 4 s.",
+                            "The only worker was restarting after a crash.",
                             numbers=(wait("J2"),),
                         ),
                         Caption(
-                            On("dead"), "The last attempt is used up.", "The job is a dead letter after all."
+                            On("dead"),
+                            "The job has used up its last attempt.",
+                            "It becomes a dead letter after all.",
                         ),
                     ),
                     answer=Answer(
                         Count(On("crash")),
-                        "5 crashes, and the same dead letter.",
+                        "5 crashes, and the job still becomes a dead letter.",
                         (
-                            "More attempts help with trouble that passes. A job that always fails only does "
-                            "more harm."
+                            "More attempts help when a problem is temporary. If a job always fails, they only "
+                            "cause more crashes."
                         ),
                     ),
                 ),

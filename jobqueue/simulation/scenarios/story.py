@@ -12,7 +12,7 @@ THREE_TRIES = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_
 _DEFAULTS = Scenario(
     name="", title="", question="", story="", watch=(), policy=THREE_TRIES, workers=(), tasks=()
 )
-_WATCH_THE_TWIN = "beside it, the correct queue plays the same story: same jobs, same workers, same instants"
+_WATCH_THE_TWIN = "the correct queue plays the same story next to it, with the same jobs, workers and timing"
 
 
 def story(

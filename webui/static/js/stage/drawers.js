@@ -3,7 +3,7 @@
 import { pageOf, request } from "../request.js";
 import { clamp, find } from "./dom.js";
 
-export const NO_ANSWER = "The board doesn't answer. Is it still running?";
+export const NO_ANSWER = "The board isn't responding. Is it still running?";
 
 /** A page of `jobkit site` brings its drawers along. Its drawer `change` says why nobody can interfere. */
 const written = (name) => find(`template[data-drawer="${name}"]`);

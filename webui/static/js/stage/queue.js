@@ -6,7 +6,7 @@ import { jobsIn, waitOf } from "./states.js";
 
 const CLOSE = 0.07; // of the ruler: jobs that are due closer together pile up
 const MOST_BACKOFFS = 8;
-const REASONS = { attempts_exhausted: "no attempts left", deadline: "too late to start", permanent: "failed for good" };
+const REASONS = { attempts_exhausted: "no attempts left", deadline: "too late to start", permanent: "failed permanently" };
 
 export const inRow = (row, job) => (row.band ?? job.band) === job.band && (row.tenant ?? job.tenant) === job.tenant;
 
@@ -36,7 +36,7 @@ function noteOf(view, waiting) {
   if (!first) return view.state.forgotten && `${view.state.forgotten.map((job) => job.id).join(", ")} vanished`;
   if (waiting.length === 1) return `${first.attempts ? "retry" : "due"} in ${seconds(first.due - view.now)}`;
   const what = waiting.every((job) => job.attempts) ? "backing off" : "scheduled";
-  return `${waiting.length} ${first.due === waiting.at(-1).due ? "due at the same instant" : what}`;
+  return `${waiting.length} ${first.due === waiting.at(-1).due ? "due at the same time" : what}`;
 }
 
 /** The slots of the band cycle. The last hand-out took the marked one, and skipped those that are struck out. */

@@ -17,11 +17,12 @@ const FACES = {
 };
 const DOING = {
   zombie: "is a zombie",
-  looking: "looks",
+  looking: "polls",
   polling: "polls",
   reporting: "reports",
   crashed: "crashed",
   failed: "failed",
+  refused: "is rejected",
 };
 const SAID = { complete: "“Done.”", done: "“Done.”", lost: "“Done.”", fail: "“Failed.”", renew: "“Still here.”" };
 const FATES = {
@@ -139,7 +140,7 @@ function sending(view, worker, said) {
   if (plan.receiver) return sent && arrow(sent.again ? "dead" : "ink", deedOf(view, sent) + (sent.again ? " again" : ""));
   if (!plan.service) return null;
   if (sent && isServed(sent.job)) return arrow("ok", "gets through");
-  if (said?.kind === "fail" && isServed(said.job)) return arrow("dead cut", "no answer");
+  if (said?.kind === "fail" && isServed(said.job)) return arrow("dead cut", "no response");
   return stateOf(worker) === "working" && isServed(worker.tasks[0].job) && arrow("wait dotted", `calls ${plan.service}`);
 }
 
@@ -199,7 +200,7 @@ function recordOf(view, { name }, job, message) {
         gained > 0 && h("i.gained"),
         left > job.asked && h("i.beyond"),
       ),
-      h("small.ends", h("span", "lease "), left > 0 ? `ends in ${seconds(left)}` : left < 0 ? `ended ${seconds(-left)} ago` : "ends now"),
+      h("small.ends", h("span", "lease "), left > 0 ? `expires in ${seconds(left)}` : left < 0 ? `expired ${seconds(-left)} ago` : "expires now"),
       beats.length > 0 &&
         h(
           "small.beats",
@@ -239,9 +240,9 @@ function verdict(view, { name }, report) {
     side = (label, tag) => h("span", h("small", label), tag);
   return card(
     kind === "refuse" ? "ink" : isWrong ? "dead" : "ok",
-    kind === "refuse" ? `✕ Rejected: ${why}` : isWrong ? `Accepted, though ${why}` : `✓ Accepted: ${job} is done`,
+    kind === "refuse" ? `✕ Rejected: ${why}` : isWrong ? `Accepted, although ${why}` : `✓ Accepted: ${job} is done`,
     isChecked(view, report) && isWrong && !isSame
-      ? h("small.unchecked", "the rule never compared these")
+      ? h("small.unchecked", "the queue never compared these")
       : task?.lost && h("small.earlier", lossWords(name, task.lost)),
     isChecked(view, report) &&
       h(
