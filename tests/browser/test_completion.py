@@ -197,6 +197,20 @@ def test_escape_and_tab_leave_the_editor_while_a_list_or_the_search_is_open(tab,
 
 
 @pytest.mark.weekly
+@pytest.mark.parametrize("action", ["nothing", "key", "click"])
+def test_tab_passes_through_the_editor_until_the_learner_works_in_it(tab, run, action):
+    tab.focus("#run")
+    press(tab, "Shift+Tab")
+    expect(tab.locator("#editor:focus-within")).to_have_count(1)
+    if action == "key":
+        press(tab, "End")
+    if action == "click":
+        tab.locator(".cm-line", has_text="def submit").click()
+    press(tab, "Tab")
+    assert (run() == STARTER) == (action == "nothing")
+
+
+@pytest.mark.weekly
 def test_the_strip_neither_moves_the_code_nor_covers_the_cursor(tab):
     type_until_offered(tab, "\n\nlast = Lea", "Lease")
     line = tab.locator(".cm-line", has_text="last = ")
