@@ -313,5 +313,5 @@ class OwnThread(Program):
 UNDECIDED = {
     Unseen: "is blocked near line",
     Endless: "Is there an infinite loop",
-    OwnThread: "threads of its own",
+    OwnThread: "its own threads",
 }

@@ -38,7 +38,7 @@ def test_a_likeness_is_only_a_common_cause():
     title = "An expired lease records the wrong error message"
     assert f"A common cause of this failure: {title}. Check whether" in report
     assert "mistake in your code" not in report
-    assert "state survives" not in report
+    assert "keeps state" not in report
 
 
 def test_a_shared_default_is_proved_at_its_function():
@@ -54,7 +54,7 @@ def test_a_trace_says_that_a_global_survives_from_other_runs():
 def test_a_returned_error_is_shown_as_the_learner_wrote_it():
     report = report_on(("return job_id", "return StaleTokenError('late')"))
     assert "StaleTokenError('late')" in report
-    assert "write raise" in report
+    assert "use `raise` instead of `return`" in report
 
 
 @pytest.mark.parametrize("statement", ["raise MemoryError", "return job_idd", "return 7"])

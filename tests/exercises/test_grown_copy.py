@@ -71,7 +71,7 @@ def test_an_early_start_freezes_nothing_and_a_later_one_gives_what_there_is():
     ORIGINAL.path.write_text(UNFINISHED + "import mine\n")
     output = said("start", "ex19")
     assert "doesn't pass ex18 yet" in output
-    assert "Both import mine.py" in output
+    assert "Both files import mine.py" in output
     assert COPY.path.read_text().startswith('"""ex19, ')
 
     assert "copy it again" not in said("start", "ex19")

@@ -294,7 +294,7 @@ def test_a_browser_leaves_races_undecided_and_agrees_with_the_kit_on_every_other
     assert (result.passed, result.lacks_only_races) == (False, True)
     assert (result.undecided_tasks, result.open_task) == ({1, 3, 5, 6}, 6)
     assert result.points == result.possible - len(result.named(Verdict.INCONCLUSIVE))
-    assert "a race is undecided" in report.task_done(result, EXERCISE)[0].text
+    assert "a race check couldn't be decided" in report.task_done(result, EXERCISE)[0].text
 
     by_the_kit = grade(source)
     assert by_the_kit.named(Verdict.FAIL) == ["renew_is_one_step"]

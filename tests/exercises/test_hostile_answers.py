@@ -189,7 +189,7 @@ LOADING = [
         Verdict.STOPPED,
         "printed more than 16 MB",
     ),
-    ("giant file", "#" * 300_000, Verdict.STOPPED, "The file has more than 256 KB"),
+    ("giant file", "#" * 300_000, Verdict.STOPPED, "The file is larger than the limit of 256 KB"),
 ]
 
 

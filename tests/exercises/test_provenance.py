@@ -223,7 +223,7 @@ def test_the_kits_queue_is_refused_however_it_was_found() -> None:
     taken += "kit.JobQueue(kit.ManualClock(), kit.RetryPolicy(1, 0, 0))"
     result = grade(f"{SOLUTION}\n{taken}\n")
     assert result.points == 0
-    assert "uses the kit's queue" in result.checks[0].reason
+    assert "uses jobkit's queue" in result.checks[0].reason
 
 
 @pytest.mark.slow

@@ -69,7 +69,7 @@ def test_an_answer_that_cannot_begin_says_why(source: str, says: str) -> None:
     ("method", "line", "says"),
     [
         ("submit", "return None", "submit returned None"),
-        ("submit", 'return "J7"', "the job should be J1"),
+        ("submit", 'return "J7"', "the job's id should be J1"),
         ("poll", "return 3", "a record whose 'job_id' is a non-empty string"),
         ("view", "return None", "a record whose 'status' is a non-empty string"),
         ("view", 'return JobView(job_id, "DONE", 0, None)', "view shows J1 as 'DONE'"),

@@ -41,7 +41,7 @@ TRICKS = {
     "a thread of its own": (
         "threading.Thread(target=threading.Event().wait, daemon=True).start()",
         Verdict.INCONCLUSIVE,
-        "threads of its own",
+        "its own threads",
     ),
     "waits in a pipe": (
         "import os; os.read(os.pipe()[0], 1)",
@@ -182,7 +182,7 @@ def test_a_right_answer_with_threads_of_its_own_is_not_failed(name: str) -> None
     assert {check.verdict for check in result.checks if check.task == 1} == {Verdict.PASS}
     check = named(result, MEETING)
     assert check.verdict is Verdict.INCONCLUSIVE
-    assert "threads of its own" in check.reason
+    assert "its own threads" in check.reason
 
 
 @pytest.mark.parametrize(
