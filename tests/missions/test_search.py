@@ -87,7 +87,7 @@ def test_a_mission_that_cannot_be_won_is_not_proven() -> None:
 
 @pytest.mark.parametrize("rule", FLAWS)
 def test_each_wrong_rule_breaks_its_own_promise(rule: str) -> None:
-    """In the smallest free lab that shows it, and the right queue withstands the same moves."""
+    """In the smallest free lab that shows it, and the correct queue withstands the same moves."""
     mission = own_mission(example_of(rule))
     found = search(mission, mission.bound)
     assert found.way

@@ -968,7 +968,7 @@ BAND_LIMIT = story(
                     ),
                     Answer(
                         When(On("done", "J3")),
-                        "40 s, and the payments wait up to 2.5 s.",
+                        "40 s pass until the last report is done, and the payments wait up to 2.5 s.",
                         "One spare worker is enough for a few urgent jobs.",
                         (wait("J5"),),
                     ),
@@ -998,7 +998,7 @@ BAND_LIMIT = story(
                     ),
                     Answer(
                         When(On("done", "J3")),
-                        "20 s, but the payments wait 16.5 s.",
+                        "20 s is enough for all the reports, but the payments wait 16.5 s.",
                         (
                             "If the limit equals the number of workers, it doesn't keep any worker free. So "
                             "the urgent jobs have to wait."

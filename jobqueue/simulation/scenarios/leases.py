@@ -252,7 +252,7 @@ LATE_POLL = story(
                     ),
                     answer=Answer(
                         When(On("due")),
-                        "31 s, which is still before B's first poll.",
+                        "31 s is when the job is ready, which is still before B's first poll.",
                         "A long lease delays the retry only if another worker is waiting for the job.",
                     ),
                 ),
@@ -277,7 +277,7 @@ LATE_POLL = story(
                     ),
                     answer=Answer(
                         When(On("due")),
-                        "91 s, although A crashed at 2 s.",
+                        "91 s pass before the job is ready again, although A crashed at 2 s.",
                         (
                             "The longer the lease is, the longer a crash can go unnoticed. No other worker can "
                             "get the job until the lease expires."
@@ -400,7 +400,7 @@ HEARTBEAT = story(
                     ),
                     answer=Answer(
                         When(On("expire")),
-                        "7 s: the heartbeats still work, but there's little margin.",
+                        "7 s is when the lease expires. The heartbeats still work, but with little margin.",
                         (
                             "Fewer heartbeats mean less work for the queue. But if a single heartbeat gets "
                             "lost, the lease expires."
@@ -428,7 +428,7 @@ HEARTBEAT = story(
                     ),
                     answer=Answer(
                         When(On("expire")),
-                        "3 s, so a healthy worker loses its job.",
+                        "3 s is when the lease expires, so a healthy worker loses its job.",
                         (
                             "A worker must renew its lease well before it expires. A common choice is to renew "
                             "after a third of the lease."
