@@ -18,6 +18,7 @@ from jobqueue.ids import job_number
 from jobqueue.lifecycle import PERMANENT
 from jobqueue.model import DEAD, Job, Redrive, RedriveRow
 from jobqueue.transitions import Changes
+from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE
 
 NAMED = 10
 """The most job ids that an error message lists."""
@@ -119,15 +120,12 @@ def redrive_obstacle(job: Job, run_at: int, *, is_corrected: bool, deadline: int
     if job.status is not DEAD:
         return Obstacle("wrong_state", f"it is {job.status}, and only a DEAD job can be redriven")
     if job.dead_reason == PERMANENT and not is_corrected:
-        return Obstacle(
-            "permanent",
-            "its failure was permanent; pass a corrected payload, or unchanged=True to retry it as it is",
-        )
+        return Obstacle("permanent", f"its failure was permanent; {PAYLOAD_ADVICE}")
     until = job.deadline if deadline is None else deadline
     if until is not None and until <= run_at:
         return Obstacle(
             "deadline",
-            f"its deadline {until} is not after {run_at}, when it would start; pass a later deadline",
+            f"its deadline {until} is not after {run_at}, when it would start; {DEADLINE_ADVICE}",
         )
     return None
 

@@ -6,6 +6,8 @@ import re
 IT_IS_NEXT = "it is next"  # what `why_not` returns when nothing holds a job back
 DUE_IN = "due in "  # how `why_not` starts for a job whose run_at is in the future
 WORKS_ON = "works on "  # how the line starts that `jobkit worker` prints when it's ready
+PAYLOAD_ADVICE = "pass a corrected payload, or unchanged=True to retry it as it is"
+DEADLINE_ADVICE = "pass a later deadline"
 
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+]*:/*")  # such as "postgresql://" or "memory:"
 _BEFORE_HOST = re.compile(

@@ -8,6 +8,7 @@ from flask import abort, request
 from jobqueue import JobStatus
 from jobqueue.arguments import check_text
 from jobqueue.ids import number_of
+from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE
 from webui.api.problems import NAMES
 from webui.live.job_path import with_dates
 
@@ -16,12 +17,10 @@ _LONGEST_FILTER = 200  # characters
 _LONGEST_NUMBER = 17  # characters
 _MOST_SECONDS = 10_000_000
 
-# `jobqueue/redrive.py` gives programmers the advice on the left, which must match its wording exactly.
+# The library's advice is for programmers, but an operator has a form.
 _ADVICE_FOR_OPERATORS = {
-    "pass a corrected payload, or unchanged=True to retry it as it is": (
-        "correct the payload, or check the box to redrive it unchanged"
-    ),
-    "pass a later deadline": "enter a new deadline",
+    PAYLOAD_ADVICE: "correct the payload, or check the box to redrive it unchanged",
+    DEADLINE_ADVICE: "enter a new deadline",
 }
 
 
