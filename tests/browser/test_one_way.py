@@ -121,10 +121,12 @@ def test_an_open_page_of_part_two_offers_a_new_copy_once_part_one_has_changed(ne
     with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
         page.goto(f"{board}/build?exercise=ex19#key=k")
         page.wait_for_selector("body.editing #part-one-first")
+        assert page.is_visible("#no-file-yet")
         for comment in "# finished", "# changed":
             part_one.run(right("ex18") + comment)
             page.get_by_role("button", name="Copy my queue").click()
             until(lambda comment=comment: comment in end_of_the_editor(page))
+            page.wait_for_selector("#no-file-yet", state="hidden")
         page.close()
 
 

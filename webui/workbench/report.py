@@ -13,6 +13,7 @@ from webui.workbench.figures import Figure
 from webui.workbench.status import TaskState, TaskStatus
 
 LONGEST_HEADLINE = 200  # characters
+MAX_UNFOLDED_LINES = 5
 _WORTH_ANOTHER_TRY = {Verdict.INCONCLUSIVE, Verdict.STOPPED, Verdict.GRADER_FAULT}
 
 
@@ -266,6 +267,12 @@ class Report:
     def shows_edit(self) -> bool:
         """Whether to list the lines that have changed since an earlier pass."""
         return bool(self.explanation.since) and not self.status.is_to_write
+
+    @property
+    def unfolds_edit(self) -> bool:
+        """Whether to show the first list of changes unfolded. Without a setback, new lines aren't suspect."""
+        is_short = len(self.explanation.edit.lists[0].lines) <= MAX_UNFOLDED_LINES
+        return bool(self.result.setback_in) and not self.explanation.undos and is_short
 
     @property
     def debugging(self) -> str:

@@ -311,14 +311,14 @@ class Undo:
         earlier: What stood there before; empty if the change only adds a line.
         place: The first of `lines`, or else the line after which `earlier` was put back.
         is_cause: False if the change can be right, and only bring out a mistake in other code.
-        helper: A new function that is called at this change, if any.
+        helper: The first line of a new function that is called at this change, if any.
     """
 
     lines: tuple[SourceLine, ...]
     earlier: tuple[str, ...]
     place: SourceLine
     is_cause: bool = False
-    helper: str = ""
+    helper: SourceLine | None = None
 
 
 @dataclass(frozen=True, slots=True)

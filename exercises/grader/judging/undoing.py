@@ -15,7 +15,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from exercises.grader.judging.edits import Code, code_of
-from exercises.grader.judging.records import Edit, Undo
+from exercises.grader.judging.records import Edit, SourceLine, Undo
 from exercises.grader.judging.syntax import lines_of, statements
 
 MOST_TRIES = 30
@@ -72,15 +72,15 @@ def helpful_undos(
     )
 
 
-def _find_new_helper(change: _Change, old_code: list[Code], new_code: list[Code]) -> str:
-    """Return a new function that is called at a change, and so may be meant to do the old lines' work."""
+def _find_new_helper(change: _Change, old_code: list[Code], new_code: list[Code]) -> SourceLine | None:
+    """Return the first line of a new function that is called at a change. It may replace the old lines."""
     helpers = {line.function_name for line in new_code} - {line.function_name for line in old_code}
     position = new_code.index(change.place)
     for line in change.new or reversed(new_code[position : position + 2]):
         call = re.match(r"(?:\w+\.)?(\w+)\(", line.text)  # for its effect, unlike `job = self._find(...)`
         if call and call[1] in helpers:
-            return call[1]
-    return ""
+            return next(code.source_line for code in new_code if code.function_name == call[1])
+    return None
 
 
 def _stands_alone(change: _Change, old_code: list[Code], new_code: list[Code], edit: Edit) -> bool:

@@ -274,7 +274,7 @@ def _with_closer_look(explanation: Explanation, look: CloserLook, check: CheckRe
     if look.undos and not check.cause:  # an exception's own line is the better lead
         changes = "this change" if len(look.undos) == 1 else "any one of these changes"
         helper = look.undos[0].helper
-        where = f"there, and in your new `{helper}`" if helper else "there"
+        where = f"there, and in your new `{helper.function}`" if helper else "there"
         suspicion = f"The check passes if you undo {changes}. Start looking {where}."
         explanation = replace(explanation, undos=look.undos, suspicion=suspicion)
     if not look.edit.lists:
@@ -291,9 +291,10 @@ def _describe_cause(undo: Undo) -> str:
     if undo.lines:
         return f"You changed {owner} at line {number}. The check passes with your earlier code there."
     if undo.helper:
+        helper = undo.helper.function
         return (
             f"Code is missing from {owner}. The check passes if you put it back after line {number}. "
-            f"If your new `{undo.helper}` is meant to replace that code, fix `{undo.helper}` instead."
+            f"If your new `{helper}` is meant to replace that code, fix `{helper}` instead."
         )
     if len(undo.earlier) == 1:
         return f"A line is missing from {owner}. The check passes if you put it back after line {number}."
