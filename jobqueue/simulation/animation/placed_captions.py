@@ -7,7 +7,7 @@ that the user has changed gets none.
 
 >>> placed = place_guide(animation.animation_of(Recipe("zombie")))
 >>> tuple(placed.pins[2].moment), placed.pins[2].caption.claim, placed.pins[2].about
-((5, 30000), 'The lease expires.', ('A', 'J1'))
+((5, 30000), "A's lease expires, so its token stops working.", ('A', 'J1'))
 >>> placed.number, placed.guide.options[placed.right_option].text
 ('2', "B's report, 2 invoices")
 """
