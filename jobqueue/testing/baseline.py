@@ -68,13 +68,19 @@ def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
 def _no_steps_error(player: Player) -> CrashTestError:
     """Return the error for a job that made no step, with advice on how to watch its calls."""
     findings = player.findings
-    cure = "Give trial.run a job that calls something from trial.watch, trial.patch or trial.connect."
+    cure = (
+        "Pass trial.run a job that calls an object or a function from trial.watch, trial.patch or "
+        "trial.connect."
+    )
     if findings.auto:
-        cure = f"It used none of the libraries that auto=True watches. {cure}"
+        cure = f"The job didn't use any of the libraries that auto=True watches. {cure}"
     elif unwatched := findings.unwatched_calls():
-        cure = f"Not watched: {'; '.join(unwatched)}. Use @crash_test(auto=True), or trial.patch."
+        cure = (
+            f"These calls weren't watched: {'; '.join(unwatched)}. Use @crash_test(auto=True), or watch them "
+            "with trial.patch."
+        )
 
-    problem = f"made no step, so no fault can strike and the test can't fail. {cure}"
+    problem = f"made no step (no watched call), so the test can't inject a fault. {cure}"
     if pool_line := findings.pool_at:
         return UnwatchedError(f"{player.name}: the job uses a thread pool at {pool_line}, but {problem}")
     return _no_verdict_error(player, " ".join([f"the job {problem}", *findings.missing_hooks.values()]))

@@ -29,8 +29,9 @@ from jobqueue.testing.verdict.judge import SHIFT_SECONDS, Judge
 __tracebackhide__ = True  # pytest shows the story, not this file's frames
 
 _LEFTOVER_STATE_ADVICE = (
-    "Something outlives a story, such as a fake's data or a module's variable, or the test's data varies. "
-    "Set it in the test's body, or name it in ignore=[...]."
+    "Either some state carries over from one run to the next, such as a fake's data or a module's variable, "
+    "or the test's data varies. Set that state or data in the test's body, or name the effect that differs in "
+    "ignore=[...]."
 )
 
 
@@ -91,19 +92,19 @@ def _count_effects(story: Story) -> Counter[tuple[str, str]]:
 
 def _report_untested(step: Line, findings: Findings) -> None:
     """Tell the user of a step that only the first run made."""
-    note = f"Only the first run made {step.name} ({step.where}), so no fault struck there."
+    note = f"Only the first run called {step.name} ({step.where}), so no fault was injected at that step."
     if step.where in findings.lines_run:  # the line ran again and made no step, so a library has a cache
         findings.note(note)
     else:  # the user's own state has skipped the line
-        cure = "If a variable remembers that step, reset it in the test's body."
+        cure = "If a variable makes later runs skip that step, reset the variable in the test's body."
         findings.warnings[step.where] = f"{note} {cure}"
 
 
 def _nothing_to_compare(findings: Findings) -> CrashTestError:
     problem = (
-        "without a fault the job changes nothing that is compared, so no story could fail. "
-        "Give it work to do, give it a fake that keeps its calls, or add an assertion."
+        "in a run without faults, the job changes nothing that the test compares, so no run could fail. Give "
+        "the job some work to do, use a fake that records its calls, or add an assertion."
     )
     if findings.ignore:
-        problem += " Check that ignore=[...] doesn't name all its effects."
+        problem += " Also check that ignore=[...] doesn't cover all of the job's effects."
     return CrashTestError(problem)

@@ -85,8 +85,8 @@ class Search:
 
         if tried == 1 and (self.bounds.auto or self.bounds.faults == (OVERLAP,)):
             raise CrashTestError(
-                f"{self.name}: {' or '.join(self.bounds.faults)} can strike nowhere, so the test can't fail. "
-                "An overlap needs two jobs."
+                f"{self.name}: there is no step at which the test can inject "
+                f"{' or '.join(self.bounds.faults)}. An overlap needs two jobs."
             )
         self._try_variants(plain, failed)
         if not failed and CRASH in self.bounds.faults and self.player.findings.reads_clock_at:
@@ -116,8 +116,9 @@ class Search:
                     failed[kinds] = story
                 else:
                     self.player.findings.warn(
-                        f"A {step.error_class} at {step.where} changes the job's result. "
-                        f"Check that your `except {step.error_class}` doesn't treat the call as done."
+                        f"If the call at {step.where} raises {step.error_class}, the job's result changes. "
+                        f"Check that your `except {step.error_class}` block doesn't treat the call as "
+                        "successful."
                     )
 
     def replay(self, plan: Plan) -> Report:
@@ -130,7 +131,9 @@ class Search:
         misfits = run.misfits()
         # The plan's later moves can belong to the retry that a dropped error caused.
         if misfits and not (run.changed_moves and self.player.fits_with_dropped_errors(plan)):
-            raise CrashTestError(f"{self.name}: the story doesn't fit the job's steps. Run it without story=.")
+            raise CrashTestError(
+                f"{self.name}: the value of story= doesn't fit the job's steps. Run the test without story=."
+            )
 
         kept: Plan = ()
         left_out: Plan = ()
@@ -142,8 +145,8 @@ class Search:
                 kept += ((index, todays_move),)
         if left_out:
             self.player.findings.warn(
-                f"{plan_text(left_out)} was left out: the crash test no longer injects that error at that "
-                "step. Run the test without story= to try the errors that can happen."
+                f"{plan_text(left_out)} was left out, because this version of the crash test doesn't inject "
+                "that error at that step. Run the test without story= to try the errors that can happen."
             )
         if not kept and plain.harm:
             return self._unsafe_without_a_fault(plain)

@@ -53,14 +53,16 @@ def check(runner: Runner, plain: Story) -> None:
     for zone in zones:
         midnight = _usable_midnight(runner, plain, zone)
         if midnight is None:
-            findings.note(f"The job reads the clock ({where}), but no retry after midnight was tried.")
+            findings.note(
+                f"The job reads the clock ({where}), but the test couldn't try a retry after midnight."
+            )
             continue
         for plan in _crash_plans(plain):
             if extra := _extra_subjects(runner, midnight, plan):
                 findings.warnings["midnight"] = (
-                    f"If midnight passes before a retry, the job has an extra effect: {', '.join(extra)}. It "
-                    f"reads the clock at {where}. Derive keys and names from the job's arguments, and pass the "
-                    "date as an argument. If that effect does no harm, name it in ignore=[...]."
+                    f"If midnight passes before a retry, the job has an extra effect: {', '.join(extra)}. The "
+                    f"job reads the clock at {where}. Derive keys and names from the job's arguments, and "
+                    "pass the date as an argument. If the extra effect does no harm, name it in ignore=[...]."
                 )
                 return
 

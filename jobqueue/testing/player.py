@@ -32,7 +32,8 @@ if TYPE_CHECKING:
 __tracebackhide__ = True  # pytest shows the story, not this file's frames
 
 _HOW_TO_BE_DETERMINISTIC = (
-    "Build the fakes and the database inside the test, and keep chance and the clock out of the job's path."
+    "Create the fakes and the database inside the test, and make sure that the job's steps don't depend on "
+    "random values or on the clock."
 )
 
 
@@ -129,8 +130,9 @@ class Player:
         if not where or not world.has_faults:
             return
         words = (
-            f"reads a process id back at {where}. The crash test's workers are threads, so they all have one "
-            "id, and a dead worker seems to be alive. Replace that lock with a fake, or use fcntl.flock."
+            f"reads a stored process id at {where}. The crash test's workers are threads, so they all have "
+            "the same process id, and a dead worker seems to be alive. Replace the lock that uses this id "
+            "with a fake, or use fcntl.flock."
         )
         if story.failure is not None:
             raise CrashTestError(f"{self.name}: the job {words}\n\n{story_text(story)}")
@@ -144,13 +146,13 @@ class Player:
         if (again.failure is None) != (story.failure is None):
             failure = again.failure or story.failure
             raise self._not_deterministic(
-                f"the same story passed and failed ({error_text(failure)})"
+                f"the same run passed once and failed once ({error_text(failure)})"
             ) from failure
         return again
 
     def other_steps_error(self) -> CrashTestError:
         """Return the error for a run that should have repeated another one's steps, and didn't."""
-        return self._not_deterministic("it took other steps when a story was repeated")
+        return self._not_deterministic("the job made different steps when a run was repeated")
 
     def _not_deterministic(self, sign: str) -> CrashTestError:
         cause = f"{chance.cause(self.findings)} {_HOW_TO_BE_DETERMINISTIC}".strip()

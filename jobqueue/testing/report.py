@@ -59,20 +59,25 @@ class Bounds:
 
 @dataclass(frozen=True, slots=True, repr=False)
 class Report:
-    """The result of a search.
+    """The result of a crash test.
 
     Attributes:
         stories: how many runs were tried.
-        plain: the run without a fault.
-        story: the shortest run that fails; None if none does.
-        unsafe_with: the faults of that run, and of the shortest failing run of each other kind.
-        stopped_at: if `max_stories` ended the search, how many faults and switches the first untried run has.
-        replayed: the one plan that was asked for, if there was no search.
-        unwatched: without `auto`, the job's I/O that no fault could reach, each with its line.
-        notes: with `auto`, what was compared, and what the verdict assumes.
-        counts_unwatched: whether the failing run's plan also counts library calls that aren't watched.
-        doubts: why a pass may be wrong. Each names a line, and what to do.
-        left_out: the errors in `replayed` that this release doesn't inject, and the moves that need them.
+        plain: the run without faults.
+        story: the shortest failing run, or None if no run failed.
+        unsafe_with: the combinations of faults that made a run fail. The first is the one in `story`.
+        stopped_at: the number of faults and switches in the first run that wasn't tried, if the test stopped
+            at `max_stories`. Otherwise None.
+        replayed: the faults and switches that `story=` asked for. Empty if that option wasn't passed.
+        unwatched: without `auto`, the job's I/O calls that the test couldn't inject a fault into, each with
+            its source line.
+        notes: with `auto`, sentences that say what the test compared and what it assumed.
+        counts_unwatched: whether the step numbers in the failing run's `story=` value also count library calls
+            that aren't watched.
+        doubts: warnings that the job may be unsafe even though it passed. Each warning names a source line,
+            and says what to do.
+        left_out: the errors in `replayed` that this release doesn't inject, along with any later faults and
+            switches that depend on those errors.
     """
 
     name: str
@@ -96,12 +101,12 @@ class Report:
 
     @property
     def warnings(self) -> list[str]:
-        """Every warning to show with a pass: one for all `unwatched` calls, and then the `doubts`."""
+        """All warnings to show when the test passes: one about the `unwatched` calls, and then the `doubts`."""
         return _non_empty(self._unwatched_warning(), *self.doubts)
 
     @property
     def warning(self) -> str:
-        """Only the warning about the `unwatched` calls; "" if there is none."""
+        """The warning about the `unwatched` calls, or "" if there are no such calls."""
         return self._unwatched_warning()
 
     def __repr__(self) -> str:
@@ -159,8 +164,7 @@ class Report:
 
     def _headline(self) -> str:
         if self.story is None:
-            stories = plural(self.stories, "story", "stories")
-            return f"{self.name}: no failure in {stories}."
+            return f"{self.name}: no failure in {plural(self.stories, 'run')}."
 
         faults = faults_of(self.story.plan)
         if not faults:
@@ -177,8 +181,8 @@ class Report:
         if len(self.unwatched) > _MAX_UNWATCHED_CALLS:
             calls += "; and more"
         return (
-            f"Not watched, so this is no proof of safety: {calls}. "
-            "Use @crash_test(auto=True), or watch each with trial.patch."
+            f"These calls weren't watched, so the test can't show that the job is safe: {calls}. Use "
+            "@crash_test(auto=True), or watch each call with trial.patch."
         )
 
     def _faults_tried(self) -> list[str]:
@@ -191,8 +195,8 @@ class Report:
     def _stop_notice(self, stopped_at: int) -> str:
         covered = plural(stopped_at - 1, "fault or switch", "faults and switches")
         return (
-            f"Stopped at max_stories={self.bounds.max_stories}: "
-            f"it covered every story with up to {covered}, but not all with {stopped_at}."
+            f"The test stopped at max_stories={self.bounds.max_stories}. It tried every run with up to "
+            f"{covered}, but not every run with {stopped_at}."
         )
 
     # -- a pass -------------------------------------------------------------------------------------------
@@ -211,17 +215,20 @@ class Report:
         tried = self._faults_tried()
         steps = plural(len(self.plain.steps), "step")
         max_faults = plural(self.bounds.max_faults, "fault")
-        text = f"Tried {', '.join(tried)} on {steps}, with up to {max_faults} in each story."
+        text = f"Tried {', '.join(tried)} on {steps}, with up to {max_faults} in each run."
 
         if ZOMBIE in self.bounds.faults and self.bounds.max_switches:
             times = plural(self.bounds.max_switches, "time")
-            text += f" Two workers could interrupt each other up to {times}."
+            text += f" In each run, two workers could interrupt each other up to {times}."
 
         # An unlocked read and then a write can lose an update, which only an overlap would show.
         skipped_overlap = len(tried) < len(self.bounds.faults)
         resource = self._find_read_then_write()
         if skipped_overlap and resource:
-            text += f" The job reads {resource} and then writes it: to try an overlap, run two jobs."
+            text += (
+                f" The job reads {resource} and then writes to it. To test whether overlapping jobs lose an "
+                "update, pass two jobs to trial.run."
+            )
 
         if self.stopped_at is not None:
             text += f" {self._stop_notice(self.stopped_at)}"
@@ -304,11 +311,11 @@ class Report:
 
 
 class UnsafeJobError(AssertionError):
-    """Raised if a run fails the test's assertion, or keeps a job from ever completing.
+    """Raised if a run fails an assertion, has the wrong effects, or has a job that never completes.
 
     Attributes:
-        report: all that the search found.
-        story: the shortest run that fails.
+        report: the crash test's full `Report`.
+        story: the shortest failing run.
         faults: that run's faults, in order.
     """
 

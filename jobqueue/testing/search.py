@@ -38,30 +38,35 @@ def crash_test(
     hang_millis: int = 10_000,
     story: str | None = None,
 ) -> Any:
-    """Turn a test that takes a `trial` into one that tries each fault at each step of its job.
+    """Turn a test that takes a `trial` into a test that injects each fault at each step of its job.
 
-    The new function takes the test's other parameters. It raises `UnsafeJobError` with the shortest run that
-    fails, or prints what it has covered. Its attribute `report` runs the same search and returns the `Report`.
+    The decorated test takes the original's other parameters, such as fixtures. If any run fails, it raises
+    `UnsafeJobError` with the shortest failing run. Otherwise it prints what it tried. To get the `Report`
+    instead, call the decorated test's `report` attribute.
 
     Args:
-        test: arranges, calls `trial.run` and asserts. It's called again for each run.
-        auto: watch each supported library, restore what a run writes, and assert the same effects as in a
-            run without faults. The test's own assertions apply too.
-        ignore: with `auto`, the tables, columns and calls that can differ: "shop_log", "shop_export.attempts",
-            "POST search.test".
-        faults: which of "crash", "error", "lost_reply", "zombie" and "overlap" to try. By default the first
-            four, and with `auto` all five.
-        max_faults: how many faults one run can have.
-        max_switches: how often a zombie and the lease holder can interrupt each other. By default 2, and with
-            `auto` 0.
-        max_stories: the search stops after this many runs.
-        hang_millis: a job that makes no step for this long, in real time, hangs.
-        story: replay only this run, as a report names it.
+        test: a function that sets up the data, calls `trial.run` and checks the result. It's called again
+            for each run.
+        auto: whether to watch every supported library, undo each run's writes, and assert that each run has
+            the same effects as a run without faults. The test's own assertions apply too.
+        ignore: with `auto`, the tables, columns and calls that may differ between runs, such as "shop_log",
+            "shop_export.attempts" or "POST search.test".
+        faults: which of "crash", "error", "lost_reply", "zombie" and "overlap" to try. Defaults to the first
+            four, or to all five with `auto`.
+        max_faults: the maximum number of faults in one run.
+        max_switches: how many times a zombie and the worker that holds the lease can interrupt each other
+            in one run. Defaults to 2, or to 0 with `auto`.
+        max_stories: the maximum number of runs to try.
+        hang_millis: if a job makes no step for this many milliseconds of real time, the test reports that
+            the job hangs.
+        story: a single run to replay, such as "crash@3". Copy the value from a report's Replay line.
     """
     check_flag("auto", auto)
     ignored = (ignore,) if isinstance(ignore, str) else tuple(ignore)
     if ignored and not (auto and all(isinstance(name, str) and name for name in ignored)):
-        raise ValueError(f"ignore: expected names of tables, columns or calls, and auto=True; got {ignore!r}")
+        raise ValueError(
+            f"ignore: expected names of tables, columns or calls, together with auto=True; got {ignore!r}"
+        )
     if max_switches is None:
         max_switches = 0 if auto else 2
     bounds = Bounds(
@@ -175,4 +180,7 @@ def _give_verdict(report: Report) -> None:
         warnings.warn(f"{report.name}: {warning}", stacklevel=3)
     if report.bounds.auto and report.stopped_at:
         limit = report.bounds.max_stories
-        warnings.warn(f"{report.name}: the search stopped at max_stories={limit}.", stacklevel=3)
+        warnings.warn(
+            f"{report.name}: the test stopped at max_stories={limit}, before it had tried every run.",
+            stacklevel=3,
+        )

@@ -70,11 +70,17 @@ class Point(NamedTuple):
 
 
 class CrashTestError(ValueError):
-    """The crash test can't judge this job: it makes no step, hangs, always fails or isn't deterministic."""
+    """Raised if the crash test can't tell whether a job is safe.
+
+    For example, the job makes no step, hangs, always fails or isn't deterministic.
+    """
 
 
 class UnwatchedError(CrashTestError):
-    """With `auto`: the job did I/O that the crash test can't watch or undo. The message names the line."""
+    """Raised with `auto` if the job does I/O that the crash test can't watch or undo.
+
+    The message names the source line.
+    """
 
 
 @dataclass(slots=True, eq=False)
@@ -117,6 +123,11 @@ class Line:
     content_hash: int | None = None
     taken_job: str = ""
 
+    @property
+    def shown_words(self) -> str:
+        """The line's text in a report. It differs from `words` only for `REJECTED`, whose value is fixed."""
+        return "reports, and is rejected" if self.words == REJECTED else self.words
+
     def is_same_attempt(self, other: "Line") -> bool:
         """Return whether both lines belong to one attempt at one job."""
         return (self.job, self.attempt) == (other.job, other.attempt)
@@ -155,14 +166,15 @@ class Difference:
 
 @dataclass(slots=True)
 class Story:
-    """One run of a test.
+    """The record of one run of a crash test.
 
     Attributes:
         log: the queue's event log.
-        notes: the crashes and freezes, which no queue can see.
-        failure: what the test raised, if anything.
+        notes: the workers' crashes and freezes. They aren't in `log`, because a queue can't see them.
+        failure: the exception that the test raised, if any.
         differences: with `auto`, how the effects differ from those of a run without faults.
-        harm: what makes this run unsafe whatever its effects are, such as a task that used up its retries.
+        harm: a reason why this run is unsafe even if its effects are right, such as a task that used up
+            its retries.
     """
 
     plan: Plan
@@ -176,7 +188,7 @@ class Story:
 
     @property
     def steps(self) -> list[Line]:
-        """The lines that are calls."""
+        """The entries in `lines` that are watched calls."""
         return [line for line in self.lines if line.name]
 
     @property
@@ -185,7 +197,7 @@ class Story:
         return sorted({line.worker for line in self.lines})
 
     def timeline(self) -> "Timeline":
-        """Return the run's `Timeline`: which worker held which lease when."""
+        """Return the run's `Timeline`, which shows when each worker held each lease."""
         from jobqueue.simulation import chronicle  # noqa: PLC0415 - a test needs no simulator
         from jobqueue.simulation.timeline import timeline  # noqa: PLC0415
 
@@ -216,5 +228,8 @@ def read_plan(text: str) -> Plan:
 
     # Each word must be a move, and each must have a point of its own.
     if not moves or len(moves) != len(words):
-        raise ValueError(f"story: {text!r} isn't a story. Copy one from a report, such as 'zombie@2 switch@4'.")
+        raise ValueError(
+            f"story: {text!r} isn't a valid value. Copy the value from a report's Replay line, such as "
+            "'zombie@2 switch@4'."
+        )
     return tuple(sorted(moves.items()))

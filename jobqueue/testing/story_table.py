@@ -106,7 +106,7 @@ def _visible_indexes(lines: list[Line], repeated: Container[Line]) -> set[int]:
 
 
 def _line_text(line: Line, repeated: Container[Line]) -> str:
-    parts = [_truncate(text) for text in (line.words, line.outcome) if text]
+    parts = [_truncate(text) for text in (line.shown_words, line.outcome) if text]
     if line.error_class:
         parts.append(f"({line.error_class})")
     if line in repeated:

@@ -41,9 +41,9 @@ T = TypeVar("T")
 
 
 class Trial:
-    """What a test function uses to watch the outside world and run jobs.
+    """The object that a test function uses to watch calls to the outside world, and to run jobs.
 
-    The function is called with a new trial for each run, so build the fakes inside it.
+    The test function is called with a new trial for each run, so create your fakes inside that function.
     """
 
     def __init__(self, delivery: Delivery, cleanup: ExitStack) -> None:
@@ -66,14 +66,14 @@ class Trial:
         self._folder_cleanup = folders
 
     def watch(self, thing: T, name: str | None = None, *, raises: Raises = None) -> T:
-        """Return a stand-in for an object or function. Each call that a job makes through it is a step.
+        """Return a proxy for an object or a function. Each call that a job makes through the proxy is a step.
 
         Args:
-            thing: a part of the outside world, usually a fake.
-            name: what reports call it; by default its own name or its class's.
-            raises: the real client's exception, as a class or an instance. By default an error raises
-                `ConnectionError`, and a lost reply `TimeoutError`; requests, httpx, redis and boto3 raise
-                their own.
+            thing: an object or a function that represents an outside service, usually a fake.
+            name: the name to show in reports. Defaults to the name of `thing` or of its class.
+            raises: the exception that the real client raises, as a class or an instance. By default, the
+                fault "error" raises `ConnectionError`, and "lost_reply" raises `TimeoutError`. For requests,
+                httpx, redis and boto3, the defaults are that library's own exceptions.
         """
         if any(thing is connect for connect in self._connect_functions):  # its connections make their own steps
             return thing
@@ -85,7 +85,7 @@ class Trial:
         return cast("T", watched(thing, name, watcher))
 
     def patch(self, target: str, thing: T, name: str | None = None, *, raises: Raises = None) -> T:
-        """Watch a thing, and put it in place of `target`, such as "shop.tasks.bank", until the run ends."""
+        """Watch `thing`, and use it to replace `target`, such as "shop.tasks.bank", until the run ends."""
         name = name or target.rpartition(".")[2]
         stand_in = self.watch(thing, name, raises=raises)
         self._world.fakes.patched.add(name)
@@ -96,8 +96,8 @@ class Trial:
     ) -> Callable[..., T]:
         """Return a function that opens a database connection for the worker that calls it.
 
-        Statements and commits are steps. When the attempt ends, the connection is closed without a commit.
-        The test can call the function too; its own connections are closed when the run ends.
+        Each statement and each commit is a step. When the attempt ends, the connection is closed without
+        a commit. The test can call the function too. The test's own connections are closed when the run ends.
         """
         watcher = self._watcher_for(thing=None, raises=raises)
 
@@ -109,13 +109,14 @@ class Trial:
         return connect
 
     def run(self, *jobs: object, retry: bool = True) -> None:
-        """Submit the jobs in order, and deliver each until an attempt completes it.
+        """Submit the jobs in order, and deliver each job until an attempt completes it.
 
         A job is a callable without arguments, or a handler with its payload: `(send_receipt, "17")`.
-        Either can be `async`. A payload that isn't text is passed as JSON. A Celery task is given as its
-        signature, `send_receipt.s(17)`, and an RQ job as a function or as what `queue.enqueue` returns.
+        Either can be `async`. A payload that isn't a string is passed as JSON. For a Celery task, pass its
+        signature: `send_receipt.s(17)`. For an RQ job, pass the function or the result of `queue.enqueue`.
 
-        With `retry=False` each runs only once, like a web request or a cron command. That tests a producer.
+        With `retry=False`, each job runs only once, like a web request or a cron command. Use that to test
+        code that submits jobs.
         """
         world = self._world
         ready = jobs_from(jobs, world, self._hooks.adapters)
@@ -143,19 +144,19 @@ class Trial:
             raise CrashTestError(f"the job fails without any fault: {error_text(failure)}") from failure
 
     def now(self) -> int:
-        """Return the run's simulated time in milliseconds, for a fake whose locks or keys expire."""
+        """Return the run's simulated time in milliseconds. Use it in a fake whose locks or keys expire."""
         if (attempt := running_attempt.get()) is not None and attempt.open_step is not None:
             attempt.open_step.tags |= {Tag.TIMED}
         return self._delivery.now()
 
     @property
     def story(self) -> Story:
-        """What the jobs have done so far in this run of the test."""
+        """The record of what the jobs have done so far in this run."""
         return self._delivery.story
 
     @cached_property
     def folder(self) -> Path:
-        """An empty folder for this run, such as for a SQLite file. It's deleted when the run ends."""
+        """An empty folder for this run's files, such as a SQLite database. It's deleted when the run ends."""
         with hooks_off():
             return Path(
                 self._folder_cleanup.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))

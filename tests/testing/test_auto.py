@@ -134,7 +134,7 @@ def test_an_unsafe_job_on_files(job, words, folder):
 def test_a_safe_job_on_files(job, folder):
     report = report_of(lambda: job(folder))
     assert report.story is None, report
-    assert "Compared with a run without faults: file." in report.notes
+    assert "These effects were compared with a run without faults: file." in report.notes
 
 
 def test_a_librarys_own_scratch_file_is_no_difference(folder, monkeypatch):
@@ -222,7 +222,7 @@ def test_without_auto_a_pass_warns_and_no_report_says_safe(way, outside):
         trial.run(lambda: (bank.has(17) or bank.charge(17, key=key), outside[way]()))
         assert bank.total == 100
 
-    with pytest.warns(UserWarning, match=rf"Not watched.*{way} \(test_auto\.py:\d+\)"):
+    with pytest.warns(UserWarning, match=rf"weren't watched.*{way} \(test_auto\.py:\d+\)"):
         crash_test(body, faults=["error"])("17")
     text = str(crash_test(body, faults=["error", "zombie"]).report(None))
     assert "No failure with: error." in text

@@ -58,7 +58,7 @@ def test_a_job_that_does_nothing_before_a_fixed_date(due_on):
 def test_a_pass_says_so_if_the_job_works_only_today():
     report = paying(lambda: 17, lambda: str(datetime.datetime.now(UTC)) > "2026-06-17 12").report()
     assert (report.story, report.warnings) == (None, [])
-    assert "no retry after midnight was tried" in report.notes[-1]
+    assert "couldn't try a retry after midnight" in report.notes[-1]
 
 
 def test_a_date_that_is_only_stored_needs_no_warning():

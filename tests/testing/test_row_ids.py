@@ -76,7 +76,9 @@ def test_a_text_that_is_computed_from_an_id_passes_with_a_note(form, ignore):
 
     report = report_of(link, ignore=ignore)
     assert report.story is None
-    assert "couldn't check what is computed from it: orders.invoice." in " ".join(str(report).split())
+    assert "couldn't check these values, which are computed from the id: orders.invoice." in " ".join(
+        str(report).split()
+    )
 
 
 @pytest.mark.parametrize(

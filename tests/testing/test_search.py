@@ -64,14 +64,14 @@ def test_unittest_counts_a_failure_and_a_pass():
 def test_a_pass_says_what_it_covered(capsys):
     assert crash_test(jobs.stable_key, faults=["crash", "error"])() is None
     assert capsys.readouterr().out == (
-        "stable_key: no failure in 4 stories. Tried crash, error on 1 step, with up to 1 fault in each story.\n"
+        "stable_key: no failure in 4 runs. Tried crash, error on 1 step, with up to 1 fault in each run.\n"
     )
 
 
 def test_the_search_stops_at_its_limit_and_says_so():
     report = crash_test(jobs.key_and_flag, max_stories=20).report()
     assert report.stories == 20
-    assert "every story with up to 1 fault or switch, but not all with 2" in str(report)
+    assert "every run with up to 1 fault or switch, but not every run with 2" in str(report)
 
 
 def test_some_jobs_need_two_faults():

@@ -51,7 +51,9 @@ def test_a_patched_function_that_keeps_nothing(auto):
         trial.run(lambda: (charge(100), done.add(1)))
         assert done
 
-    with pytest.warns(UserWarning, match=rf"charge \({LINE}\) is called more often. Its fake keeps nothing"):
+    with pytest.warns(
+        UserWarning, match=rf"charge \({LINE}\) is called more often. The fake doesn't record its calls"
+    ):
         crash_test(body, auto=auto, faults=["crash"])()
     crash_test(body, auto=True, ignore=["charge"], faults=["crash"])()
 
@@ -105,7 +107,7 @@ def test_a_key_as_an_argument(call, keeps):
         trial.run(lambda: call(key()))
 
     test = crash_test(body, auto=True, faults=["crash"])
-    assert "It assumes that charge honours its idempotency key." in test.report(lambda: "17").notes
+    assert "The test assumes that charge honors its idempotency key." in test.report(lambda: "17").notes
     test(lambda: "17")
     with pytest.raises(UnsafeJobError, match="extra: charge"):
         test(lambda: uuid.uuid4().hex)
@@ -134,7 +136,7 @@ def test_a_client_token_for_two_calls_only_warns():
         pay = trial.watch(mock.Mock(), "pay")
         trial.run(partial(pay, 1, client_token="ours"), partial(pay, 2, client_token="ours"))  # noqa: S106
 
-    with pytest.warns(UserWarning, match=r'no idempotency key, pass ignore=\["client_token"\]'):
+    with pytest.warns(UserWarning, match=r'isn.t an idempotency key, pass ignore=\["client_token"\]'):
         crash_test(body, auto=True)()
     assert crash_test(body, auto=True, ignore=["client_token"]).report().story is not None
 
@@ -144,7 +146,7 @@ def test_a_fresh_client_token_for_a_fake_that_keeps_nothing_only_warns():
         look_up = trial.watch(lambda client_token: client_token[:4], "look_up")
         trial.run(lambda: (look_up(uuid.uuid4().hex), mark(trial)))
 
-    with pytest.warns(UserWarning, match="Its fake keeps nothing"):
+    with pytest.warns(UserWarning, match="The fake doesn't record its calls"):
         crash_test(body, auto=True)()
 
 
@@ -303,7 +305,7 @@ def test_what_the_job_itself_does_only_once_gets_a_warning(tmp_path):
             (tmp_path / "charged").touch()
         mark(trial)
 
-    with pytest.warns(UserWarning, match=rf"Only the first run made open file \({LINE}\)"):
+    with pytest.warns(UserWarning, match=rf"Only the first run called open file \({LINE}\)"):
         crash_test(lambda trial: trial.run(lambda: job(trial)), auto=True)()
 
 

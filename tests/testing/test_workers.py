@@ -140,7 +140,7 @@ def test_a_process_id_in_a_lock_file(is_alive):
         file.touch()
         lock.unlink()
 
-    with pytest.raises(CrashTestError, match=f"reads a process id back at {LINE}"):
+    with pytest.raises(CrashTestError, match=f"reads a stored process id at {LINE}"):
         check(job)()
 
 
@@ -163,5 +163,5 @@ def test_random_test_data_is_never_blamed_on_the_job(steady_runs):
         lines = ["a"] if run < steady_runs or run % 3 == 0 else ["a", "b"]
         trial.run(lambda: (trial.folder / "out").write_text("\n".join(lines)))
 
-    with pytest.raises(CrashTestError, match=f"draws random data at {LINE}"):
+    with pytest.raises(CrashTestError, match=f"generates random data at {LINE}"):
         crash_test(body, auto=True)()

@@ -176,7 +176,10 @@ class Session:
         """Return the attempt that is making a step, or None outside a job. Refuse any but the opener."""
         attempt = stepping_attempt.get()
         if attempt is not None and attempt is not self._opened_by:
-            why = "the job uses a connection that it didn't open. Workers share none: connect inside the job."
+            why = (
+                "the job uses a connection that it didn't open. Workers can't share a connection, so connect "
+                "inside the job."
+            )
             self.watcher.delivery.stop(attempt, CrashTestError(why))
         return attempt
 

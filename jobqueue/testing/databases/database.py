@@ -20,7 +20,7 @@ from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CrashTestError
 
 ONE_CONNECTION_PROBLEM = (
-    'each worker needs its own connection to one database. Use a file: tmp_path / "test.db".'
+    'each worker needs its own connection to the same database. Use a file, such as tmp_path / "test.db".'
 )
 
 
@@ -49,8 +49,8 @@ def scratch_problem(vendor: str, name: str) -> str:
     if guesses.is_named_test(name) or (vendor == SQLITE and Path(name).resolve().is_relative_to(temporary)):
         return ""
     return (
-        f"the database {name!r} isn't a test's, and each story would write to it. Use a scratch database "
-        'whose name starts with "test_", or a SQLite file in tmp_path.'
+        f"the database {name!r} doesn't look like a test database, and every run would write to it. Use a "
+        'database whose name starts with "test_", or a SQLite file in tmp_path.'
     )
 
 
@@ -62,7 +62,8 @@ def watch_tables(world: World, database: Database) -> Tables:
 def _watch(world: World, database: Database) -> Tables:
     if database.vendor not in {SQLITE, POSTGRES}:
         world.report_unsupported(
-            f"the test uses {database.vendor}", "auto=True restores only PostgreSQL and SQLite."
+            f"the test uses {database.vendor}",
+            "With auto=True, the test can restore only PostgreSQL and SQLite databases.",
         )
     if database.problem:
         world.abort_search(CrashTestError(database.problem))

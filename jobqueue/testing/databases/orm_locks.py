@@ -12,8 +12,8 @@ from jobqueue.testing.databases.orm_connection import OrmConnection, connections
 from jobqueue.testing.workers.attempt import Attempt
 
 _ON_SQLITE = (
-    "This ran on SQLite, where a worker had to wait for the one lock that all writers share. That can hide a "
-    "race that PostgreSQL has."
+    "This ran on SQLite, where all writers share one lock, and a worker had to wait for that lock. The "
+    "waiting can hide a race that would happen on PostgreSQL."
 )
 
 
@@ -76,7 +76,8 @@ def _on_lock(connection: OrmConnection, attempt: Attempt, table: str) -> None:
     for parents_connection in connections_of(world, parent):
         if any(step.subject == table for step in parents_connection.transaction.writes):
             why = (
-                f"A sub-task uses {table} before the job that submitted it has committed its rows there. "
-                "SQLite makes it wait; PostgreSQL would show it the table without them."
+                f"A sub-task uses {table} before the job that submitted it has committed its rows to that "
+                "table. SQLite makes the sub-task wait, but on PostgreSQL the sub-task would see the table "
+                "without those rows."
             )
             world.delivery.stop(attempt, TooEarlyError(why))

@@ -23,7 +23,9 @@ from jobqueue.testing.databases.orm_locks import run_when_unlocked
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import running_attempt
 
-_ASSUMES_LOCKS = "It assumes that SELECT FOR UPDATE locks, as on PostgreSQL. SQLite itself ignores it."
+_ASSUMES_LOCKS = (
+    "The test assumes that SELECT FOR UPDATE locks rows, as on PostgreSQL. SQLite itself ignores FOR UPDATE."
+)
 # Digits with no letter or digit next to them, as in "order-17" or "order_17".
 _NUMBER = re.compile(r"(?<![^\W_])\d+(?![^\W_])")
 
@@ -69,7 +71,7 @@ def warn_of_uncommitted_id(world: World, key: str, where: str) -> None:
     connections = connections_of(world, running_attempt.get())
     if any(connection.transaction.new_ids & numbers for connection in connections):
         world.findings.warn(
-            f"The idempotency key at {where} seems to hold the id of a row that isn't committed. After a "
-            "rollback, SQLite gives the retry's row the same id, but PostgreSQL gives it a new one. Derive the "
-            "key from the job's arguments, or test on PostgreSQL."
+            f"The idempotency key at {where} seems to contain the id of a row that isn't committed yet. After "
+            "a rollback, SQLite gives the retry's row the same id, but PostgreSQL gives it a new one. Derive "
+            "the key from the job's arguments, or test on PostgreSQL."
         )

@@ -149,7 +149,7 @@ def _refuse_beyond_rows(connection: OrmConnection, verb: str, sql: str) -> None:
     notifies = "pg_notify" in sql
     if connection.attempt and (notifies or (verb and verb not in _ROW_STATEMENTS)):
         what = "pg_notify" if notifies else verb
-        connection.world.report_unsupported(f"the job runs {what}, which can't be compared or undone,")
+        connection.world.report_unsupported(f"the job runs {what}, which the test can't compare or undo,")
 
 
 def _step(

@@ -62,7 +62,7 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, p
         )
     takes_messages = service == "sqs" and operation.startswith(("Receive", "DeleteMessage", "Purge"))
     if takes_messages and in_job():
-        cure = "Test the function that gets the message."
+        cure = "Test the function that handles the message instead."
         world.report_unsupported(f"the job calls {name}, which can't be undone,", cure)
 
     subject = _subject(service, operation)
@@ -158,7 +158,8 @@ def _record_write(world: World, line: Line, params: dict[str, Any], fields: Fiel
     if token:
         line.key = f"{token} {queue or topic}"
         world.findings.note(
-            f"It assumes that {name} drops a duplicate with the same token, however late it comes."
+            f"The test assumes that {name} drops a duplicate with the same token, however late the duplicate "
+            "arrives."
         )
 
 

@@ -154,8 +154,8 @@ def _note_unsafe_settings(world: World, task: Any) -> None:
     lacking = [name for name in ("acks_late", "reject_on_worker_lost") if not getattr(task, name)]
     if lacking and CRASH in faults_of(world.story.plan):
         world.findings.note(
-            f"It assumes that {task.name} is delivered again after a crash, but the task doesn't set "
-            f'{" or ".join(lacking)}. See "My job vanished" in the manual\'s other-queues.md.'
+            f"The test assumes that {task.name} is delivered again after a crash, but the task doesn't set "
+            f'{" or ".join(lacking)}. See "My job vanished" in docs/other-queues.md.'
         )
 
 
@@ -292,7 +292,10 @@ def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *giv
 
 
 def _refuse_chord(world: World, *_: Any, **__: Any) -> None:
-    world.report_unsupported("a chord starts", "It needs a result backend. Test its tasks one by one.")
+    world.report_unsupported(
+        "a Celery chord starts",
+        "The test can't run a chord, because chords need a result backend. Test its tasks one by one.",
+    )
 
 
 def _is_eager(settings: Any) -> bool:

@@ -66,5 +66,7 @@ def _report(world: World, attempt: Attempt, task_name: str, name: str, error: Ex
     """Warn of a broken handler. With `auto`, a broken error handler also makes the run unsafe."""
     words = f"The hook {name} of {task_name} raises {error_text(error)}, at {line_of(error)}."
     if world.auto and name in _ERROR_HANDLERS and world.delivery.live.has_lease(attempt):
-        world.mark_unsafe(f"{words} So the task's error handling never finishes.")
-    world.findings.warn(f"{words} Fix it, or replace what it uses with a fake.", about=f"{task_name}.{name}")
+        world.mark_unsafe(f"{words} As a result, the task's error handling never finishes.")
+    world.findings.warn(
+        f"{words} Fix the hook, or replace the service that it calls with a fake.", about=f"{task_name}.{name}"
+    )

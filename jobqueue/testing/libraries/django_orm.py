@@ -44,8 +44,9 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 # An attribute of ours on a wrapper: `_run_query` sets it, and the next `_execute` takes it off.
 _LOCKING_READ = "crash_test_locks"
 _TRANSACTION_PROBLEM = (
-    "the test runs inside a transaction. Workers have connections of their own: they wouldn't see its rows, "
-    "and would commit for real. Use @pytest.mark.django_db(transaction=True), or TransactionTestCase."
+    "the test runs inside a transaction. Each worker has its own connection, so it wouldn't see the test's "
+    "rows, and its commits wouldn't be rolled back. Use @pytest.mark.django_db(transaction=True), or "
+    "TransactionTestCase."
 )
 
 
@@ -272,6 +273,7 @@ def _scratch_problem(options: dict[str, Any]) -> str:
     if guesses.is_named_test(name) or name == str(options["TEST"].get("NAME")) or "mode=memory" in name:
         return ""
     return (
-        f"the database {name!r} isn't a test's, and each story would write to it. Let pytest-django or "
-        'Django\'s test runner create one, or use a scratch database whose name starts with "test_".'
+        f"the database {name!r} doesn't look like a test database, and every run would write to it. Let "
+        "pytest-django or Django's test runner create the database, or use one whose name starts with "
+        '"test_".'
     )

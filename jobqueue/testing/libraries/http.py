@@ -80,7 +80,7 @@ def _replied(world: World, line: Line, sent: Request, response: Any) -> None:
     status = (response.history[0] if response.history else response).status_code
     line.outcome = f"-> {status}"
     if sent.reads:
-        world.findings.note(f"It assumes that a {sent.method} to {sent.host} changes nothing.")
+        world.findings.note(f"The test assumes that a {sent.method} to {sent.host} changes nothing.")
     if status >= _FIRST_ERROR_STATUS:  # the receiver has refused it
         return
 
@@ -108,10 +108,10 @@ def _record_effect(world: World, line: Line, sent: Request) -> None:
         own_content = _check_key_reuse(world, line, sent.parts.netloc, key, effect)
 
     if sent.replaces:
-        world.findings.note(f"It assumes that repeating a {sent.method} to {sent.host} does no harm.")
+        world.findings.note(f"The test assumes that repeating a {sent.method} to {sent.host} does no harm.")
         world.record_effect(line, effect, ("url", sent.url), replaces=True)
     elif key:
-        world.findings.note(f"It assumes that {sent.host} honours {key.name}.")
+        world.findings.note(f"The test assumes that {sent.host} honors {key.name}.")
         line.key = key.value
         world.record_effect(line, effect, (sent.parts.netloc, sent.parts.path, key.value, own_content))
     else:

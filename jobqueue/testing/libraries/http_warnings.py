@@ -30,9 +30,10 @@ def _warn_of_action(world: World, line: Line, sent: Request) -> None:
         return
     if guesses.looks_like_action(f"{sent.parts.path}?{sent.parts.query}", [*sent.query, *sent.fields]):
         world.findings.warn(
-            f"{sent.endpoint} ({line.where}) looks like an action, but a repeated {sent.method} counts as "
-            "harmless. Use trial.patch on the function that sends it, with a fake that keeps its calls. "
-            f'If it is harmless, pass ignore=["{sent.endpoint}"].',
+            f"{sent.endpoint} ({line.where}) looks like an action, but the test treats a repeated "
+            f"{sent.method} as harmless. Use trial.patch to replace the function that sends the request with "
+            "a fake that records its calls. If repeating the request is harmless, pass "
+            f'ignore=["{sent.endpoint}"].',
             about=line.where,
         )
 
@@ -64,9 +65,10 @@ def _warn_of_static_mock(world: World, line: Line, sent: Request, data: object) 
 
     if any(_builds_on(this, read) for read in stale_reads):
         world.findings.warn(
-            f"After a fault, {line.name} ({line.where}) is repeated after a GET that didn't show the first "
-            f"{sent.method}. A change such as stock - 1 would be made twice unnoticed. Let the mock answer "
-            f"with what the {sent.method} left, and start it from a value that the job changes.",
+            f"After a fault, {line.name} ({line.where}) is repeated after a GET whose response didn't reflect "
+            f"the first {sent.method}. So the test wouldn't notice if a change such as stock - 1 were applied "
+            f"twice. Make the mock return what the {sent.method} stored, and give the mock a starting value "
+            "that the job changes.",
             about=line.where,
         )
 
@@ -108,7 +110,7 @@ def _warn_of_repeated_delete(world: World, line: Line, sent: Request) -> None:
     if not guesses.mentions_404(repr(used)):
         world.findings.warn(
             f"After a fault, {line.name} ({line.where}) is repeated, and succeeds again. A real server may "
-            "answer 404, and then every retry fails. Treat a 404 as success.",
+            "respond with 404 instead, and then every retry would fail. Treat a 404 as success.",
             about=line.where,
         )
 

@@ -277,6 +277,6 @@ def _real_address(world: World, pool: Any) -> dict[str, Any]:
     if not is_local(address.get("host", "")):
         world.report_unsupported(
             f"the test uses the Redis server on {address['host']}",
-            "Each story would write to it. Use fakeredis, or a server on this machine.",
+            "Every run would write to that server. Use fakeredis, or a server on this machine.",
         )
     return address

@@ -36,8 +36,8 @@ from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
 _SHARING_PROBLEM = (
-    "the job uses a connection or a session that it didn't open. Workers share none: open the session "
-    "inside the job, and bind it to an engine, not to the test's connection."
+    "the job uses a connection or a session that it didn't open. Workers can't share those, so open the "
+    "session inside the job. Bind the session to an engine, not to the test's connection."
 )
 
 

@@ -52,7 +52,8 @@ def give_up(world: World, queue: str, name: str, error: BaseException, *, retrie
             # Raising the error itself makes the run's queue retry it. Otherwise every job without automatic
             # retries would be unsafe, and its real bugs would stay hidden.
             world.findings.note(
-                f"{queue} wouldn't retry {name} after some errors. The test ran it again, as you would by hand."
+                f"{queue} wouldn't retry {name} after some of the injected errors. The test ran the task "
+                "again anyway, as if you had retried it by hand."
             )
             raise error
     raise PermanentError(f"{queue} {NO_RETRY} {error_text(error)}") from error
@@ -66,7 +67,7 @@ def _fails_without_a_fault(world: World, name: str, error: BaseException) -> Non
         world.abort_search(refusal)
     world.findings.task_errors[name] = refusal
     world.findings.warn(
-        f"{refusal}, at {line_of(error)}. Check that the test means to try a failing task.", about=name
+        f"{refusal}, at {line_of(error)}. Check that you meant to test a failing task.", about=name
     )
 
 
@@ -80,13 +81,14 @@ def _judge_failure(world: World, attempt: Attempt, name: str, error: BaseExcepti
     is_deliberate = type(error).__name__ == "Reject"  # with which a Celery task drops its message
     if retries:
         world.mark_unsafe(
-            f"{name} fails again and again until its retries are used up: {what}. Let a retry recognize what "
-            "an earlier attempt has done, or let the retries outlast a dead worker's lock."
+            f"{name} fails again and again until its retries are used up: {what}. Make a retry recognize what "
+            "an earlier attempt has done. If a dead worker's lock blocks the retries, keep retrying until "
+            "that lock has expired."
         )
     elif world.auto and not is_deliberate:
         world.findings.warn(
-            f"After some faults {name} ends as failed, with {what}. Only its effects were compared. Let a "
-            "second delivery recognize what the first one has done.",
+            f"After some faults, {name} ends as failed, with {what}. The test compared only the task's "
+            "effects. Make a second delivery recognize what the first delivery has done.",
             about=name,
         )
 
@@ -97,8 +99,11 @@ def _check_error_handling(world: World, attempt: Attempt, error: BaseException) 
     if bug is None:
         return
     if bug.is_certain and world.auto:
-        world.mark_unsafe(f"{bug.words} So the task ends as failed, and the rest of that block never runs.")
+        world.mark_unsafe(
+            f"{bug.words} As a result, the rest of that except or finally block never runs, and the task ends "
+            "as failed."
+        )
     else:
         world.findings.warn(
-            f"{bug.words} The task ends as failed. Check that you mean that.", about=line_of(error)
+            f"{bug.words} The task ends as failed. Check that this is what you intend.", about=line_of(error)
         )

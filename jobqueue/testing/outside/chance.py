@@ -56,7 +56,7 @@ def noticed(findings: Findings) -> Iterator[None]:
     before = random.getstate()
     yield
     if not findings.random_source and random.getstate() != before:
-        findings.random_source = "from the module random"
+        findings.random_source = "from the random module"
         findings.has_random_data = True
 
 
@@ -65,5 +65,6 @@ def cause(findings: Findings) -> str:
     if not findings.random_source:
         return ""
     return (
-        f"It draws random data {findings.random_source}. Use fixed test data, or set a seed in the test's body."
+        f"The test or the job generates random data {findings.random_source}. Use fixed test data, or set a "
+        "seed in the test's body."
     )

@@ -81,6 +81,6 @@ def _call_mock(world: World, real: Callable[..., Any], fake: Any, /, *args: Any,
         name = fake._extract_mock_name()  # noqa: SLF001 - a mock has no public name
         is_harmless = name.rpartition(".")[2] in guesses.HARMLESS_MOCKS
         if not is_harmless and not matches_ignore(world.findings.ignore, name):
-            cure = f'Put it in place with trial.patch. If it changes nothing, pass ignore=["{name}"].'
+            cure = f'Set up the mock with trial.patch. If the call changes nothing, pass ignore=["{name}"].'
             notice(world, f"calls the mock {name}", cure)
     return real(fake, *args, **kwargs)

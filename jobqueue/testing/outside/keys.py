@@ -29,9 +29,9 @@ class FirstUses:
         if first.request == request:
             return ""
         return (
-            f"The idempotency key {key!r} is used for two different requests: {first.words}, and {words}. "
-            "A receiver refuses or ignores the second one. Give each request its own key, and send the same "
-            "content in each attempt."
+            f"The idempotency key {key!r} is used for two different requests: {first.words}, and {words}. The "
+            "receiving service will reject or ignore the second request. Give each request its own key, and "
+            "send the same content in every attempt."
         )
 
 
@@ -43,7 +43,7 @@ def warn_of_possible_reuse(world: World, receiver: str, name: str, conflict: str
         value too, as it would a credential. Otherwise the request is taken for a retry of the first one.
     """
     world.findings.warn(
-        f'{conflict} If {name} is no idempotency key, pass ignore=["{name}"].', about=f"{receiver} {name}"
+        f'{conflict} If {name} isn\'t an idempotency key, pass ignore=["{name}"].', about=f"{receiver} {name}"
     )
     credentials = world.per_search("keys that are reused without a fault", set[tuple[str, str]])
     if not world.has_faults:

@@ -86,8 +86,9 @@ class Work(Future[Any]):
         early = [line for line in story.lines[work_ended_at:] if line.changed]
         if early:
             self.world.findings.warn(
-                f"The job makes {early[0].name} ({early[0].where}) before it waits for the thread pool of "
-                f"{self.where}. The test ran the pool's work first, and a real pool may not. Wait first."
+                f"The job calls {early[0].name} ({early[0].where}) before it waits for the thread pool at "
+                f"{self.where}. The test ran the pool's work first, but a real pool may finish later. Wait "
+                "for the pool before you make that call."
             )
 
 
@@ -101,8 +102,8 @@ def submit(world: World, pool: object, work: Callable[[], object], set_up: Calla
     if is_first:
         world.findings.pool_at = future.where
         world.findings.note(
-            f"The thread pool's work ({future.where}) ran in the job's own thread and on its connections, one "
-            "piece after another. Races inside the pool weren't tried."
+            f"The thread pool's tasks ({future.where}) ran in the job's own thread, one after another, and "
+            "used the job's connections. The test didn't try races between those tasks."
         )
         set_up()
     future.run(work)
@@ -123,8 +124,9 @@ def check(world: World) -> None:
     for work in _all_work(world):
         if not work.is_awaited and work.attempt.error is None:
             raise UnwatchedError(
-                f"the job uses a thread pool at {work.where}, and doesn't wait for that work. A crash after "
-                "its report would lose the work. Wait for the result, or submit the work as a job."
+                f"the job uses a thread pool at {work.where}, and doesn't wait for that work. If the worker "
+                "crashed after reporting success, the work would be lost. Wait for the result, or submit the "
+                "work as a separate job."
             )
 
 

@@ -56,7 +56,8 @@ def _set_handler(world: World, _real: object, number: int, handler: object) -> o
     """Stand in for `signal.signal`: store the handler for this attempt, and return the old one."""
     where = users_line(inspect.currentframe())
     world.findings.note(
-        f"The job sets a signal handler at {where}. The test sends no signal, and no alarm goes off."
+        f"The job sets a signal handler at {where}. The test doesn't send signals or trigger alarms, so that "
+        "handler wasn't tested."
     )
     if (attempt := running_attempt.get()) is not None and number == getattr(signal, "SIGALRM", None):
         # `from signal import alarm` gets past the hook, and a real alarm would end the test's process.

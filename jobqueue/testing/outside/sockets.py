@@ -89,8 +89,9 @@ def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
     if remote and not called_through(inspect.currentframe(), _ALLOWED):
         world.report_unsupported(
             f"a real call goes to {remote[0]}",
-            "Each story would repeat it. Answer it with a fake, a mock such as responses, or a server on "
-            "localhost. moto doesn't answer a client with its own endpoint, or one made before moto's import.",
+            "Every run would repeat that call. Use a fake, a mocking library such as responses, or a server "
+            "on localhost instead. Note that moto doesn't mock a client that has its own endpoint, or that "
+            "was created before moto was imported.",
         )
 
 

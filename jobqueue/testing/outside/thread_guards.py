@@ -33,7 +33,7 @@ def install(hooks: Hooks) -> None:
 
 def _start_thread(world: World, real: Callable[..., Any], thread: threading.Thread) -> Any:
     """Stand in for `Thread.start`."""
-    cure = "Do that work in the job's own thread, or watch the function that starts it."
+    cure = "Do that work in the job's own thread, or watch the function that starts the thread."
     notice(world, "starts a thread", cure)
     if in_job():
         sockets.helper_threads(world).add(thread)
@@ -47,12 +47,12 @@ def _submit_to_pool(
     # `asyncio.to_thread` takes the attempt along, so calls that the test watches by hand are steps there too.
     keeps_attempt = isinstance(work, partial) and isinstance(getattr(work.func, "__self__", None), Context)
     if called_through(inspect.currentframe(), ("asgiref.",)):
-        cure = "Those run in another thread: test the sync code."
+        cure = "Those calls run in another thread, so test the synchronous code instead."
         notice(world, "uses sync_to_async or Django's async ORM", cure)
     elif world.auto and calls_are_steps():
         return pools.submit(world, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
     elif world.auto or not keeps_attempt:
-        cure = "Do that work in the job's own thread, or watch the function around it."
+        cure = "Do that work in the job's own thread, or watch the function that uses the pool."
         notice(world, "uses a thread pool", cure)
 
     if world.auto and in_job():

@@ -61,8 +61,8 @@ def _report_unfit(world: World, frame: FrameType, module: str, problem: str) -> 
         world.report_unwatched(problem)
         return
     where = _line_that_called(frame, module.partition(".")[0])
-    words = f"{problem}. The job uses it at {where}. Its calls would go unseen"
-    world.abort_search(CrashTestError(f"{words}, so there is no verdict."))
+    words = f"{problem}. The job uses that library at {where}. The test can't see the library's calls"
+    world.abort_search(CrashTestError(f"{words}, so it can't tell whether the job is safe."))
 
 
 def _sends_in_progress(world: World) -> dict[FrameType, _Sending]:
@@ -75,8 +75,8 @@ def _warn_of_sender(world: World, frame: FrameType, sender: str) -> None:
         return
     where = _line_that_called(frame, sender)
     world.findings.warn(
-        f"The job sends through {sender} at {where}, and the crash test has no hook for that. "
-        "A lost or repeated message can go unnoticed. Watch the function that sends, with "
+        f"The job sends through {sender} at {where}, and the crash test can't watch that library. A lost or "
+        "repeated message could go unnoticed. Watch the function that sends the message, with "
         'trial.patch("module.function", Mock()).'
     )
 

@@ -75,9 +75,9 @@ def calls_builtin(world: World, caller: FrameType, function: object) -> None:
 def _warn(world: World, caller: FrameType, name: str) -> None:
     if not matches_ignore(world.findings.ignore, name):
         world.findings.warn(
-            f"The job calls {name} ({place(caller)}), a fake that isn't watched. No fault strikes there, and "
-            'its calls aren\'t compared. Put it in place with trial.patch("module.name", fake). If a repeated '
-            f'call does no harm, pass ignore=["{name}"].',
+            f"The job calls {name} ({place(caller)}), a fake that isn't watched. The test can't inject faults "
+            'into its calls or compare them. Set up the fake with trial.patch("module.name", fake). If a '
+            f'repeated call does no harm, pass ignore=["{name}"].',
             about=place(caller),
         )
 

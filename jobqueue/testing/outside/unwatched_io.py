@@ -16,7 +16,7 @@ from jobqueue.testing.outside.world import WATCH_IT, World
 from jobqueue.testing.workers.attempt import calls_are_steps, running_attempt
 from jobqueue.testing.workers.call_sites import called_through
 
-USE_CONNECT = "Use Django's or SQLAlchemy's connection, or trial.connect(factory)."
+USE_CONNECT = "Connect through Django, SQLAlchemy or trial.connect(factory)."
 
 # I/O isn't the job's own if the stack has a function whose dotted name starts with one of these.
 _PLUMBING = (

@@ -34,7 +34,9 @@ from jobqueue.testing.workers.watching import Watcher
 
 T = TypeVar("T")
 
-WATCH_IT = 'Watch the function that does it, or a fake of it: trial.patch("module.function", fake).'
+WATCH_IT = (
+    'Watch the function that makes this call, or replace it with a fake: trial.patch("module.function", fake).'
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,7 +124,7 @@ class World:
             except CrashTestError:
                 raise
             except Exception as error:  # or it would count as the job's failure
-                raise CrashTestError(f"what a story wrote can't be restored: {error_text(error)}") from error
+                raise CrashTestError(f"the test can't undo what a run wrote: {error_text(error)}") from error
 
     @contextmanager
     def running(self) -> Iterator[None]:
@@ -284,7 +286,9 @@ class World:
         frame = inspect.currentframe()
         where = users_line(frame) or place(frame) or "an unknown line"
         if self.auto:
-            self.abort_search(UnwatchedError(f"the job {what} at {where}. No fault can reach that. {cure}"))
+            self.abort_search(
+                UnwatchedError(f"the job {what} at {where}. The test can't inject a fault there. {cure}")
+            )
         self.findings.unwatched.setdefault(where, what)
 
     def report_unsupported(self, what: str, cure: str = WATCH_IT) -> None:

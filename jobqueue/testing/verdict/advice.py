@@ -35,20 +35,21 @@ def _duplicates(story: Story, plain: Story) -> list[str]:
     found = []
     if after_a_check:
         found.append(
-            f"Both workers checked before either called {named(*after_a_check)}. A check can't stop a zombie. "
-            "Let the receiver decide: send it an idempotency key, or use a unique constraint."
+            f"Both workers checked before either called {named(*after_a_check)}. A check can't stop a zombie, "
+            "because a worker can freeze right after the check. Make the receiving service detect the "
+            "duplicate: send it an idempotency key, or use a unique constraint."
         )
     elif identical:
         found.append(
-            f"{named(*identical)} took effect again. A retry can't know how far the last attempt got. "
-            "Let the receiver spot the duplicate: send it an idempotency key, or use a unique constraint. "
-            "A mail server takes no key. There, you must choose between a duplicate and a loss. To accept "
-            "duplicates, assert that at least one mail was sent."
+            f"{named(*identical)} took effect again. A retry can't know how far the previous attempt got. "
+            "Make the receiving service detect the duplicate: send it an idempotency key, or use a unique "
+            "constraint. An email server doesn't accept idempotency keys, so you must risk either a duplicate "
+            "or a lost email. To allow duplicates, assert that at least one email was sent."
         )
     if with_other_arguments:
         found.append(
-            f"{named(*with_other_arguments)} took effect again, with a different argument. "
-            "If that is an idempotency key, derive it from the job, so that each attempt sends the same one."
+            f"{named(*with_other_arguments)} took effect again, with a different argument. If that argument "
+            "is an idempotency key, derive it from the job, so that every attempt sends the same key."
         )
     return found
 
@@ -62,8 +63,8 @@ def caught(story: Story) -> list[str]:
     """Return advice if an attempt completed although one of its calls raised; otherwise an empty list."""
     for line in story.steps:
         if line.fault in {ERROR, LOST_REPLY} and completed_after(story, line):
-            cause = f"The job caught the error of {named(line)} and completed, so no retry made up for it."
-            return [f"{cause} Raise it, to get a retry. {if_intended(story)}"]
+            cause = f"The job caught the error from {named(line)} and completed, so the job wasn't retried."
+            return [f"{cause} Re-raise the error so that the job is retried. {if_intended(story)}"]
     return []
 
 
@@ -73,7 +74,7 @@ def if_intended(story: Story) -> str:
     for difference in story.differences:
         patterns += difference.patterns
     if not patterns:
-        return "If that fallback is intended, let your assertions accept its result."
+        return "If that fallback is intended, change your assertions to accept its result."
     ignore = json.dumps(list(dict.fromkeys(patterns)), ensure_ascii=False)
     return f"If that fallback is intended, pass ignore={ignore}, and assert the results that you accept."
 
@@ -84,8 +85,18 @@ def given_up(story: Story) -> list[str]:
         return []
     # Each fault explains one more attempt. Any others have failed by themselves.
     if max(line.attempt for line in story.lines) > len(faults_of(story.plan)) + 1:
-        return ["The task used up its retries. What an earlier attempt did makes each later one fail."]
-    return ["The task failed for good. Celery retries only the errors in autoretry_for, or after self.retry()."]
+        return [
+            (
+                "The task used up its retries, because something that an earlier attempt did makes every later "
+                "attempt fail."
+            )
+        ]
+    return [
+        (
+            "The task failed permanently. Celery retries a task only if the error is listed in autoretry_for, "
+            "or if the task calls self.retry()."
+        )
+    ]
 
 
 def _both_checked_first(story: Story, first: Line, second: Line) -> bool:
@@ -108,15 +119,25 @@ def _missing(story: Story, plain: Story) -> list[str]:
 
     last_attempt = max(line.attempt for line in jobs_lines)
     if any(line.fault in {ERROR, LOST_REPLY} and line.attempt == last_attempt for line in jobs_lines):
-        return [f"The job caught the error and completed without {named(*missing)}. Raise it, to get a retry."]
+        return [
+            (
+                f"The job caught the error and completed, although {named(*missing)} never happened. Re-raise "
+                "the error so that the job is retried."
+            )
+        ]
 
     # A mark is a write of an earlier attempt, such as `sent = True`, that can make a retry skip the work.
     earlier_lines = [line for line in jobs_lines if line.attempt < last_attempt]
     marks = [line for line in earlier_lines if line.changed or line.name == CHECKPOINT]
     if not marks:
         return []
-    cause = f"The retry skipped {named(*missing)}, after {named(marks[-1])} had gone through."
-    return [f"{cause} Do the work first and make it idempotent, or write the mark in the same transaction."]
+    cause = f"The retry skipped {named(*missing)}, after {named(marks[-1])} had already taken effect."
+    return [
+        (
+            f"{cause} Make the work idempotent and do it before you record it as done, or do both in the same "
+            "transaction."
+        )
+    ]
 
 
 def _overtaken(story: Story) -> list[str]:
@@ -124,8 +145,16 @@ def _overtaken(story: Story) -> list[str]:
     newest_job: dict[str, int] = {}  # by the call's name
     for line in _effects(story):
         if line.job < newest_job.get(line.name, line.job):
-            cause = f"An older job called {line.name} after a newer one. Retries and zombies arrive late."
-            return [f"{cause} Send a version, and let the receiver refuse an older one in the same write."]
+            cause = (
+                f"An older job called {line.name} after a newer job did, because a retry or a zombie can run "
+                "late."
+            )
+            return [
+                (
+                    f"{cause} Send a version number with each write, and make the receiving service reject "
+                    "older versions atomically."
+                )
+            ]
         newest_job[line.name] = line.job
     return []
 

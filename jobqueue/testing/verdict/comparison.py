@@ -73,12 +73,18 @@ class Reference:
     def notes_on_limits(self) -> Iterator[str]:
         """Yield notes for the report on what isn't compared: a timeout, a mail's token, a computed value."""
         if any(TIMEOUT in effect.fields for effect in self._first_run.effects):
-            yield "It compared whether a key has a timeout, but not how long that is."
+            yield "The test compared whether each key has a timeout, but not how long the timeout is."
         if MAIL in self._shared_tokens.subjects:
-            yield "One mail must contain the stored random code. A duplicate mail can contain another code."
+            yield (
+                "At least one email must contain the stored random code. A duplicate email may contain a "
+                "different code."
+            )
         if self.unusual_ids and self.unusual_ids.computed:
             fields = ", ".join(sorted(map(str, self.unusual_ids.computed)))
-            yield f"Where a fault changed a row's id, it couldn't check what is computed from it: {fields}."
+            yield (
+                "When a fault changed a row's id, the test couldn't check these values, which are computed "
+                f"from the id: {fields}."
+            )
 
     def differences(self, outcome: Outcome, fault_count: int) -> list[Difference]:
         """Return how a run's effects differ from the expected ones. Each fault excuses one duplicate mail."""
@@ -152,7 +158,10 @@ class Reference:
             # Two tables can hand out the same id, and then one value stands for two rows.
             distinct = sum(max(1, outcome.ids[value]) for value in values)
             if distinct < usual:
-                words = f"different: {field} has {usual} distinct values without a fault, here {len(values)}"
+                words = (
+                    f"different: {field} has {usual} distinct values without a fault, but {len(values)} in "
+                    "this run"
+                )
                 yield Difference("different", field.subject, words)
 
 

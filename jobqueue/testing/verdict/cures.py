@@ -28,7 +28,9 @@ def _guessed_from_class(story: Story) -> list[str]:
     for step in story.steps:
         if step.error_class:
             when = "without any effect" if step.fault == ERROR else "after it took effect"
-            return [f"{named(step)} can raise {step.error_class} {when}. Check how the job handles that class."]
+            return [
+                f"{named(step)} can raise {step.error_class} {when}. Check how the job handles that exception."
+            ]
     return []
 
 
@@ -54,8 +56,13 @@ def _ignored_a_503(story: Story) -> list[str]:
             if Tag.READ in request.tags:  # a read isn't compared, so ignoring it would change nothing
                 way_out = if_intended(story)
             else:
-                way_out = f'If the request can be lost, pass ignore=["{endpoint_pattern(request)}"].'
-            cure = "Call raise_for_status() on the reply, and let that error lead to a retry."
+                way_out = (
+                    f'If it\'s acceptable to lose this request, pass ignore=["{endpoint_pattern(request)}"].'
+                )
+            cure = (
+                "Call raise_for_status() on the response, and let the error propagate so that the job is "
+                "retried."
+            )
             return [f"The job completed although {named(request)} got a 503. {cure} {way_out}"]
     return []
 
@@ -71,7 +78,7 @@ def _sub_task_too_early(story: Story) -> list[str]:
                 break
             if line.taken_job == task_name:
                 cause = f"The sub-task is submitted at {submit.where}, inside a transaction"
-                cure = f"Submit it afterwards, with {idioms_of(submit).after_commit}."
+                cure = f"Submit the sub-task after the commit, using {idioms_of(submit).after_commit}."
                 return [f"{cause}, so it can start before the commit. {cure}"]
     return []
 
@@ -83,8 +90,11 @@ def _sub_task_with_other_arguments(story: Story, plain: Story) -> list[str]:
     for submit in submits:
         distinct_calls = {other.words for other in submits if other.where == submit.where}
         if 0 < usual_submits[submit.where] < len(distinct_calls):
-            cause = f"Each attempt gave {named(submit)} other arguments, so the sub-task can't know the repeat."
-            return [f"{cause} Derive them from the job's own arguments."]
+            cause = (
+                f"Each attempt called {named(submit)} with different arguments, so the sub-task can't "
+                "recognize a duplicate."
+            )
+            return [f"{cause} Derive the sub-task's arguments from the job's own arguments."]
     return []
 
 
@@ -105,21 +115,23 @@ def _skipped_effect(story: Story, plain: Story) -> list[str]:
 
     if taken_locks:
         cure = (
-            f"The retry found the lock or mark at {taken_locks[0].where} still taken, and gave up without "
-            f"{named(skipped)}. Give a lock a timeout. While it is taken, retry instead of returning, for "
-            "longer than that. Set a mark only after the work."
+            f'The retry found the lock or "done" flag at {taken_locks[0].where} still set, so it skipped '
+            f"{named(skipped)}. If that is a lock, give it a timeout, and make the job retry instead of "
+            "returning while the lock is held. The retries must last longer than the timeout. If it's a flag, "
+            "set it only after the work is done."
         )
     elif retries and marks and retries[-1].words == COMPLETES:
-        cause = f"The retry skipped {named(skipped)}, because {named(marks[-1])} had gone through."
+        cause = f"The retry skipped {named(skipped)}, because {named(marks[-1])} had already taken effect."
         cure = f"{cause} {_cure_for_early_mark(marks[-1], skipped)}"
     elif not retries and marks and SUB_TASK in skipped.tags:
         cure = (
-            f"{named(marks[-1])} went through, but {named(skipped)} never happened, and nothing runs "
-            "this code again. Write an outbox row in the same transaction, and let a relay submit the job."
+            f"{named(marks[-1])} took effect, but {named(skipped)} never happened, and nothing runs this code "
+            "again. Save the job to an outbox table in the same transaction, and have a separate process (a "
+            "relay) submit it from there."
         )
     elif not retries and fault.fault != CRASH and jobs_lines[-1].words == COMPLETES:
-        cause = f"The job caught the error and completed without {named(skipped)}."
-        cure = f"{cause} Raise it, to get a retry. {if_intended(story)}"
+        cause = f"The job caught the error and completed, although {named(skipped)} never happened."
+        cure = f"{cause} Re-raise the error so that the job is retried. {if_intended(story)}"
     else:
         return []
     return [cure]
@@ -128,9 +140,14 @@ def _skipped_effect(story: Story, plain: Story) -> list[str]:
 def _cure_for_early_mark(mark: Line, skipped: Line) -> str:
     """Return the advice for a job that marks its work as done before it has done it."""
     if skipped.subject == MAIL:
-        return "Send the mail first: a fault can then repeat it, but can't lose it."
+        return (
+            "Send the email before you record it as sent. A fault can then repeat the email, but can't lose it."
+        )
     if mark.name == "open file" and skipped.name == "write file":
-        return "Write to a temporary file, and rename it when it's whole."
+        return "Write to a temporary file, and rename the file when it's complete."
     if any(orm in mark.tags and orm in skipped.tags for orm in IDIOMS):
-        return "Do the work first and make it idempotent, or write both in one transaction."
-    return "Do the work first and make it idempotent."
+        return (
+            "Make the work idempotent and do it before you record it as done, or do both writes in one "
+            "transaction."
+        )
+    return "Make the work idempotent, and do it before you record it as done."

@@ -42,11 +42,17 @@ def cures_for_differences(story: Story, plain: Story) -> list[str]:
 def _half_done(difference: Difference) -> list[str]:
     """Return advice if two related writes disagree, or a Redis key lacks its timeout; otherwise []."""
     if difference.how == DISAGREES:
-        cure = "Store one first, unless one is stored already. Then read it back, and use that."
-        return [f"Each attempt made its own random value. {cure}"]
+        cure = (
+            "Store the value first, unless a value is already stored. Then read the stored value back, and "
+            "use it."
+        )
+        return [f"Each attempt generated its own random value. {cure}"]
     if difference.subject == "redis" and TIMEOUT in difference.missing_fields:
         return [
-            "The key never expires. Set a value and its timeout in one step: set(..., ex=...), or a pipeline."
+            (
+                "The key never expires. Set the value and its timeout in one step, with set(..., ex=...) or a "
+                "pipeline."
+            )
         ]
     return []
 
@@ -62,12 +68,18 @@ def _lost_update(story: Story, difference: Difference, steps: list[Line]) -> lis
 
     idioms = idioms_of(write)
     if any(_is_number(found) and usual is not None for found, usual in difference.values):
-        cure = f"Let the database add, with {idioms.add}, or read with {idioms.lock}."
+        cure = (
+            f"Make the database do the addition, with {idioms.add}, or lock the row when you read it, with "
+            f"{idioms.lock}."
+        )
     elif Tag.MANY_COLUMNS in write.tags:
-        cure = f"Write only your own columns, with {idioms.own_columns}, or read with {idioms.lock}."
+        cure = (
+            f"Write only the columns that this job changes, with {idioms.own_columns}, or lock the row when "
+            f"you read it, with {idioms.lock}."
+        )
     else:
-        cure = f"Read with {idioms.lock}."
-    return [f"{named(write)} overwrote another job's change with what it had read before. {cure}"]
+        cure = f"Lock the row when you read it, with {idioms.lock}."
+    return [f"{named(write)} overwrote another job's change with data that this job had read earlier. {cure}"]
 
 
 def _stale_write(steps: list[Line]) -> Line | None:
@@ -99,7 +111,7 @@ def _duplicate(
     if not repeated:
         return []
     if difference.subject == MAIL and mails.is_only_overlap(story):
-        return [f"Two jobs that overlap both sent {named(repeated[0])}. {mails.LOCK_IT}"]
+        return [f"Two overlapping jobs both sent the same email: {named(repeated[0])}. {mails.LOCK_IT}"]
     if difference.how == "missing":
         return []
 
@@ -117,38 +129,41 @@ def _cure_for_repeat(step: Line, first: Line, difference: Difference) -> str:
     has_other_arguments = step.words != first.words
     # The words of a call to AWS don't show its token.
     if Tag.KEYED in step.tags and (has_other_arguments or Tag.AWS in step.tags):
-        cure = f"{start}, with another idempotency key. Derive the key from the job's arguments."
+        cure = f"{start}, with a different idempotency key. Derive the key from the job's arguments."
     elif Tag.UNKEYED in step.tags:
         cure = (
-            f"{start}. A retry can't know whether the first request arrived. Send an idempotency key that each "
-            'attempt derives in the same way: headers={"Idempotency-Key": ...}. '
-            f'If the request only reads, pass ignore=["{endpoint_pattern(step)}"].'
+            f"{start}. A retry can't know whether the first request arrived. Send an idempotency key that is "
+            'the same in every attempt: headers={"Idempotency-Key": ...}. If the request only reads data, '
+            f'pass ignore=["{endpoint_pattern(step)}"].'
         )
     elif step.subject == MAIL:
         cure = (
-            f"{start}. {mails.RECORD_IT} Read each record right before its mail, because a zombie's list of "
-            "recipients is out of date. Then a fault repeats only the one in flight. "
-            "If two such jobs can overlap, they need a lock too: pass both to trial.run."
+            f"{start}. {mails.RECORD_IT} Check the record right before you send each email, because a "
+            "zombie's list of recipients is out of date. Then a fault can repeat only the email that was "
+            "being sent. If two of these jobs can overlap, they also need a lock. To test that, pass both "
+            "jobs to trial.run."
         )
     elif "INSERT" in step.tags and difference.how == "extra":
         cure = (
-            f"{start}. Only the database can refuse a duplicate row: add a UniqueConstraint, and insert with "
-            f'{idioms_of(step).insert_once}. If duplicates do no harm, pass ignore=["{step.subject}"].'
+            f"{start}. Only the database can reliably reject a duplicate row, so add a UniqueConstraint, and "
+            f"insert with {idioms_of(step).insert_once}. If duplicates do no harm, pass "
+            f'ignore=["{step.subject}"].'
         )
     elif "UPDATE" in step.tags and difference.how == "different":
         cure = (
-            f"{start}. In the same transaction, record that the job is done, and skip the work if it is: "
-            f"insert a row with a UniqueConstraint, or check a flag with {idioms_of(step).lock}."
+            f"{start}. In the same transaction, record that the job is done, and skip the work if that record "
+            "already exists. For example, insert a row with a UniqueConstraint, or check a flag with "
+            f"{idioms_of(step).lock}."
         )
     elif (step.subject == "s3" or Tag.REPLACES in step.tags) and has_other_arguments:
-        cure = f"{start}, under another name. Derive the name from the job's arguments."
+        cure = f"{start}, under a different name. Derive the name from the job's arguments."
     elif step.subject in {"redis", "cache"}:
         cure = (
-            f"{start}. A retry can't know how far the last attempt got. "
-            f'If each attempt should count, as in a rate limit, pass ignore=["{step.subject} KEY*"].'
+            f"{start}. A retry can't know how far the previous attempt got. If every attempt should count, as "
+            f'in a rate limit, pass ignore=["{step.subject} KEY*"].'
         )
     else:
-        cure = f"{start}. A retry can't know how far the last attempt got."
+        cure = f"{start}. A retry can't know how far the previous attempt got."
     return cure
 
 

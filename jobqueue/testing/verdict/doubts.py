@@ -62,14 +62,16 @@ def _check_shared_keys(world: World) -> None:
                 first_calls[line.key, line.words] = line
         elif first.is_same_attempt(line):
             world.findings.warn(
-                f"Without a fault, the job repeats {line.name} ({line.where}) with the same idempotency key, "
-                "so only the first call takes effect. If each should count, give each its own key.",
+                f"Even without a fault, the job repeats {line.name} ({line.where}) with the same idempotency "
+                "key, so only the first call takes effect. If every call should take effect, give each call "
+                "its own key.",
                 about=line.where,
             )
         elif jobs[first.job].call != jobs[line.job].call:  # they have another function or other arguments
             world.findings.warn(
                 f"Two different jobs send {line.name} ({line.where}) with the same idempotency key, so only "
-                "the first takes effect. If each should count, derive the key from the job's arguments.",
+                "the first call takes effect. If both calls should take effect, derive the key from the job's "
+                "arguments.",
                 about=line.where,
             )
 
@@ -89,8 +91,9 @@ def _check_timeouts(world: World) -> None:
             is_ignored = matches_ignore(world.findings.ignore, "redis", f"redis {key}", "redis.timeout")
             if is_repeat and has_read and not is_ignored:
                 world.findings.warn(
-                    f"After a fault, the job reads a key's timeout and sets it again ({line.where}). Timeouts' "
-                    "lengths aren't compared, so it may be extended twice. Set a fixed end, with EXPIREAT.",
+                    f"After a fault, the job reads a key's timeout and sets it again ({line.where}). The test "
+                    "doesn't compare the lengths of timeouts, so it wouldn't notice if the timeout were "
+                    "extended twice. Use EXPIREAT to set a fixed expiry time.",
                     about=line.where,
                 )
 
@@ -103,5 +106,7 @@ def _check_error_handling(world: World) -> None:
             error = error.__cause__
         if error is not None and (bug := handler_bug_in(error, attempt)) and bug.is_certain:
             world.findings.warn(
-                f"{bug.words} Fix that: the rest of that block never runs.", about=line_of(error)
+                f"{bug.words} Fix that error, because it keeps the rest of the except or finally block from "
+                "running.",
+                about=line_of(error),
             )

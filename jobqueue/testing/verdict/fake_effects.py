@@ -23,9 +23,9 @@ def effects_on_fakes(world: World, *, asserts: bool) -> list[Effect]:
     effects: dict[object, Effect] = {}  # calls with the same dict key count as one effect
     for call in _writes(calls_to_fakes(world)):
         if asserts:
-            world.findings.note(f"Only your own assertions judge {call.name}.")
+            world.findings.note(f"Calls to {call.name} are checked only by your own assertions.")
         elif call.key:
-            world.findings.note(f"It assumes that {call.name} honours its idempotency key.")
+            world.findings.note(f"The test assumes that {call.name} honors its idempotency key.")
 
         key_is_credential = _check_key_reuse(world, call, first_uses, asserts=asserts)
         effect = Effect(call.name, "", {"call": call.words})

@@ -90,17 +90,22 @@ class UncheckedCalls:
             return
 
         if call.name not in self._seen_changing:
-            why = "Its fake keeps nothing, so nothing compared the calls. Give it a fake that keeps them"
+            why = (
+                "The fake doesn't record its calls, so the test couldn't compare them. Use a fake that "
+                "records its calls"
+            )
         elif state_of(world.fakes.by_name.get(call.fake)) != unchecked.usual_state:
-            why = "That changed the fake, and no assertion objected. Assert on what the fake holds"
+            why = (
+                "That changed the fake's data, but no assertion failed. Add an assertion about the fake's data"
+            )
         else:
             return
 
         more_or_less = "more" if count > unchecked.usual_count else "less"
-        way_out = f'pass ignore=["{call.name}"]' if world.auto else "put it in place with mock.patch"
+        way_out = f'pass ignore=["{call.name}"]' if world.auto else "set up the fake with mock.patch instead"
         world.findings.warn(
-            f"After a fault, {call.name} ({call.where}) is called {more_or_less} often. "
-            f"{why}. If that does no harm, {way_out}."
+            f"After a fault, {call.name} ({call.where}) is called {more_or_less} often. {why}. If the "
+            f"difference does no harm, {way_out}."
         )
         del self._unchecked[call.name]
 

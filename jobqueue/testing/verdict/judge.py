@@ -56,14 +56,14 @@ class Judge:
     def _notes(self) -> Iterator[str]:
         """Yield the report's sentences on what is compared."""
         if self.subjects:
-            yield f"Compared with a run without faults: {', '.join(self.subjects)}."
+            yield f"These effects were compared with a run without faults: {', '.join(self.subjects)}."
         if self._findings.ignore:
             yield f"Ignored: {', '.join(self._findings.ignore)}."
         if self._reference.partly_compared:
             fields = ", ".join(sorted(self._reference.partly_compared))
-            yield f"It allows ids, times and random codes to differ between runs in: {fields}."
+            yield f"In these fields, ids, times and random codes may differ between runs: {fields}."
         if MAIL in self.subjects:
-            yield "It allows each fault to repeat one mail."
+            yield "The test allows one duplicate email for each fault."
         yield from self._reference.notes_on_limits()
 
     def judge(self, story: Story, outcome: Outcome, producers: list[int]) -> None:
@@ -103,7 +103,9 @@ class Judge:
         # The words of `beyond_ids` would quote the unusual ids, which the user has never seen.
         subjects = dict.fromkeys(difference.subject for difference in beyond_ids)
         return differences or [
-            Difference("different", subject, f"different: {subject} holds an id that isn't the matching row's")
+            Difference(
+                "different", subject, f"different: {subject} contains an id that points to the wrong row"
+            )
             for subject in subjects
         ]
 
@@ -137,7 +139,8 @@ class Judge:
             if subject != MAIL and subject in last_writes:
                 self._findings.warn(
                     f"After a fault, the binary data that the job writes at {last_writes[subject].where} is "
-                    "larger. It varies from run to run, so it isn't compared. Open it, and assert its content.",
+                    "larger. The test can't compare this data, because it varies from run to run. Open the "
+                    "data in your test, and assert that its content is right.",
                     about=f"grown {subject}",
                 )
 
@@ -151,8 +154,8 @@ class Judge:
             if first and second and first.job == second.job and first.attempt != second.attempt:
                 self._findings.warn(
                     f"After a fault, {' and '.join(subjects)} get their random values ({drawn_at}) from "
-                    "different attempts. If those belong together, like a password and its hash, they may not "
-                    "match. Store the value first, and let a retry read it back.",
+                    "different attempts. If those values belong together, like a password and its hash, they "
+                    "may not match. Store the value first, and make a retry read it back.",
                     about=drawn_at,
                 )
 

@@ -11,10 +11,10 @@ from jobqueue.testing.outside.effects import MAIL
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.story import CRASH, OVERLAP, REPORT, Story, faults_of
 
-RECORD_IT = "Record each mail right after it's sent, and skip those that are recorded."
+RECORD_IT = "Record each email right after it's sent, and skip the emails that are already recorded."
 LOCK_IT = (
-    "Hold a lock from the check until the mail is recorded: lock the row in a transaction, or take a lock with "
-    "a timeout and retry while it's taken."
+    "Hold a lock from the moment you check whether the email was sent until you have recorded it. Either lock "
+    "the row in a transaction, or use a lock with a timeout and retry while another worker holds it."
 )
 
 
@@ -28,13 +28,14 @@ def warn_if_avoidable(story: Story, findings: Findings) -> None:
 
     if is_only_overlap(story):
         findings.warn(
-            f"Two jobs that overlap both send the mail at {where}, although nothing fails. {LOCK_IT}",
+            f"Two overlapping jobs both send the email at {where}, even though nothing fails. {LOCK_IT}",
             about=f"mail race {where}",
         )
     elif all(move == CRASH and story.points[index].name == REPORT for index, move in story.plan):
         findings.warn(
-            f"If a job is delivered again after its last step, the mail at {where} is sent again. {RECORD_IT} "
-            'If a second mail does no harm, pass ignore=["mail"], and assert that one was sent.',
+            f"If a job is delivered again after its last step, the email at {where} is sent again. "
+            f'{RECORD_IT} If a second email does no harm, pass ignore=["mail"], and assert that at least one '
+            "email was sent.",
             about=f"mail without a guard {where}",
         )
 

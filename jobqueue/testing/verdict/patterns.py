@@ -152,8 +152,8 @@ class Patterns:
             key = next(effect.label for effect in effects if value in effect.labelled().values())
             ignored = f"{field.subject} {key}"
         return CrashTestError(
-            f"{name} differs between two runs without a fault. A number that varies could hide a "
-            f'double effect. Use fixed test data, or pass ignore=["{ignored}"].'
+            f"{name} differs between two runs without a fault. If a number varies anyway, the test can't tell "
+            f'whether an effect happened twice. Use fixed test data, or pass ignore=["{ignored}"].'
         )
 
     def _is_id(self, field: Field) -> bool:

@@ -188,7 +188,9 @@ class Delivery:
         times = attempt.calls_this_turn.get(call, 0) + 1
         attempt.calls_this_turn[call] = times
         if self.progress > MOST_STEPS:
-            self.give_up(attempt, f"it's still running after {MOST_STEPS:,} steps, with {line.words}")
+            self.give_up(
+                attempt, f"it's still running after {MOST_STEPS:,} steps, and its latest step is {line.words}"
+            )
         if times == 1 or self._usual_calls is None:
             return
 

@@ -43,8 +43,8 @@ class ProducerReport(Report):
 
     def _coverage(self) -> str:
         return (
-            "A story is one run of the test. No matter which step crashed, froze or failed, every saved order "
-            "got exactly one job. Each story places a single order, and doesn't check the job's payload."
+            "No matter which step crashed, froze or failed, every saved order got exactly one job. Each run "
+            "places a single order, and doesn't check the job's payload."
         )
 
     def _paragraphs_after_failure(self, story: Story) -> list[str]:  # noqa: ARG002 - as in `Report`

@@ -23,7 +23,7 @@ os.environ.update(
 
 @pytest.fixture
 def api():
-    """A bank that honours Idempotency-Key, and remembers its charges from story to story."""
+    """A bank that honors Idempotency-Key, and remembers its charges from story to story."""
     charges, numbers = {}, itertools.count(1)
 
     def charge(request):

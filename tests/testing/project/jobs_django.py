@@ -306,12 +306,12 @@ def test_a_charge_in_a_transaction(trial, api):
 
 
 @pytest.mark.parametrize("key", ["fresh", "clock"])
-@unsafe(r"with another idempotency key")
+@unsafe(r"with a different idempotency key")
 def test_a_key_that_changes(trial, api, key):
     trial.run(charge.s(account(), key))
 
 
-@safe(r"assumes that bank.test honours Idempotency-Key")
+@safe(r"assumes that bank.test honors Idempotency-Key")
 def test_a_stable_key(trial, api):
     trial.run(charge.s(account(), "stable"))
 
@@ -322,7 +322,7 @@ def ask_first(pk):
         requests.post("http://bank.test/charges", json={"order": pk}, timeout=5)
 
 
-@refused(r"Something outlives a story")
+@refused(r"some state carries over from one run to the next")
 def test_a_fake_that_remembers_an_earlier_story(trial, api):
     trial.run(ask_first.s("A17"))
 
@@ -344,7 +344,7 @@ def test_a_batch_of_mails_starts_again(trial):
     trial.run(digest.s(False))
 
 
-@safe(r"allows each fault to repeat one mail")
+@safe(r"allows one duplicate email for each fault")
 def test_only_the_mail_in_flight_is_repeated(trial):
     account(), account()
     trial.run(digest.s(True))
@@ -368,7 +368,7 @@ def greet_later(name):
 
 
 @pytest.mark.parametrize("job", [lambda: greet("ada"), lambda: greet_later.delay("ada")])
-@safe(r"Warning: If a job is delivered again after its last step, the mail at jobs_django.py:\d+.*Record each")
+@safe(r"Warning: If a job is delivered again after its last step, the email at jobs_django.py:\d+.*Record each")
 def test_a_mail_without_a_guard(trial, job):
     trial.run(job)
 
@@ -390,9 +390,12 @@ def greet_new_accounts(rows=Account.objects):
     [
         (
             ["ada"],
-            safe(r"Warning: Two jobs that overlap both send the mail at jobs_django.py:\d+.*Hold a lock"),
+            safe(r"Warning: Two overlapping jobs both send the email at jobs_django.py:\d+.*Hold a lock"),
         ),
-        (["ada", "bob"], unsafe(r"Two jobs that overlap both sent mail.*Hold a lock", faults=["overlap"])),
+        (
+            ["ada", "bob"],
+            unsafe(r"Two overlapping jobs both sent the same email: mail.*Hold a lock", faults=["overlap"]),
+        ),
     ],
 )
 def test_two_jobs_that_overlap_both_mail(names, expect):
@@ -401,7 +404,7 @@ def test_two_jobs_that_overlap_both_mail(names, expect):
     expect(lambda trial: trial.run(greet_new_accounts, greet_new_accounts))()
 
 
-@unsafe(r"when a worker freezes.*extra: mail.*Read each record right before its mail")
+@unsafe(r"when a worker freezes.*extra: mail.*Check the record right before you send each email")
 def test_a_zombie_mails_everybody_on_its_old_list(trial):
     account(name="ada"), account(name="bob")
     trial.run(greet_new_accounts)
@@ -436,7 +439,7 @@ def mail_by_position():
         mail.send_mail("Hello", "", "shop@x.test", [f"user{reader.pk}@x.test"])
 
 
-@unsafe(r"mail.to has 2 distinct values without a fault, here 1", faults=["crash"])
+@unsafe(r"mail.to has 2 distinct values without a fault, but 1 in this run", faults=["crash"])
 def test_varying_ids_do_not_hide_a_mix_up(trial):
     account(), account()
     trial.run(mail_by_position.s())
@@ -457,7 +460,7 @@ def locked(self, pk, timeout, retries):
         cache.delete(f"lock-{pk}")
 
 
-@unsafe(r"found the lock or mark at jobs_django.py:\d+ still taken")
+@unsafe(r"found the lock or .done. flag at jobs_django.py:\d+ still set")
 def test_a_dead_workers_lock(trial):
     trial.run(locked.s(account(), 300, False))
 
@@ -584,7 +587,9 @@ def test_a_job_without_work(trial):
 def test_a_database_that_is_no_tests(monkeypatch):
     connection.ensure_connection()
     monkeypatch.setitem(connection.settings_dict, "NAME", "latest_shop")
-    refused(r"'latest_shop' isn't a test's")(lambda trial: trial.run(activate.s(account())))()
+    refused(r"'latest_shop' doesn't look like a test database")(
+        lambda trial: trial.run(activate.s(account()))
+    )()
     monkeypatch.undo()
     assert not Account.objects.exists()
 
@@ -621,7 +626,7 @@ def forgets_the_mail(trial, api):
     assert mail.outbox
 
 
-test_a_forgotten_call = unsafe(r'crashes before mail.*Not watched.*story="unwatched crash@3"', auto=False)(
+test_a_forgotten_call = unsafe(r'crashes before mail.*weren.t watched.*story="unwatched crash@3"', auto=False)(
     forgets_the_mail
 )
 test_its_story_replays = unsafe(r"crashes before mail", auto=False, story="unwatched crash@3")(forgets_the_mail)
@@ -635,7 +640,10 @@ def test_a_watched_model_is_not_atomic(trial):
     assert Account.objects.count() == 1
 
 
-@safe(r"Not watched, so this is no proof of safety: SELECT shop_account \(jobs_django.py", auto=False)
+@safe(
+    r"weren't watched, so the test can't show that the job is safe: SELECT shop_account \(jobs_django.py",
+    auto=False,
+)
 def test_a_row_lock_does_not_hang(trial, api):
     api.clear()
     trial.patch("requests.post", requests.post)
@@ -654,12 +662,12 @@ def invite(pk, reads_back):
     mail.send_mail("Welcome", f"Your code is {code}.", None, ["a@shop.test"])
 
 
-@unsafe(r"mail.body and shop_account.status no longer hold the same random value.*read it back")
+@unsafe(r"mail.body and shop_account.status no longer hold the same random value.*read the stored value back")
 def test_a_mailed_code_that_was_never_stored(trial):
     trial.run(invite.s(account(), False))
 
 
-@safe(r"Warning: If a job is delivered again.*A duplicate mail can contain another code")
+@safe(r"Warning: If a job is delivered again.*A duplicate email may contain a different code")
 def test_a_mailed_code_that_is_read_back(trial):
     trial.run(invite.s(account(), True))
 
@@ -705,7 +713,7 @@ def open_receipt_without_retries():
     Receipt.objects.create(key="r1")
 
 
-@safe(r"Warning: After some faults \S+ ends as failed, with IntegrityError.* at jobs_django.py:\d+")
+@safe(r"Warning: After some faults, \S+ ends as failed, with IntegrityError.* at jobs_django.py:\d+")
 def test_a_second_delivery_that_fails_once(trial):
     trial.run(open_receipt_without_retries.s())
 
@@ -734,7 +742,7 @@ def charge_for_a_new_row():
 
 
 @(safe if connection.vendor == "sqlite" else unsafe)(
-    r"Warning: The idempotency key at|another idempotency key", faults=["crash"]
+    r"Warning: The idempotency key at|a different idempotency key", faults=["crash"]
 )
 def test_a_key_with_the_id_of_a_row_that_is_rolled_back(trial, api):
     trial.run(charge_for_a_new_row)
@@ -755,7 +763,7 @@ def pay_in(pk):
     credit.delay(pk, uuid.uuid4().hex, "F")
 
 
-@unsafe(r"Each attempt gave submit credit \S+ other arguments")
+@unsafe(r"Each attempt called submit credit \S+ with different arguments")
 def test_a_sub_task_gets_a_new_id_from_each_attempt(trial):
     trial.run(pay_in.s(account()))
 

@@ -160,7 +160,7 @@ def test_sqlite_locks_a_writer_out_only_at_a_commit_without_wal(journal, verdict
     [
         (OSError, unsafe("missing: file")),
         (TimeoutError, safe()),
-        (PermissionError, safe(r"Warning.*PermissionError at jobs_error_classes.py:\d+")),
+        (PermissionError, safe(r"Warning.*call at jobs_error_classes.py:\d+ raises PermissionError")),
         (FileExistsError, safe()),
     ],
 )
@@ -324,7 +324,10 @@ def test_a_mail_server_refuses_no_connection_between_two_mails():
 
 @pytest.mark.parametrize(
     ("is_open", "verdict"),
-    [(False, unsafe(faults=["error"])), (True, safe("Warning.*ConnectionRefusedError at", faults=["error"]))],
+    [
+        (False, unsafe(faults=["error"])),
+        (True, safe("Warning.*call at .* raises ConnectionRefusedError", faults=["error"])),
+    ],
 )
 def test_a_refusal_of_an_open_mail_connection_only_warns(is_open, verdict):
     def job():

@@ -56,7 +56,7 @@ def test_a_link_without_auto(trial):
     trial.run(put.s(1).set(link=count.s()))
 
 
-@refused(r"a chord starts at jobs_queues.py")
+@refused(r"a Celery chord starts at jobs_queues.py")
 def test_a_chord(trial):
     trial.run(lambda: chord([put.s(1), put.s(2)])(count.s()))
 

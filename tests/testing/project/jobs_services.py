@@ -152,7 +152,7 @@ def test_a_get_that_acts(path, expect):
     expect(lambda trial: trial.run(job))()
 
 
-@safe("Warning: PUT .* looks like an action, but a repeated PUT")
+@safe("Warning: PUT .* looks like an action, but the test treats a repeated PUT")
 def test_a_put_of_a_difference(trial):
     trial.run(lambda: through("httpx").put(PERSON, json={"points_delta": 5}).raise_for_status())
 
@@ -201,7 +201,7 @@ def test_one_key_in_a_loop_but_not_in_two_deliveries():
     def charge():
         through("httpx").post(CHARGES, headers={"Idempotency-Key": "order"}).raise_for_status()
 
-    warns = safe(r"Warning: Without a fault, the job repeats POST bank.test \(jobs_services.py:\d+\)")
+    warns = safe(r"Warning: Even without a fault, the job repeats POST bank.test \(jobs_services.py:\d+\)")
     warns(lambda trial: trial.run(lambda: [charge(), charge()]))()
     safe()(lambda trial: trial.run(charge, charge))()
 
@@ -236,7 +236,7 @@ def test_a_client_that_deals_with_a_503_itself(trial, api, how):
         {"json": {"idempotencyKey": "17"}},
     ],
 )
-@safe(r"bank.test honours", faults=["crash"])
+@safe(r"bank.test honors", faults=["crash"])
 def test_a_key_under_another_name(trial, api, library, key):
     trial.run(lambda: through(library).post(CHARGES, **key).raise_for_status())
 
@@ -268,7 +268,7 @@ def send_item(number, method, name="client_token", **options):
 
 @pytest.mark.parametrize("method", ["PUT", "POST"])
 @pytest.mark.parametrize("name", ["client_token", "dedup_key"])
-@safe(r'Warning: .* If (\w+) is no idempotency key, pass ignore=\["\1"\]')
+@safe(r'Warning: .* If (\w+) isn.t an idempotency key, pass ignore=\["\1"\]')
 def test_a_name_that_is_only_sometimes_a_key_never_fails(trial, method, name):
     trial.run(partial(send_item, 1, method, name), partial(send_item, 2, method, name))
 
@@ -278,7 +278,7 @@ def test_a_credential_that_the_test_names(method, expect):
     expect(ignore=["client_token"])(lambda trial: trial.run(lambda: [send_item(n, method) for n in (1, 2)]))()
 
 
-@safe(r"honours idempotency-key")
+@safe(r"honors idempotency-key")
 def test_a_certain_key_wins_over_a_credential(trial):
     def send(number):
         through("httpx").post(
@@ -384,7 +384,7 @@ def test_a_pop_loses_its_item(trial, client):
     trial.run(job)
 
 
-@unsafe(r"found the lock or mark")
+@unsafe(r"found the lock or .done. flag")
 def test_a_mark_before_the_work(trial, client):
     trial.run(lambda: client.set("done", 1, nx=True, ex=86400) and client.hset("report", "total", 5))
 

@@ -252,7 +252,7 @@ def test_a_database_that_is_no_tests(tmp_path, monkeypatch):
         if POSTGRES
         else f"sqlite:///{tmp_path}/shop.db"
     )
-    refused("isn't a test's")(lambda trial: trial.run(lambda: run(engine, "SELECT 1")))()
+    refused("doesn't look like a test database")(lambda trial: trial.run(lambda: run(engine, "SELECT 1")))()
     engine.dispose()
 
 
@@ -274,7 +274,7 @@ def test_a_closed_connection_stores_nothing(trial, engine):
     trial.run(lambda: update_despite(sa.exc.InterfaceError, engine))
 
 
-@safe(r"Warning.*sqlalchemy.TimeoutError at", faults=["error"])
+@safe(r"Warning.*call at .* raises sqlalchemy.TimeoutError", faults=["error"])
 def test_a_swallowed_pool_timeout_is_named(trial, engine):
     trial.run(lambda: update_despite(sa.exc.TimeoutError, engine))
 
