@@ -103,8 +103,56 @@ def test_a_payment_survives_a_503_and_a_refusal_is_no_payment(statuses):
 """
 
 
-@pytest.mark.usefixtures("manual")
-def test_the_manuals_notebook_finds_both_bugs(tmp_path, monkeypatch):
+NOTEBOOK_CELL = """
+import os
+import tempfile
+
+import django
+from celery import shared_task
+from django.conf import settings
+from django.db import connection, models, transaction
+from django.http import HttpResponse
+from django.test import RequestFactory
+from jobqueue.testing import crash_test
+
+os.environ["DJANGO_ALLOW_ASYNC_UNSAFE"] = "true"  # a notebook runs an event loop
+database = {"ENGINE": "django.db.backends.sqlite3", "NAME": f"{tempfile.mkdtemp()}/test_shop.db"}
+settings.configure(DATABASES={"default": database})
+django.setup()
+
+
+class Order(models.Model):
+    status = models.CharField(max_length=10, default="new")
+
+    class Meta:
+        app_label = "shop"
+
+
+with connection.schema_editor() as editor:
+    editor.create_model(Order)
+
+
+@shared_task
+def pack(pk):
+    Order.objects.filter(pk=pk).update(status="packed")
+
+
+@transaction.atomic
+def place_order(request):
+    pack.delay(Order.objects.create().pk)
+    return HttpResponse()
+
+
+@crash_test(auto=True)
+def one_order(trial):
+    trial.run(lambda: place_order(RequestFactory().post("/")), retry=False)
+
+
+one_order()
+"""
+
+
+def test_a_notebook_finds_both_bugs_of_a_view(tmp_path, monkeypatch):
     for name in ("JUPYTER_RUNTIME_DIR", "IPYTHONDIR", "TMPDIR"):
         monkeypatch.setenv(name, str(tmp_path))
     later = (
@@ -112,7 +160,7 @@ def test_the_manuals_notebook_finds_both_bugs(tmp_path, monkeypatch):
         "    transaction.on_commit(lambda: pack.delay(pk))\n    print('placed')\none_order()"
     )
     nbclient, v4 = pytest.importorskip("nbclient"), pytest.importorskip("nbformat.v4")
-    cells = [v4.new_code_cell(code) for code in ((tmp_path / "notebook.py").read_text(), later)]
+    cells = [v4.new_code_cell(code) for code in (NOTEBOOK_CELL, later)]
     nbclient.NotebookClient(v4.new_notebook(cells=cells), allow_errors=True, startup_timeout=300).execute()
     first, second = (cell.outputs[-2].data["text/html"] for cell in cells)
     assert "transaction.on_commit" in first

@@ -98,26 +98,69 @@ def test_a_notebook_shows_a_picture_and_no_traceback(tmp_path, monkeypatch):
     assert error.traceback == ["UnsafeJobError: once: unsafe when a worker crashes."]
 
 
-def test_the_manuals_test_by_hand_fails_as_shown(manual, tmp_path):
+ZOMBIE_REPORT = """
+test_the_customer_pays_once: unsafe when a worker freezes.
+
+    worker A                        worker B
+    bank.has(17) -> False                                           shop.py:6
+    freezes; its lease expires
+                                    takes J1, attempt 2
+                                    bank.has(17) -> False           shop.py:6
+                                    bank.charge(17, 100)            shop.py:7
+                                    completes
+    bank.charge(17, 100) <-- again                                  shop.py:7
+    reports, and is rejected
+
+assert [17, 17] == [17]
+
+Both workers checked before either called bank.charge (shop.py:7).
+Safe with: crash, error, lost_reply.
+Replay: @crash_test(story="zombie@2")
+"""
+
+
+def test_the_manuals_test_by_hand_fails_as_described(manual, tmp_path):
     command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "--tb=short", "test_shop.py"]
     output = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stdout
-    shown = re.search(r"```text\n(test_the_customer.*?)```", manual, re.DOTALL)[1]
-    assert [line for line in shown.splitlines() if line.strip() not in output] == [], output
-
-
-@pytest.mark.parametrize("name", ["test_credit.py", "test_import.py"])
-def test_the_manuals_other_examples_pass(name, manual, tmp_path):
-    (test,) = [value for key, value in runpy.run_path(str(tmp_path / name)).items() if key.startswith("test_")]
-    assert name in manual
-    assert test.report().story is None
+    assert "unsafe when a worker freezes" in manual
+    assert [line for line in ZOMBIE_REPORT.splitlines() if line.strip() not in output] == [], output
 
 
 @pytest.mark.usefixtures("manual")
-def test_the_manuals_import_fails_with_its_two_lines_swapped(tmp_path):
-    path = tmp_path / "test_import.py"
-    path.write_text(re.sub(r"( +table\.add.*\n)(.*\n)", r"\2\1", path.read_text()))
-    test = runpy.run_path(str(path))["test_no_row_is_skipped"]
-    assert "unsafe when a worker crashes" in str(test.report())
+def test_the_manuals_database_example_passes(tmp_path):
+    test = runpy.run_path(str(tmp_path / "test_credit.py"))["test_one_credit"]
+    assert test.report().story is None
+
+
+IMPORT_TEST = """
+from jobqueue import handler
+from jobqueue.testing import crash_test
+
+
+@crash_test
+def test_no_row_is_skipped(trial):
+    table = trial.watch(set(), "table")
+
+    @handler("import")
+    def import_rows(context):
+        for row in range(int(context.lease.checkpoint or 0), int(context.lease.payload)):
+            table.add(row)
+            context.checkpoint(str(row + 1))
+
+    trial.run((import_rows, "3"))
+    assert set(table) == {0, 1, 2}
+"""
+
+
+def test_an_import_is_safe_only_if_its_checkpoint_follows_the_row(tmp_path):
+    def report(source):
+        path = tmp_path / "test_import.py"
+        path.write_text(source)
+        return runpy.run_path(str(path))["test_no_row_is_skipped"].report()
+
+    assert report(IMPORT_TEST).story is None
+    swapped = re.sub(r"( +table\.add.*\n)(.*\n)", r"\2\1", IMPORT_TEST)
+    assert "unsafe when a worker crashes" in str(report(swapped))
 
 
 def test_a_statement_that_is_cut_says_so():
@@ -148,7 +191,7 @@ def test_a_fallback_after_a_caught_error_is_explained(auto):
         assert titles == {"News"}
 
     text = " ".join(str(crash_test(body, auto=auto, faults=["error"]).report()).split())
-    assert re.search(r"caught the error of fetch \(test_report.py:\d+\).*If that fallback is intended", text)
+    assert re.search(r"caught the error from fetch \(test_report.py:\d+\).*If that fallback is intended", text)
 
 
 @pytest.mark.parametrize("is_broken_from_the_start", [False, True])
