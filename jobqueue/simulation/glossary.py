@@ -205,7 +205,7 @@ KIT = {
     ),
     "run": Term(
         "One execution of your job in the crash test, with one combination of faults. The crash test's "
-        "output calls it a `story`."
+        "options call it a `story`."
     ),
     "store": Term("The place where a queue keeps its jobs: memory, an SQLite file or a PostgreSQL database."),
     "story": Term("An animation on the board that shows one kind of failure."),

@@ -96,7 +96,7 @@ def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> 
     assert said.exit_code == 1
     assert "No grade: cy_ex03.ipynb: No cell of the notebook defines TokenQueue.\n" in said.output
     assert (
-        "Recognized: 4 submissions from 4 students.\n  not graded: notes.txt: no Python file and no notebook\n"
+        "Recognized: 4 submissions from 4 students.\n  not graded: notes.txt: it's neither a Python file nor a notebook\n"
         in said.output
     )
     assert "\nada    39 of 39    ex03 39/39\n" in said.output
@@ -105,12 +105,12 @@ def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> 
     written = {path.relative_to(out).as_posix(): path.read_bytes() for path in out.rglob("*") if path.is_file()}
     ada = json.loads(written["learners/ada.json"])
     assert (ada["points"], ada["grades"][0]["file"]) == (39, "ada/ex03_tokens.py")
-    assert "gave no answer within" in str(json.loads(written["learners/eve.json"])["grades"][0]["report"])
+    assert "didn't return within" in str(json.loads(written["learners/eve.json"])["grades"][0]["report"])
     assert {"grades.csv", "junit.xml", "learners/Böb.html", "gradescope/eve/results.json"} <= set(written)
     assert not {name for name in written if name.endswith(".new")}
     assert "\nZoe,0,39,,,,,,,,\n" in written["grades.csv"].decode()
     assert written["grades.csv"].startswith(b"learner,")
-    assert "Nothing from:</strong> Zoe<" in written["class.html"].decode()
+    assert "No answer from:</strong> Zoe<" in written["class.html"].decode()
     again = jobkit_grade(folder, *options, "--jobs", 1, "--out", "again")
     assert again.exit_code == 1
     assert written.pop("grades.xlsx")  # a workbook notes when it was made
@@ -215,7 +215,10 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     [
         (("nowhere",), "Error: There is no folder nowhere."),
         (("empty",), "Error: No submission in empty was recognized."),
-        (("full", "--out", "full"), "Error: full holds other files. Choose an empty or new folder with --out."),
+        (
+            ("full", "--out", "full"),
+            "Error: full already contains other files. Choose an empty or new folder with --out.",
+        ),
         (("full", "--only", "zebra"), "Error: There is no exercise 'zebra'."),
     ],
 )
@@ -254,7 +257,7 @@ def test_a_copy_of_the_solution_is_no_silent_zero(folder: Path) -> None:
     (folder / "ada_ex03.py").write_text(EXERCISE.text("solution.py"), encoding="utf-8")
     result = jobkit_grade(folder)
     assert result.exit_code == 1
-    assert "No grade: ada_ex03.py: This is the kit's own solution" in result.output
+    assert "No grade: ada_ex03.py: This is jobkit's own solution" in result.output
 
 
 SPY = """

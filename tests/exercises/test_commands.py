@@ -102,7 +102,6 @@ def test_without_a_name_the_last_exercise_is_meant() -> None:
 @pytest.mark.parametrize(
     ("words", "says"),
     [
-        (("check",), "Error: Which exercise? `jobkit list` shows all, `jobkit start` begins the first.\n"),
         (("start", "ex3_token"), "Error: There is no exercise 'ex3_token'. Did you mean ex03_tokens?\n"),
         (
             ("check", "ex51"),
@@ -145,15 +144,15 @@ def test_hints_come_one_by_one_and_end() -> None:
 def test_without_a_known_misconception_the_hint_says_what_the_story_is_about() -> None:
     """Where nothing is diagnosed, the check's own words are the hint; for a hole the task's first step."""
     jobkit("start", "ex03")
-    assert jobkit("hint").output.startswith("How to begin: Let submit store a job")
+    assert jobkit("hint").output.startswith("How to begin: Start with `submit`, which stores a job")
     jobkit("check")
-    assert "Let submit store a job" in jobkit("hint").output
+    assert "Start with `submit`, which stores a job" in jobkit("hint").output
     ANSWER.write_text(SOLUTION.replace("job.attempts += 1", "job.attempts += 2"), encoding="utf-8")
     assert "doesn't match any single known mistake" in jobkit("check").output
     said = jobkit("hint").output
-    assert "This check fails: poll hands out the job with a token" in said
+    assert "This check fails: poll() must return a Lease with a token" in said
     assert "expected attempt 1, got attempt 2" in said
-    assert "Submit, poll, view: the simplest case." in said
+    assert "Two jobs are submitted. Worker A must get J1" in said
 
 
 def test_a_new_misconception_begins_at_the_first_hint() -> None:
@@ -165,7 +164,7 @@ def test_a_new_misconception_begins_at_the_first_hint() -> None:
     ANSWER.write_text(mutant("fail_unchecked"), encoding="utf-8")
     jobkit("check")
     said = jobkit("hint").output
-    assert "A late failure still counts." in said
+    assert "`fail` accepts a zombie's token." in said
     assert "Hint 2 of 3" in said
     assert "Hint 3 of 3" not in said
 
@@ -195,7 +194,7 @@ def test_a_hint_before_the_first_check_writes_nothing_either() -> None:
     """There is nothing to remember yet."""
     jobkit("start", "ex03")
     before = Path("answers/progress.json").read_bytes()
-    assert jobkit("hint").output.startswith("How to begin: Let submit store a job")
+    assert jobkit("hint").output.startswith("How to begin: Start with `submit`, which stores a job")
     assert Path("answers/progress.json").read_bytes() == before
 
 
@@ -323,7 +322,7 @@ def test_progress_says_which_mistakes_were_met() -> None:
     assert said.endswith(
         "\nChecks that you have seen fail: 2. Known mistakes that you have run into: 2.\n"
         "  ex03  A lease expires one millisecond late\n"
-        "  ex03  A late failure still counts\n"
+        "  ex03  `fail` accepts a zombie's token\n"
     )
 
 

@@ -67,7 +67,7 @@ def test_it_stops_in_the_call_marked_here_and_saves_nothing():
     assert "('J1:1', 13000)" in said
     assert "check_run.py" not in said
     assert "debug_run.py" not in said
-    assert said.endswith("The check fails: expected refused with StaleTokenError, got accepted.\n")
+    assert said.endswith("The check fails: expected StaleTokenError, got no error; the call succeeded.\n")
     assert not Path("answers/progress.json").exists()
 
 

@@ -91,7 +91,7 @@ def as_notebook(source):
 )
 def test_two_answers_that_no_rule_orders_need_a_look(tmp_path, layout, files):
     [flag] = adas_files(tmp_path, layout, files).flags
-    assert "Different answers to ex18" in flag
+    assert "The student has several different answers to ex18" in flag
     assert all(name in flag for name in files)
 
 
@@ -146,7 +146,7 @@ def test_where_a_rule_settles_it_nobody_has_to_look(tmp_path, layout, files, cou
 def test_a_file_of_the_same_name_from_another_upload(tmp_path, other_place, other, is_rival):
     files = {"1-8 - Ada - Mar 1, 2026 215 PM/ex18.py": PART_ONE, f"{other_place}/ex18.py": other}
     flags = sorted_out(tmp_path, files, only=[EX18.id]).flags
-    assert any("Different answers to ex18" in flag for flag in flags) == is_rival
+    assert any("The student has several different answers to ex18" in flag for flag in flags) == is_rival
 
 
 def test_a_helper_that_has_the_class_hides_no_rival(tmp_path):
@@ -167,7 +167,7 @@ def test_of_a_learners_files_only_the_replaced_one_is_listed_as_not_graded(tmp_p
     files = {"ada/ex01.py": RIGHT, "ada/ex18.py": PART_ONE, "ada/ex18_old.py": EARLY}
     found = sorted_out(tmp_path, files, only=[EX01.id, EX18.id])
     [learner] = found.learners.values()
-    assert learner.not_graded == {PurePosixPath("ada/ex18_old.py"): "ada/ex18.py counts for ex18"}
+    assert learner.not_graded == {PurePosixPath("ada/ex18_old.py"): "ada/ex18.py is graded for ex18 instead"}
     assert (learner.older, found.unassigned) == (["ada/ex18_old.py"], {})
 
 
@@ -235,7 +235,7 @@ def test_another_answer_needs_a_look_only_if_it_earns_more(tmp_path, layout, fil
     other, counts = files.values()
     [flag], _ = compared(tmp_path, download, {other: 18, counts: 1})
     assert flag == (
-        f"Different answers to ex18: {path} (1 of 18 points) is graded, "
+        f"The student has several different answers to ex18: {path} (1 of 18 points) is graded, "
         f"and {other_path} (18 of 18 points) isn't."
     )
     assert compared(tmp_path, download, {other: 5, counts: 5})[0] == []
@@ -342,7 +342,7 @@ def test_work_on_part_one_that_is_only_in_another_file_needs_a_look(tmp_path, fi
 
 def test_part_two_that_was_written_into_part_ones_file_needs_a_look(tmp_path):
     found = sorted_out(tmp_path, {"ada/ex18.py": PASTED_PART_TWO, "ada/ex19.py": FRESH_COPY}, only=[EX19.id])
-    assert found.flags == ["ada: The only work on ex19 is in ada/ex18.py, which isn't graded for it."]
+    assert found.flags == ["ada: The only work on ex19 is in ada/ex18.py, but that file isn't graded as ex19."]
 
 
 @pytest.mark.parametrize("part_two", [PART_TWO, PASTED_PART_TWO], ids=["copied", "pasted"])
@@ -359,7 +359,7 @@ def test_a_class_that_hands_in_only_part_two_needs_no_look(tmp_path):
 def test_a_queue_that_names_no_exercise_needs_a_look_unless_the_teacher_names_it(tmp_path):
     files = {"ada/queue.py": headed(PART_ONE, "Mine."), "bo/ex18.py": EARLY}
     [flag] = sorted_out(tmp_path, files).flags
-    assert flag == "ada: ada/queue.py is taken for ex07, but it may be the answer to ex18."
+    assert flag == "ada: ada/queue.py is graded as ex07, but it may be the answer to ex18."
     assert sorted_out(tmp_path, files, only=[EX18.id]).flags == []
 
 
@@ -577,4 +577,4 @@ def test_other_files_without_py_need_no_look(tmp_path, other):
 
 def test_work_without_py_in_a_flat_folder_is_never_dropped_silently(tmp_path):
     found = sorted_out(tmp_path, {"ada_ex18.py": EARLY, "bo_ex18.py": EARLY, "mine": PART_ONE}, only=[EX18.id])
-    assert found.doubts == ["Nobody's file: mine: its name doesn't end in .py."]
+    assert found.doubts == ["No student was found for this file: mine: its name doesn't end in .py."]

@@ -153,8 +153,8 @@ def test_after_passing_the_way_goes_on() -> None:
 
 def test_who_begins_again_is_told_to_go_on() -> None:
     """The first task may be written long since."""
-    assert "Write task 1, then: jobkit check ex03" in jobkit("start", "ex03").output
-    assert jobkit("start", "ex03").output.endswith("Go on, then: jobkit check ex03\n")
+    assert "Implement task 1, then: jobkit check ex03" in jobkit("start", "ex03").output
+    assert jobkit("start", "ex03").output.endswith("Continue your work, then: jobkit check ex03\n")
 
 
 def test_a_result_is_kept_although_nobody_reads_it() -> None:

@@ -58,12 +58,16 @@ def test_a_new_exercise_is_sound_and_a_weakened_one_is_not(own, tmp_path):
 @pytest.mark.parametrize(
     ("old", "new", "said"),
     [
-        ('happy_path = "happy_path"', 'happy_path = "sad"', "the happy path 'sad' is no check"),
+        ('happy_path = "happy_path"', 'happy_path = "sad"', "the happy path 'sad' isn't the name of a check"),
         ("prerequisites = []", 'prerequisites = []\nkind = "essay"', "its kind is 'essay'"),
         ("prerequisites = []", 'prerequisites = []\nindependent = ["x"]', "'x' is listed as independent"),
         ("prerequisites = []", 'prerequisites = []\nscenarios = {x = "zombie"}', "'x' has a scenario"),
-        ("points = 4", "points = 5", "task 1 promises 5 points, its checks give 4"),
-        ('needs = ["happy_path"]', 'needs = ["ends_on_time"]', "needs ends_on_time, no earlier check"),
+        ("points = 4", "points = 5", "task 1 is worth 5 points, but its checks add up to 4"),
+        (
+            'needs = ["happy_path"]',
+            'needs = ["ends_on_time"]',
+            "needs ends_on_time, which isn't an earlier check",
+        ),
     ],
     ids=["happy path", "kind", "independent", "scenario", "points", "needs"],
 )
@@ -93,7 +97,11 @@ def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypat
 @pytest.mark.weekly
 @pytest.mark.parametrize(
     ("name", "says"),
-    [("rate_limit", "exists already"), ("ex03_mine", "ex03_tokens exists"), ("../x", "can't name")],
+    [
+        ("rate_limit", "already exists"),
+        ("ex03_mine", "ex03_tokens already exists"),
+        ("../x", "isn't a valid name"),
+    ],
 )
 def test_a_name_that_is_taken_or_malformed_writes_nothing(own, name, says):
     said = jobkit("new-exercise", name, "--exercises", own)
@@ -102,7 +110,9 @@ def test_a_name_that_is_taken_or_malformed_writes_nothing(own, name, says):
 
 
 def test_a_folder_without_exercises_or_with_one_of_the_kits_numbers_is_named(tmp_path):
-    assert "holds no folder like ex51_rate_limit" in jobkit("--exercises", tmp_path, "list").output
+    assert (
+        "contains no exercise folder, such as ex51_rate_limit" in jobkit("--exercises", tmp_path, "list").output
+    )
     (tmp_path / "ex03_mine").mkdir()
     assert "have the same number" in jobkit("list", "--exercises", tmp_path).output
 
@@ -295,7 +305,7 @@ def settings(own, tmp_path, monkeypatch):
         ("exercise.toml", '"\n', "\n", "exercise.toml: TOMLDecodeError: .*line 1"),
         ("exercise.toml", "title =", "tile =", "exercise.toml: 'title' is missing"),
         ("exercise.toml", "promise =", "prom =", "a check in exercise.toml: 'promise' is missing"),
-        ("exercise.toml", "points = 4", 'points = "4"', "exercise.toml: task 1 promises '4' points"),
+        ("exercise.toml", "points = 4", 'points = "4"', "exercise.toml: task 1 is worth '4' points"),
         ("mutants.toml", "killed_by =", "killedby =", "mutants.toml: .*killed_?by"),
         ("mutants.toml", 'killed_by = "', 'killed_by = "x', "mutants.toml: "),
         ("checks.py", "CHECKS =", "CHECKS = 1 / 0,", "checks.py.*ZeroDivisionError"),

@@ -142,7 +142,10 @@ def test_taking_in_twice_changes_nothing_more() -> None:
         (saved(ex03_tokens={**asdict(THEIRS), "hints": {"a": "b"}}), "Problem: hints of ex03_tokens."),
         (saved(ex03_tokens={**asdict(THEIRS), "best": 40}), "Problem: 40 of 39 points of ex03_tokens."),
         (saved(ex03_tokens=ExerciseProgress(best=1)), "Problem: 1 of 0 points of ex03_tokens."),
-        (saved(ex03_tokens={**asdict(THEIRS), "points": 21}), "the best result of ex03_tokens is not the best"),
+        (
+            saved(ex03_tokens={**asdict(THEIRS), "points": 21}),
+            "the latest result of ex03_tokens is higher than its best result",
+        ),
         (saved(**{"../../etc/passwd": THEIRS}), "Problem: the name '../../etc/passwd'."),
         (saved(**{"ex03\x1b[2J": THEIRS}), r"Problem: the name 'ex03\x1b[2J'."),
         ({**saved(ex03_tokens=MINE), "last": "x\n"}, r"Problem: the name 'x\n'."),

@@ -74,7 +74,7 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     assert "Captured stdout" not in done.stdout  # this answer prints nothing
     assert "run pytest again with --pdb" in done.stdout
     assert "ex03_tokens.py: Skipped until you pass zombie_fails.\n" in done.stdout
-    assert "::made_up_token - Complete with a made-up token is refused." in done.stdout
+    assert "::made_up_token - complete() must reject a made-up token." in done.stdout
     assert "Start with the check zombie_completes. A common cause of this failure: A running job" in done.stdout
 
 

@@ -139,7 +139,11 @@ def test_people_are_matched_only_where_there_is_no_choice(tmp_path, files, roste
 
 @pytest.mark.parametrize(
     ("content", "says"),
-    [(b"\n\n", "names nobody"), (b"PK\x03\x04", "isn't an .xlsx"), (b"\xd0\xcf\x11\xe0\xa1", "Save it as CSV")],
+    [
+        (b"\n\n", "contains no names"),
+        (b"PK\x03\x04", "isn't an .xlsx"),
+        (b"\xd0\xcf\x11\xe0\xa1", "Save it as CSV"),
+    ],
 )
 def test_what_is_no_roster_names_its_cause(tmp_path, content, says):
     with pytest.raises(ExerciseError, match=says):
@@ -151,7 +155,7 @@ def test_a_roster_without_names_that_fits_nobody_asks_for_names(tmp_path):
     download = sorted_out(tmp_path, CLASS)
     roster = read_roster(tmp_path / "roster")
     flag_unmatched(download, roster, match(download, roster), needs_all=True)
-    assert "add a column headed Name" in download.learners["Ada Quill"].flags[-1]
+    assert "add a column with the heading Name" in download.learners["Ada Quill"].flags[-1]
 
 
 def test_a_dry_run_lists_learners_files_and_matches(tmp_path):
@@ -165,13 +169,13 @@ def test_a_dry_run_lists_learners_files_and_matches(tmp_path):
         "Ada Quill",
         "  roster: Ada M. Quill, by name, without middle names",
         "  ex01: Ada Quill/ex01.py",
-        "  not graded: Ada Quill/a.pdf: no Python file and no notebook",
+        "  not graded: Ada Quill/a.pdf: it's neither a Python file nor a notebook",
         "Wei Lark",
         "  roster: no match",
         "  ex01: Wei Lark/ex01.py",
         "Wei Lark",
         "  handed in nothing",
-        "Flagged for review: Wei Lark: In class.txt this learner fits Wei Lark or Wei Lark.",
+        "Flagged for review: Wei Lark: In class.txt, this student matches Wei Lark or Wei Lark.",
     ]
     assert (said.exit_code, sorted(path.name for path in tmp_path.iterdir())) == (1, ["class.txt", "class.zip"])
 
@@ -327,8 +331,8 @@ def test_who_cannot_be_placed_gets_no_points_and_is_named(tmp_path):
     rows = [[*CANVAS, "HW (7)"], ["Ada Quill", 1, "A", ""], ["Ada Quill", 2, "A", ""]]
     said, lines = filled(tmp_path, rows)
     assert (said.exit_code, lines[1:]) == (1, ["Ada Quill,1,A,", "Ada Quill,2,A,"])
-    assert "Ada Quill: In export.csv this learner fits Ada Quill (1) or Ada Quill (2)." in said.output
-    assert "Bo Tern: Not found in export.csv." in said.output
+    assert "Ada Quill: In export.csv, this student matches Ada Quill (1) or Ada Quill (2)." in said.output
+    assert "Bo Tern: This student isn't listed in export.csv." in said.output
 
 
 @pytest.mark.parametrize(
@@ -378,7 +382,7 @@ def test_the_roster_tells_learners_from_sections_and_projects(tmp_path, folders)
 
 def test_a_starter_alone_gets_a_note_and_no_flag(tmp_path):
     said = jobkit("grade", downloaded(tmp_path, {"ada/ex01.py": STARTER}), "--out", tmp_path / "out")
-    note = "ada/ex01.py: It's the untouched starter."
+    note = "ada/ex01.py: The file is the unchanged starter code."
     assert (said.exit_code, f"Note: {note}" in said.output) == (0, True)
     assert table_in(tmp_path / "out/grades.csv")[0]["notes"] == note
 
@@ -492,7 +496,11 @@ def test_a_roster_of_groups_shares_a_teams_points_in_another_systems_gradebook(t
     rows = [[*CANVAS, "ex01 (7)"], ["Quill, Ada", 1, "A", ""], ["Tern, Bo", 2, "A", ""]]
     files = {"red_2_9_ex01.py": f"{RIGHT}# 9"}
     said, lines = filled(tmp_path, rows, files=files)
-    assert (said.exit_code, "2 is Tern, Bo, a different name" in said.output, lines[2][-1]) == (1, True, ",")
+    assert (
+        said.exit_code,
+        "2 belongs to someone with a different name, Tern, Bo" in said.output,
+        lines[2][-1],
+    ) == (1, True, ",")
     said, lines = filled(tmp_path, rows, "--roster", groups, files=files)
     assert (said.exit_code, lines[1:]) == (0, ['"Quill, Ada",1,A,9', '"Tern, Bo",2,A,9'])
 
@@ -574,7 +582,7 @@ def test_any_table_takes_points_in_the_column_that_is_named(tmp_path, people):
 def test_a_column_that_is_only_likely_gets_no_points(tmp_path):
     rows = [[*CANVAS, "Homework (1)", "Midterm (2)"], ["Points Possible", "", "", 10, 27]]
     said, lines = filled(tmp_path, [*rows, ["Ada Quill", 1, "A", "", ""], ["Bo Tern", 2, "A", "", ""]])
-    assert (said.exit_code, lines, 'It may be "Midterm": its maximum equals' in said.output) == (
+    assert (said.exit_code, lines, 'It may be "Midterm", because its maximum equals' in said.output) == (
         1,
         None,
         True,
@@ -584,8 +592,8 @@ def test_a_column_that_is_only_likely_gets_no_points(tmp_path):
 @pytest.mark.parametrize(
     ("name", "options", "words"),
     [
-        ("mine.py", ["--only", "ex01"], "answers ex02, and there is no answer to ex01"),
-        ("ex01.py", [], "is named for ex01, but it answers ex02"),
+        ("mine.py", ["--only", "ex01"], "contains an answer to ex02, but there is no answer to ex01"),
+        ("ex01.py", [], "is named after ex01, but it contains an answer to ex02"),
     ],
 )
 def test_a_file_for_another_exercise_needs_a_look(tmp_path, name, options, words):
@@ -619,7 +627,7 @@ ATTEMPT = "{}_aq_attempt_2026-03-0{}-12-00-00_ex01.py"
         (
             {ATTEMPT.format("HW 1", 1): RIGHT, ATTEMPT.format("HW 2", 2): RIGHT.replace("<=", "<")},
             [["Name", "Username"], ["Ada Quill", "aq"]],
-            "Different answers",
+            "several different answers",
         ),
         (
             {
@@ -703,7 +711,7 @@ def test_points_out_of_a_thousand_keep_the_files_decimal_mark(tmp_path, most, op
 def test_an_ambiguous_separator_is_named_and_not_guessed(tmp_path, options):
     said, lines = filled(tmp_path, one_column("ex01", most="1,000"), *options)
     assert (said.exit_code, lines) == (2, None)
-    assert "Its separator is ambiguous: that can be 1000 or 1. Say which with --max-points." in said.output
+    assert "That could mean 1000 or 1. Set the correct maximum with --max-points." in said.output
 
 
 @pytest.mark.usefixtures("asked_for")
@@ -711,7 +719,7 @@ def test_an_ambiguous_separator_is_named_and_not_guessed(tmp_path, options):
 def test_a_dot_is_the_decimal_mark_only_between_commas(tmp_path, delimiter, line):
     said, lines = filled(tmp_path, one_column("ex01", most="5.000"), delimiter=delimiter)
     assert (lines and lines[2]) == line
-    assert ("Its separator is ambiguous" in said.output) == (line is None)
+    assert ("That could mean" in said.output) == (line is None)
 
 
 def test_an_export_from_blackboard_can_have_fewer_than_four_columns(tmp_path):
@@ -730,12 +738,12 @@ def one_column(title, *grades, most=27):
 @pytest.mark.parametrize(
     ("rows", "options", "words"),
     [
-        (one_column("ex01", "", "", "100.00", most=""), [], "states no maximum and holds 100"),
-        (one_column("ex01", "", "", "1.00E+02", most=""), [], "states no maximum and holds 100"),
+        (one_column("ex01", "", "", "100.00", most=""), [], "has no maximum and contains a grade of 100"),
+        (one_column("ex01", "", "", "1.00E+02", most=""), [], "has no maximum and contains a grade of 100"),
         (one_column("ex01", "", "", "complete"), [], 'grades like "complete"'),
         (one_column("HW", "B+", "85%", "20"), ["--column", "HW"], 'grades like "B+"'),
-        (one_column("Roll Call Attendance"), [], "fills itself"),
-        (one_column("Total"), [], "fills itself"),
+        (one_column("Roll Call Attendance"), [], "fills in automatically"),
+        (one_column("Total"), [], "fills in automatically"),
         (one_column("ex02"), ["--column", "ex02"], "an exercise that isn't graded"),
     ],
 )
@@ -767,7 +775,7 @@ def test_each_grade_that_changes_and_a_second_column_are_named(tmp_path):
     assert (said.exit_code, named) == (
         0,
         [
-            'Note: The column "ex01 resubmission (8)" also names ex01. It gets no points.',
+            'Note: The column "ex01 resubmission (8)" also mentions ex01, but no points are written to it.',
             'Replaced: Ada Quill: from 20.50 to 9 in "ex01"',
         ],
     )
@@ -858,4 +866,6 @@ def test_a_flag_on_one_member_of_a_team_leaves_the_others_alone(tmp_path):
     ]
     found = sorted_out(tmp_path, {"Red/ex01.py": RIGHT})
     share_with_members(found, [read_roster(written(tmp_path / "sheet.csv", rows))])
-    assert found.flags == ["Bo Tern: The worksheet shows no submission, although Red has one."]
+    assert found.flags == [
+        "Bo Tern: The worksheet shows no submission for this student, although their group Red has one."
+    ]

@@ -153,7 +153,7 @@ def test_when_all_is_right_the_next_exercise_begins(
     assert looked == ["ex03_tokens.py"] * 2
     assert "ex03: Another, 39 points" in said.output
     assert f"Watching {ANSWER} now." in said.output
-    assert said.output.endswith("That was the last exercise. For what comes next: jobkit progress\n")
+    assert said.output.endswith("That was the last exercise. To see what comes next: jobkit progress\n")
     assert said.exit_code == 0
 
 
@@ -185,7 +185,10 @@ def test_the_next_exercise_is_the_first_open_one_after_this() -> None:
 
 def test_once_checks_once_like_check() -> None:
     """With its exit code."""
-    assert jobkit("watch", "ex03").output == f"Error: There is no {ANSWER} yet. Begin with: jobkit start ex03\n"
+    assert (
+        jobkit("watch", "ex03").output
+        == f"Error: There is no {ANSWER} yet. To create it, run: jobkit start ex03\n"
+    )
     jobkit("start", "ex03")
     ANSWER.write_text(BROKEN, encoding="utf-8")
     said = jobkit("watch", "--once")

@@ -93,13 +93,13 @@ def test_the_plan_assigns_each_task_once(name):
 def test_a_missing_column_is_called_that_and_no_other_weeks_is_recommended():
     done = grade_week("2-3", *export("Week 1", adas_grade="10"), "--column", "Week 2")
     assert (done.exit_code, "Pass --column" in done.output) == (2, False)
-    assert 'export.csv has no column "Week 2". It has "Week 1".' in done.output
+    assert 'export.csv has no column "Week 2". Its columns are "Week 1".' in done.output
 
 
 def test_a_plan_without_a_column_says_so():
     done = grade_week("2-3", *export("Quiz on ex18"), "--dry-run")
     assert "no column is chosen for the points of ex18" in done.output
-    assert 'It may be "Quiz on ex18": its title mentions the exercise.' in done.output
+    assert 'It may be "Quiz on ex18", because its title mentions the exercise.' in done.output
 
 
 def test_a_learner_who_needs_a_look_is_not_said_to_have_handed_in_nothing():
@@ -110,7 +110,7 @@ def test_a_learner_who_needs_a_look_is_not_said_to_have_handed_in_nothing():
     assert "1 of 2 graded." in grade_week("2", *options).output
 
     html = Path("class.zip-grades-ex18-task-2/class.html").read_text(encoding="utf-8")
-    assert "Nothing from:</strong> Novak, Cleo; Tern, Bo</p>" in html
+    assert "No answer from:</strong> Novak, Cleo; Tern, Bo</p>" in html
     assert "recognised:</strong> Novak, Cleo; Tern, Bo</p>" in html
     assert "Task 2 isn&#39;t finished." in html
 
@@ -121,7 +121,7 @@ def test_jobkits_own_files_do_not_hide_the_others_that_are_not_graded(options):
     downloaded(Path(), backups | {"ada/ex18.py": after_task(1), "ada/notes.txt": ""})
     lines = [line for line in grade_week("1", *options).output.splitlines() if "not graded" in line]
     assert lines == [
-        "  not graded: ada/notes.txt: no Python file and no notebook",
+        "  not graded: ada/notes.txt: it's neither a Python file nor a notebook",
         "  not graded: 25 files that jobkit wrote",
     ]
     if not options:
@@ -139,7 +139,7 @@ def test_a_learners_own_part_one_is_not_called_the_starter():
     ex19 = find("ex19")
     assert (
         graded(after_task(3), 1, exercise=ex19).note
-        == "It has the previous part, but no new method or argument."
+        == "The file has the code from the previous part, but no new method or argument."
     )
     downloaded(Path(), {"ada/hw5.py": after_task(3), "ada/notes.txt": ""})
     done = jobkit("grade", "class.zip", "--only", "ex19", "--dry-run")
@@ -166,7 +166,7 @@ def test_each_week_gets_its_own_marks_and_its_own_folder():
     html = (second / "class.html").read_text(encoding="utf-8")
     assert "jobkit grade FOLDER --only ex18 --tasks 2,3 --seed" in html
     assert grid_in(html) == [
-        ["Learner", "Task 2 of 5", "Task 3 of 13", "Total of 18"],
+        ["Student", "Task 2 of 5", "Task 3 of 13", "Total of 18"],
         ["Marsh, Ben (marshben)", "1", "0", "1"],
         ["Novak, Cleo no answer", "", ""],
         ["Quill, Ada (quillada)", "5", "13", "18"],
@@ -180,7 +180,9 @@ def test_without_tasks_the_columns_and_the_total_are_those_of_the_whole_exercise
     assert [*row][:5] == ["learner", "points", "possible", EX18.id, "problems"]
     assert row["possible"] == "81"
     assert "assignment" not in json.loads(Path("class.zip-grades/grades.json").read_text(encoding="utf-8"))
-    assert "holds the marks for whole exercises" in grade_week("1", "--out", "class.zip-grades").output
+    assert (
+        "already contains the grades for whole exercises" in grade_week("1", "--out", "class.zip-grades").output
+    )
 
 
 def test_a_folder_with_the_marks_of_other_tasks_is_refused():
@@ -188,7 +190,7 @@ def test_a_folder_with_the_marks_of_other_tasks_is_refused():
     assert [grade_week("1", "--out", "marks").exit_code for _ in range(2)] == [0, 0]
     before = Path("marks/grades.json").read_bytes()
     for refused in (grade_week("2", "--out", "marks"), jobkit("grade", "class.zip", "--out", "marks")):
-        assert (refused.exit_code, "holds the marks for ex18 task 1" in refused.output) == (2, True)
+        assert (refused.exit_code, "already contains the grades for ex18 task 1" in refused.output) == (2, True)
     assert Path("marks/grades.json").read_bytes() == before
 
 
@@ -198,7 +200,7 @@ def test_a_folder_with_the_marks_of_other_tasks_is_refused():
 )
 def test_with_tasks_a_filled_column_has_to_be_named(options, needs_a_look):
     done = jobkit("grade", "class.zip", "--only", "ex18", *export("ex18", "7"), *options, "--dry-run")
-    assert (done.exit_code == 1) == ("has grades already" in done.output) == needs_a_look
+    assert (done.exit_code == 1) == ("already has grades" in done.output) == needs_a_look
     assert ('into "ex18"' in done.output) != needs_a_look
 
 
@@ -250,7 +252,7 @@ def test_a_report_speaks_only_of_the_assigned_tasks():
 )
 def test_an_answer_that_stops_before_the_assigned_tasks_gets_its_zero(name, source):
     mark = graded(source, 5, exercise=find(name))
-    assert (mark.points, mark.flag, mark.note) == (0, "", "It doesn't do task 5 yet.")
+    assert (mark.points, mark.flag, mark.note) == (0, "", "The code doesn't implement task 5 yet.")
 
 
 @pytest.mark.parametrize(
@@ -288,7 +290,10 @@ def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
         Record("bo", (replace(mark, points=9, checks=(*mark.checks[:-1], undecided)),)),
     )
     html = class_page(Course(records))
-    assert grid_in(html)[1:] == [["&lt;b&gt;ada needs a look", "", ""], ["bo needs a look", "5", "4?", "9"]]
+    assert grid_in(html)[1:] == [
+        ["&lt;b&gt;ada flagged for review", "", ""],
+        ["bo flagged for review", "5", "4?", "9"],
+    ]
     assert re.findall(r'<td class="(full|partial|zero)"', html) == ["full", "partial"]
     assert "Points by task" not in class_page(Course(records[:1]))
 

@@ -73,13 +73,13 @@ def test_the_verdict_is_the_same_as_in_the_terminal(lessons) -> None:
     file = lessons.parent / "ex03_tokens.py"
     _, first, wrong = shown(lessons, "import lesson", *[f"%%exercise ex03\n{WRONG}"] * 2)
     assert "Task 1 of 4 done" in first
-    assert wrong.splitlines()[2].startswith("A lease expires at the exact instant it ends")
+    assert wrong.splitlines()[2].startswith("A lease must expire exactly at its lease_until")
     assert file.read_text(encoding="utf-8").strip() == WRONG.strip()
     said, code = in_a_terminal(lessons)
     said = re.sub(r"answers.*py:(\d+)", lambda found: f"line {int(found[1]) + 1} of this cell", said)
     assert (said.partition("Points ")[0], code) == (wrong.partition("Points ")[0], 1)
     _, right, twice = shown(lessons, "import lesson", *[f"%%exercise ex03\n{OWN}"] * 2)
-    assert right.startswith("What was in ex03_tokens.py is now in ex03_tokens.backup-1.py.")
+    assert right.startswith("The previous ex03_tokens.py was saved as ex03_tokens.backup-1.py.")
     assert twice.splitlines()[2].startswith("All 39 checks pass.")
     said, code = in_a_terminal(lessons)
     assert (said.partition("Points ")[0], code) == (twice.partition("Points ")[0], 0)
@@ -115,7 +115,7 @@ def test_an_empty_cell_is_filled_and_an_unknown_name_is_answered_in_one_line(les
     _, filled, said = shown(
         lessons, "%load_ext lesson_exercise", "%%exercise ex03", "%%exercise ex99_nothing\npass"
     )
-    assert filled.startswith("The cell has the starter now. Fill in the holes, then run it again.")
+    assert filled.startswith("The cell now has the starter. Fill in the missing code, then run the cell again.")
     assert "Task 1 of 4" in filled
     assert said.startswith("There is no exercise 'ex99_nothing'.")
     assert list(lessons.parent.iterdir()) == [lessons]
@@ -204,7 +204,7 @@ def test_the_finished_own_queue_offers_pay_once_and_without_a_board_links_to_the
 
 @pytest.mark.slow
 def test_the_cell_of_part_two_gets_a_copy_of_part_one_once_there_is_one(lessons, in_the_lab, monkeypatch):
-    assert "no work of yours" in in_the_lab.exercise("ex19", "").text
+    assert "has none of your code" in in_the_lab.exercise("ex19", "").text
     assert not list(lessons.parent.glob("ex19*"))
 
     in_the_lab.exercise("ex18", f"{after_task(1)}# mine\n")
@@ -235,9 +235,9 @@ def test_an_answer_is_defined_in_the_kernel_unless_it_was_stopped_or_the_name_is
         f"%%exercise ex01\n{starter}\ndef mine(): return 4\n\nwhile True: pass",
         "mine()",
     )
-    assert "keep what it imported, and not your answer's: JobQueue." in kept
+    assert "imported versions of these names, not your own: JobQueue." in kept
     assert (names, changed, unchanged) == ("('WaitingRoom', 'jobqueue.queue', '__main__')", "(2, 3)", "2")
-    assert stopped.startswith("This answer wasn't run in the notebook")
+    assert stopped.startswith("Your code could hang, so it wasn't run in the notebook")
 
 
 @pytest.mark.slow

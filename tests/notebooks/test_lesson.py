@@ -60,7 +60,7 @@ def test_a_zombie_is_drawn_until_now() -> None:
 def test_an_empty_log_can_be_shown() -> None:
     """Before anything happened there is a picture, a diagram and an empty story."""
     log = EventLog()
-    assert lesson.timeline(log).text == "Timeline until 0.0 s: no job was handed out yet"
+    assert lesson.timeline(log).text == "Timeline until 0.0 s: no job has been delivered yet"
     assert lesson.story(log, POLICY).text == ""
     assert lesson.life(log, "J1").text.startswith(
         "State machine of a job: submit leads to pending; poll leads from"

@@ -114,4 +114,4 @@ def test_a_run_shows_the_task_that_calls_the_work(system):
 def test_a_box_that_names_another_system_comes_with_a_link_to_its_section(name):
     box = "".join(cell.source for cell in read(name).cells if cell.source.startswith("> **At work**"))
     if re.search(r"Celery|RQ|Dramatiq|huey|SQS|Stripe|Procrastinate", box):
-        assert "docs/other-queues.md#" in "".join(code_cells(name).values())
+        assert re.search(r"docs/(other-queues\.md#|reference/celery\.md)", "".join(code_cells(name).values()))

@@ -133,7 +133,7 @@ def test_unchanged_it_does_what_the_queue_does() -> None:
     ("rule", "wrong", "broken"),
     [
         ("is_over", lambda _, job, now: now > job.lease_until, "still shows as RUNNING"),
-        ("failed_at", lambda _, job, now: now, "the queue says that it expired at 60.0 s"),  # noqa: ARG005
+        ("failed_at", lambda _, job, now: now, "the queue recorded the expiry at 60.0 s"),  # noqa: ARG005
         ("backoff", lambda _, attempt: 1000 * 2**attempt, "2.0 s"),
         ("is_dead", lambda *_: True, "attempt"),
     ],

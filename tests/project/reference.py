@@ -27,7 +27,7 @@ STATUSES = {
     "403": "The token doesn't allow this. Pausing needs an operator's token that covers all tenants.",
     "404": "The job doesn't exist, or the token doesn't cover its tenant.",
     "409": "The job is in the wrong state, or the generation is stale.",
-    "413": "The body is [too large](../limits.md#http).",
+    "413": "The body is [too large](limits.md#http).",
     "422": "A value in the body is out of range.",
     "429": "The queue is full. See `Retry-After`.",
     "503": "The store failed. See `Retry-After`.",

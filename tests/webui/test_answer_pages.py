@@ -93,7 +93,7 @@ def test_a_right_answer_plays_at_once_under_a_heading_that_names_it(learner, fol
     url, _ = played(learner, story="zombie")
     page = learner.get(url).text
     assert "play=1" in url
-    assert "<h1>Your ex03 answer: " in page
+    assert "<h1>Your ex03 code: " in page
     assert "Nothing has happened yet" not in words(page)
 
 
@@ -122,7 +122,7 @@ def test_every_position_can_be_seen_and_changes_nothing(learner: FlaskClient) ->
 def test_a_failing_check_opens_at_its_last_step(learner: FlaskClient) -> None:
     """The link of the terminal leads to a button; the button to the step that fails."""
     page = learner.get("/answers/ex03?check=zombie_completes").text
-    assert "A worker that lost its lease can't complete the job that another one now holds." in words(page)
+    assert "A worker that has lost its lease must not be able to complete the job." in words(page)
     buttons = Parsed(page).all("button")
     assert [button["value"] for button in buttons if button.get("name") == "check"] == ["zombie_completes"]
     url, story = played(learner, check="zombie_completes")

@@ -281,12 +281,12 @@ def test_in_a_site_a_lesson_leads_to_its_own_task_on_the_build_page(in_a_site):
     assert f'href="{BUILD_PAGE}"' in in_a_site.build().html
     ending = in_a_site.finish("05").html
     assert f'href="{BUILD_PAGE}?task=5"' in ending
-    assert "separate answer" not in ending
+    assert "code in your exercise notebook" not in ending
 
     reach_task(6)
     ending = in_a_site.finish("05").html
     assert f'href="{BUILD_PAGE}?task=6"' in ending
-    assert "separate answer" in ending
+    assert "code in your exercise notebook" in ending
 
     in_a_site.course("safe")
     assert BUILD_PAGE not in in_a_site.finish("06").html
@@ -305,8 +305,8 @@ def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_si
     note = in_a_site.browser.below_report(find("ex18"), answer).html
     in_a_site.browser.jobkit(["scenarios"])
     assert ("Load a file…" in note) is has_page
-    assert ("install the kit" in note) is not has_page
-    assert ("install the kit" in PAGE.no_races) is not has_page
+    assert ("install jobkit" in note) is not has_page
+    assert ("install jobkit" in PAGE.no_races) is not has_page
 
 
 def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:

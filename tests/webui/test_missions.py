@@ -57,7 +57,7 @@ def test_a_mission_is_won_by_pressing_buttons(client: FlaskClient) -> None:
     assert url == f"/missions/zombie?made={WON}"
     said = words(client.get(url).text)
     assert "You broke it in 3 moves. That's the fewest possible." in said
-    assert "A report needs the token of the current lease." in said
+    assert "A report must include the token of the current lease." in said
     assert f"1 of {len(MISSIONS)} won" in words(client.get("/missions").text)
     assert re.search(r'class="item done"\s+href="/missions/zombie"', client.get("/course").text)
 
@@ -76,7 +76,7 @@ def test_every_mission_has_whole_pages(client: FlaskClient, name: str) -> None:
     right = next(link for link in links if "queue=right" in link and "made=" in link)
     tried = client.get(right)
     check_page(tried.text)
-    assert "has the right rule" in tried.text
+    assert "has the correct rule" in tried.text
     for link in (f"/lessons/{MISSIONS[name].lesson}", f"/exercises/{MISSIONS[name].exercise}"):
         assert client.get(link).status_code == 200
 
@@ -90,8 +90,10 @@ def test_a_mission_leads_to_the_lesson_and_an_exercise_that_the_map_gives_it(nam
 
 def test_the_right_queue_refuses_and_says_why(client: FlaskClient) -> None:
     said = words(client.get(f"/missions/zombie?made={WON}&queue=right").text)
-    assert "Here it differs. The flawed queue: A completes J1 with token J1:1." in said
-    assert "A search tried everything up to 6 moves" in words(client.get("/missions/zombie?queue=right").text)
+    assert "This move has a different result. With the flawed queue: A completes J1 with token J1:1." in said
+    assert "A search tried every sequence of up to 6 moves" in words(
+        client.get("/missions/zombie?queue=right").text
+    )
 
 
 def test_looking_keeps_nothing_and_a_win_is_kept_where_the_answers_are(tmp_path: Path) -> None:
@@ -178,10 +180,10 @@ def test_a_hint_comes_in_steps(client: FlaskClient) -> None:
     """First what has to become true, and how many moves are left; then the next move."""
     here = "/missions/two_holders?made=a-polls"
     assert "Choose a move." in words(client.get(here).text)
-    assert "are enough" not in words(client.get(here).text)
+    assert "can win in" not in words(client.get(here).text)
     first = client.get(f"{here}&hint=1").text
-    assert "From here, 3 moves are enough." in words(first)
-    assert "Hint: B has to get J1 while A still thinks it holds it." in words(first)
+    assert "From here, you can win in 3 moves." in words(first)
+    assert "Hint: Worker B has to get J1 while worker A still thinks that it holds the job." in words(first)
     assert "Next:" not in words(first)
     second = next(a["href"] for a in Parsed(first).all("a") if a.get("data-key") == "h")
     assert "Next: 10 s pass." in words(client.get(second).text)
@@ -211,7 +213,7 @@ def test_a_mission_shows_its_rule_and_mends_it_after_the_win(name: str) -> None:
 def test_the_rule_marks_the_lines_that_a_refused_report_ran() -> None:
     shown = staged(MISSIONS["two_holders"], moves("two_holders", ["A polls", "10 s pass", "A reports success"]))
     ran = [line.text.strip() for line in rule_of(shown) if line.has_run]
-    assert ran == ["def complete(job, token):", "if not job.running:", "return REFUSED"]
+    assert ran == ["def complete(job, token):", "if not job.running:", "return REJECTED"]
 
 
 def test_after_a_detour_the_page_says_what_is_still_possible(client: FlaskClient) -> None:
@@ -255,9 +257,9 @@ def test_a_learner_makes_a_mission_in_the_free_lab_and_plays_it(client: FlaskCli
     ("chosen", "why"),
     [
         ({"flaw": "tenants", "promise": "one_worker"}, "set a cycle of bands below"),
-        ({"flaw": "batch", "promise": "one_worker"}, "set one below, such as 2 running per tenant"),
+        ({"flaw": "batch", "promise": "one_worker"}, "set a limit below, such as 2 running jobs per tenant"),
         ({"promise": "limits_hold"}, "doesn't promise that"),
-        ({"task1_times": "30"}, "it takes at most 12"),
+        ({"task1_times": "30"}, "can handle at most 12"),
         ({"flaw": "none"}, "expected one of"),
     ],
 )

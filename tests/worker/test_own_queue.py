@@ -103,7 +103,7 @@ def test_a_server_warns_if_it_cannot_find_gunicorns_worker(caplog):
 def test_a_worker_over_http_leaves_the_variable_to_the_board_but_never_runs_the_demo(run):
     line = "worker --url http://board.invalid/ --token t"
     assert "works on fax from http" in run(f"{line} --handlers shop_tasks", JOBKIT_QUEUE="shop:queue").output
-    assert "JOBKIT_QUEUE: it opens its own store" in run(line, JOBKIT_QUEUE="shop:queue").output
+    assert "JOBKIT_QUEUE: your queue opens its own database" in run(line, JOBKIT_QUEUE="shop:queue").output
     assert "--handlers MODULE" in run(line, JOBKIT_QUEUE="shop:queue").output
 
 
@@ -123,8 +123,8 @@ def test_a_worker_over_http_leaves_the_variable_to_the_board_but_never_runs_the_
         ("shop.py", "as in shop:queue"),
         ("shop:", "as in shop:queue"),
         ("shop::queue", "one colon"),
-        ("shop:app.queue", "can't have a dot"),
-        ("shop:make('hunter')", "takes no arguments"),
+        ("shop:app.queue", "can't contain a dot"),
+        ("shop:make('hunter')", "can't have arguments"),
         ("src/shop/jobs.py:queue", "not by its path"),
         ("nowhere:queue", "no module 'nowhere'"),
         ("shop_broken:queue", 'shop_broken.py", line 1'),

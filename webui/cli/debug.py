@@ -7,7 +7,8 @@ from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line, wrapped
 from exercises.grader.process.interpreter import has_editor_debugger
-from exercises.grader.reports.trace import TIME_PASSES, story
+from exercises.grader.judging.records import TIME_PASSES
+from exercises.grader.reports.trace import story
 from webui.cli.terminal import say, show
 
 _PDB_KEYS = "pdb: n next line, s step in, p NAME print, ll list, c continue, q quit."

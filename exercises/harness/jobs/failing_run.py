@@ -113,7 +113,7 @@ def _row_text(line: Line, width: int) -> str:
     if len(outcome) > WIDEST_OUTCOME:
         outcome = f"{outcome[: WIDEST_OUTCOME - 3]}..."
 
-    words = line.words
+    words = line.shown_words
     room = width - len(worker) - len(outcome) - 1
     if len(words) > room:
         tail = room // 3
