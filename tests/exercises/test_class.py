@@ -96,8 +96,8 @@ def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> 
     assert said.exit_code == 1
     assert "No grade: cy_ex03.ipynb: No cell of the notebook defines TokenQueue.\n" in said.output
     assert (
-        "Recognized: 4 submissions from 4 students.\n  not graded: notes.txt: it's neither a Python file nor a notebook\n"
-        in said.output
+        "Recognized: 4 submissions from 4 students.\n"
+        "  not graded: notes.txt: it's neither a Python file nor a notebook\n" in said.output
     )
     assert "\nada    39 of 39    ex03 39/39\n" in said.output
     assert "3 of 4 graded." in said.output

@@ -73,7 +73,7 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
 @click.option(
     "--out",
     type=click.Path(path_type=Path),
-    help="The folder for the results. Defaults to FOLDER-grades, or with --tasks to a name like "
+    help="The folder for the results. Defaults to FOLDER-grades. With --tasks, the default is like "
     "FOLDER-grades-ex18-task-1.",
 )
 @click.option(
@@ -147,7 +147,7 @@ def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
     FOLDER can be a download from Canvas, Moodle, Blackboard, Brightspace or Gradescope. It can also contain one
     file, folder or zip file per student. For an overview of the results, open class.html.
 
-    The exit code is 1 if something is flagged for review, and 0 otherwise.
+    The exit code is 0 if the points are ready, 1 if something is flagged for review, and 2 after an error.
     """
     options = GradeOptions(**parsed, tasks=() if tasks is None else task_numbers(tasks))
     if options.column and not options.gradebook:

@@ -5,9 +5,9 @@ from exercises.grader.debugging.session import Session
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import TIME_PASSES
 from exercises.grader.lines import Line, wrapped
 from exercises.grader.process.interpreter import has_editor_debugger
-from exercises.grader.judging.records import TIME_PASSES
 from exercises.grader.reports.trace import story
 from webui.cli.terminal import say, show
 

@@ -47,7 +47,7 @@ RETRIES = (
 
 TURNS = (
     Parameter("cycle", "Cycle of bands", "The order of the slots for the high, normal and low bands, such as HHHNNL. Leave empty for strict priority, which ignores bands and tenants.", Unit.TEXT, "", 0, MOST_SLOTS),
-    Parameter("quantum", "Quantum", "How many credits a tenant gets per turn, to pay for its jobs. If empty, each turn is one job.", Unit.NUMBER, None, 1, 1_000_000),
+    Parameter("quantum", "Quantum", "How many credits a tenant gets per turn, to pay for its jobs. If you leave this empty, a tenant gets one job per turn.", Unit.NUMBER, None, 1, 1_000_000),
     Parameter("aging_millis", "Aging", "A ready job moves up one band each time this much time passes. Leave empty for no aging.", Unit.SECONDS, None, 100),
     Parameter("max_running_per_tenant", "Running per tenant", "How many jobs of one tenant can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
     Parameter("max_running_high", "Running, band H", "How many high-priority jobs can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),

@@ -397,7 +397,7 @@ RENEWALS_ADD_UP = story(
             ),
             Caption(
                 On("renew", "J1", 1),
-                "The queue adds the renewal to the old expiry time.",
+                "The queue adds the new duration to the old expiry time.",
                 "The lease now expires at 6 s. Measured from the renewal, it would expire at 4 s.",
                 (Until(On("renew")), Until(On("renew", twin=True))),
                 is_crack=True,

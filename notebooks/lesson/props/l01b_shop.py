@@ -82,7 +82,7 @@ class DjangoShop:
             mail_failures: how often the mail server refuses the connection before it works.
         """
         if worker not in _WORKERS or type(mail_failures) is not int or mail_failures < 0:
-            return _problem(f"Choose a worker from {', '.join(_WORKERS)}, and 0 or more mail_failures.")
+            return _problem(f"Choose a worker from {', '.join(_WORKERS)}. mail_failures must be 0 or more.")
         try:
             result = self._run({"do": "order", "worker": worker, "mail_failures": mail_failures})
         except NoRunError as error:

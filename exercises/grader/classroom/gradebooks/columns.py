@@ -125,7 +125,7 @@ def _title_to_add(roster: Roster, request: Request) -> str:
     if not roster.export.system:
         raise ExerciseError(
             f"{roster.path} doesn't look like a gradebook from Canvas, Moodle, Blackboard or "
-            "Brightspace. Name the column for the points with --column, or pass the file as --roster."
+            "Brightspace. Use --column to choose the column for the points, or pass the file as --roster."
         )
     return f"jobkit {' '.join(map(short_name, request.points))} {request.tasks}".strip()
 
