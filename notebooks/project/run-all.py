@@ -15,6 +15,7 @@ from client import Remote
 
 programs: list[subprocess.Popen[str]] = []
 printers: list[threading.Thread] = []
+socket_files: list[Path] = []
 is_stopping = threading.Event()
 
 
@@ -41,7 +42,10 @@ def print_output(name: str, program: subprocess.Popen[str]) -> None:
     """Print a program's lines until it ends."""
     for line in program.stdout or []:
         say(name, line.rstrip())
-    say(name, f"Ended with exit code {program.wait()}. To start it again, restart run-all.py.")
+    say(
+        name,
+        f"Ended with exit code {program.wait()}. You can start it again in another terminal, or restart run-all.py.",
+    )
 
 
 def say(name: str, line: str) -> None:
@@ -66,6 +70,7 @@ def run_all() -> None:
         if responds(name):
             sys.exit(f"The {name} is already running in this folder. Stop it first.")
         start(name, file)
+        socket_files.append(Path(f"{name}.sock"))
         while not responds(name):
             if not printers[-1].is_alive():
                 sys.exit(f"The {name} couldn't start. Its error is above.")
@@ -91,3 +96,7 @@ if __name__ == "__main__":
         is_stopping.set()
         for program in programs:
             program.kill()  # that's safe, because the servers commit before they respond
+            program.wait()
+        for socket_file in socket_files:  # many tools can't copy a folder with a socket in it
+            if socket_file.is_socket() and not responds(socket_file.stem):  # you may have restarted that server
+                socket_file.unlink(missing_ok=True)

@@ -225,6 +225,7 @@ def test_run_all_shows_why_a_server_does_not_start():
 def test_run_all_works_before_the_puzzle_and_from_another_folder():
     with chdir(".."), running("my-queue/run-all.py", ready="Ctrl+C") as output:
         assert "Started simple_worker.py" in output()
+    assert [path for path in Path().iterdir() if path.is_socket()] == []
 
 
 @pytest.mark.slow
