@@ -50,7 +50,7 @@ def words_of(error: HTTPException) -> ErrorText:
     >>> words_of(NotFound("There is no such job."))
     ErrorText(title="There's nothing here", text='There is no such job.')
     >>> words_of(Gone()).text
-    'It was dropped to make room, or the program was restarted.'
+    'It was deleted to free up memory, or the board was restarted.'
     """
     title, text = _WORDS.get(error.code or 500, _OTHER)
     if isinstance(error, MethodNotAllowed) and error.valid_methods:

@@ -135,7 +135,7 @@ def test_a_folder_with_other_things_is_left_as_it_is(folder) -> None:
     (folder / "notes.txt").write_text("remember the milk")
     owner = folder.stat().st_uid
     answer = CliRunner().invoke(main, ["postgres", "--data", str(folder)])
-    assert (answer.exit_code, "not empty" in answer.output) == (1, True)
+    assert (answer.exit_code, "isn't empty" in answer.output) == (1, True)
     assert (folder.stat().st_uid, [path.name for path in folder.iterdir()]) == (owner, ["notes.txt"])
 
 

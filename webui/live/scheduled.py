@@ -25,9 +25,9 @@ def summarize_scheduled(due_times: Sequence[int], now: int) -> Scheduled | None:
     """Summarize the scheduled jobs, given their due times in ascending order; None if there are none.
 
     >>> summarize_scheduled([5_000, 61_000, 99_000], 1_000).summary
-    'The next job is due in 4.0 s. 2 wait for more than a minute.'
+    'The next job is due in 4.0 s. 2 jobs are due in more than a minute.'
     >>> summarize_scheduled([5_000] * MOST_SCHEDULED, 1_000).summary
-    'The next job is due in 4.0 s. Only the next 1000 are counted.'
+    'The next job is due in 4.0 s. Only the next 1000 jobs are counted.'
     """
     if not due_times:
         return None

@@ -27,7 +27,7 @@ def stream() -> Response:
     shared = service()
     if not shared.streams.enter():  # it takes one of the places, or returns False if none is free
         response = problem(
-            503, "Too many live connections", "The server can't open another stream. Poll instead."
+            503, "Too many live connections", "The board can't open another stream. Poll instead."
         )
         response.headers["Retry-After"] = "5"
         return response

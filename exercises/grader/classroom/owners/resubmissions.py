@@ -34,7 +34,7 @@ def same_person_warnings(names: Collection[str], is_enrolled: Callable[[str], bo
     """Return a warning for each name that differs from another only by a date or a word like `resubmission`.
 
     >>> same_person_warnings(["ada", "ada_redo", "bo"], is_enrolled=lambda name: False)["ada"]
-    'This may be the same person as ada_redo; each has a row.'
+    'This may be the same person as ada_redo. Each name gets a separate row.'
     """
     folded_names = set(map(folded, names))
     names_by_stem: dict[str, list[str]] = {}
