@@ -156,7 +156,7 @@ def test_the_check_notices_a_covered_and_a_clipped_text(page: Page, site: str) -
     }""")
     found = page.evaluate(PROBLEMS)
     assert "covered: J1:1" in found
-    assert any(problem.startswith("clipped: Its token is old") for problem in found)
+    assert any(problem.startswith("clipped: The queue rejects") for problem in found)
 
 
 def test_reading_has_six_controls_and_tinker_remembers_being_open(page: Page, site: str) -> None:

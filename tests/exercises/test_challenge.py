@@ -181,7 +181,7 @@ def test_a_rehearsal_withholds_the_mistake_until_its_time_is_over(clock, monkeyp
 def test_a_rehearsal_outlasts_a_reset_and_ends_with_a_pass_or_a_new_clock():
     assert (
         last("start", "ex07", "--no-hints")
-        == "Timer: 0 of 45 minutes used. Hints are off until the time is up."
+        == "Timer: 0 of 45 minutes used. You get no hints until the time is up."
     )
     jobkit("reset")
     assert "A first step" not in jobkit("check").output

@@ -182,7 +182,7 @@ def test_a_test_that_fails_on_the_right_queue_catches_nothing() -> None:
         ("def test_it(make_queue):\n    pass\n", Verdict.FAIL, "test_it: no call"),
         ("def test_it():\n    pass\n", Verdict.FAIL, "TypeError"),
         ("def test_it(make_queue)\n    pass\n", Verdict.FAIL, "SyntaxError"),
-        ("import jobqueue.queue\n", Verdict.NOT_ATTEMPTED, "You must write this code yourself"),
+        ("import jobqueue.queue\n", Verdict.NOT_ATTEMPTED, "Write this yourself"),
     ],
 )
 def test_a_file_without_a_sound_test_earns_nothing(text: str, verdict: Verdict, says: str) -> None:

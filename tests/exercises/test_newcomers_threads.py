@@ -283,5 +283,5 @@ def test_who_waits_for_a_lock_of_its_own_learns_where_it_took_it() -> None:
     """Both lines, and no talk of a lock that somebody else forgot to give back."""
     first = graded("ex07", "twice").checks[0]
     assert first.verdict is Verdict.FAIL
-    assert "it asks for a lock in line " in first.got
+    assert "it tries to acquire a lock in line " in first.got
     assert "that it already acquired in line " in first.got

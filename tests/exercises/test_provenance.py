@@ -16,10 +16,7 @@ from exercises.grader.judging.syntax import parse
 from tests.exercises import newcomers
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SHOWN_PATH, SOLUTION, grade, report_text
 
-BUILD = (
-    "You must write this code yourself. "
-    "From jobqueue, you can import only ManualClock, SystemClock, TimeSource."
-)
+BUILD = "Write this yourself. From jobqueue, you can import only ManualClock, SystemClock, TimeSource."
 OWN_FILES = (
     "Your code opens the exercise's own files, which isn't allowed. "
     "Write your own code, and use the hints if you get stuck."

@@ -105,7 +105,7 @@ def test_a_rehearsal_shows_no_diagnosis():
     assert "<-- here" in said
     assert "mistake" not in said
     assert "Hint" not in said
-    assert "Hints are off until the time is up." in said
+    assert "You get no hints until the time is up." in said
 
 
 @pytest.mark.weekly

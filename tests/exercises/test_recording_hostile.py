@@ -73,7 +73,7 @@ def test_an_answer_that_cannot_begin_says_why(source: str, says: str) -> None:
         ("poll", "return 3", "a record whose 'job_id' is a non-empty string"),
         ("view", "return None", "a record whose 'status' is a non-empty string"),
         ("view", 'return JobView(job_id, "DONE", 0, None)', "view shows J1 as 'DONE'"),
-        ("view", 'return JobView(job_id, "PENDING", "many", None)', "whole number 'attempts'"),
+        ("view", 'return JobView(job_id, "PENDING", "many", None)', "'attempts' is an int"),
     ],
 )
 def test_what_no_queue_returns_ends_the_story(method: str, line: str, says: str) -> None:
@@ -93,7 +93,7 @@ def test_what_no_queue_returns_ends_the_story(method: str, line: str, says: str)
             'return JobView(job_id, "PENDING", 0, 2**60, None, None)',
             "'run_at' must be between 0 and 2**53",
         ),
-        ("view", 'return JobView(job_id, "PENDING", 0, "soon", None, None)', "whole number 'run_at'"),
+        ("view", 'return JobView(job_id, "PENDING", 0, "soon", None, None)', "'run_at' is an int"),
     ],
 )
 def test_numbers_that_no_queue_has_end_the_story(method: str, line: str, says: str) -> None:

@@ -96,7 +96,7 @@ def test_what_has_nothing_to_return_forgets_no_return() -> None:
     )
     reported = grade(text).reported_check
     assert reported is not None
-    assert (reported.got, reported.cause) == ("accepted", "")
+    assert (reported.got, reported.cause) == ("no error; the call succeeded", "")
 
 
 @pytest.mark.slow

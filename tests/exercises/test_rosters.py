@@ -644,7 +644,7 @@ ATTEMPT = "{}_aq_attempt_2026-03-0{}-12-00-00_ex01.py"
                 "submission_metadata.yml": GRADESCOPE.format(1, "Ada Quill", 2, "a"),
             },
             [["Name", "ID", "Email"], ["Ada Quill", "S1", "a@example.edu"], ["Bo Tern", "S2", "b@example.edu"]],
-            "S2 is Bo Tern",
+            "S2 belongs to someone with a different name, Bo Tern",
         ),
     ],
     ids=[

@@ -198,7 +198,9 @@ FAULTS = [
         """-fails.silent = ["zombie_fails"]\n+fails.accepted = ["zombie_fails"]""",
     ),
     Fault("misconceptions", "mutants.toml", "now > job", "now >=  job", "late_by_one survives"),
-    Fault("misconceptions", "mutants.toml", "now >= job.lease_until", "now == 0", "its old text is 0 times"),
+    Fault(
+        "misconceptions", "mutants.toml", "now >= job.lease_until", "now == 0", "its old text occurs 0 times"
+    ),
     Fault(
         "hints",
         "mutants.toml",

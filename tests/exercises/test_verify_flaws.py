@@ -36,7 +36,7 @@ class Fault:
 
 
 FAULTS = [
-    Fault("flaws.toml", 'old = "now >= job.lease_until"', 'old = "now >> then"', "its old text is 0 times"),
+    Fault("flaws.toml", 'old = "now >= job.lease_until"', 'old = "now >> then"', "its old text occurs 0 times"),
     Fault("flaws.toml", '"now >= job.lease_until - 1"', '"now > job.lease_until"', "is the same queue as"),
     Fault("flaws.toml", '"now > job.lease_until"', '"True"', "late_by_one does not even pass the worked"),
     Fault(
@@ -46,7 +46,7 @@ FAULTS = [
         "never_doubles belongs to a family that isn't in",
     ),
     Fault("task.md", "## Out of scope", "no_cap\n\n## Out of scope", "no_cap is hidden, but its name is shown"),
-    Fault("flaws.toml", 'variant_of = "no_cap"', 'variant_of = "no_end"', "cap_comes_late is a variant of no"),
+    Fault("flaws.toml", 'variant_of = "no_cap"', 'variant_of = "no_end"', "cap_comes_late isn't a variant"),
     Fault(
         "flaws.toml", 'variant_of = "no_cap"', 'variant_of = "never_doubles"', "isn't a variant of any hidden"
     ),

@@ -111,7 +111,7 @@ def test_a_learner_who_needs_a_look_is_not_said_to_have_handed_in_nothing():
 
     html = Path("class.zip-grades-ex18-task-2/class.html").read_text(encoding="utf-8")
     assert "No answer from:</strong> Novak, Cleo; Tern, Bo</p>" in html
-    assert "recognised:</strong> Novak, Cleo; Tern, Bo</p>" in html
+    assert "No answer found:</strong> Novak, Cleo; Tern, Bo</p>" in html
     assert "Task 2 isn&#39;t finished." in html
 
 
@@ -243,7 +243,7 @@ def test_a_failure_in_an_assigned_task_still_skips_what_builds_on_it():
 def test_a_report_speaks_only_of_the_assigned_tasks():
     passed, failed = (dict(graded(after_task(stage), 2, 3).report) for stage in (3, 2))
     assert "All 18 checks pass. Build your own queue, tasks 2-3: done." in passed
-    assert "why it works" not in passed.lower()
+    assert "Why it works" not in passed
     assert re.fullmatch(r"ex18 Build your own queue, tasks 2-3 +\d+ of 18 points", next(iter(failed)))
 
 

@@ -272,7 +272,9 @@ def test_one_command_opens_the_answer_on_a_new_board_or_on_the_running_one(folde
             assert offer in CliRunner().invoke(cli.main, ["check"]).output
         finally:
             board.terminate()
-    assert "It plays ex02, ex03, ex05, ex07, ex17." in CliRunner().invoke(cli.main, ["play", "ex01"]).output
+    assert (
+        "It can animate ex02, ex03, ex05, ex07, ex17." in CliRunner().invoke(cli.main, ["play", "ex01"]).output
+    )
 
 
 def test_a_right_answer_is_not_sent_anywhere(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:

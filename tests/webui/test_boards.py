@@ -97,7 +97,7 @@ def test_a_job_is_submitted_as_typed(app: Flask) -> None:
         ("restart", {"target": "A"}, "so nothing changes"),
         ("cancel", {"target": "J99"}, "J99"),
         ("fail", {"target": "J1"}, "nobody can report a failure"),
-        ("bring_up", {"target": "mail"}, "isn't on"),
+        ("bring_up", {"target": "mail"}, "no outage"),
         ("submit", {"type": ""}, "type"),
         ("submit", {"type": "x" * 201}, "200"),
         ("submit", {"type": "mail", "priority": "high"}, "whole number"),

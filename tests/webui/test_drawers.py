@@ -315,7 +315,7 @@ def test_a_long_history_shows_its_latest_attempts(monkeypatch: pytest.MonkeyPatc
 
 def test_a_payload_of_the_greatest_length_is_submitted(app: Flask) -> None:
     client = BoardClient(app, "zombie", 2)
-    assert "at most" in client.refused("submit", type="mail", payload="x" * (MOST_PAYLOAD + 1))
+    assert "the limit" in client.refused("submit", type="mail", payload="x" * (MOST_PAYLOAD + 1))
     assert "J2" in client.do("submit", type="mail", payload="x" * MOST_PAYLOAD).scene.jobs
 
 

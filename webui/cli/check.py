@@ -172,7 +172,7 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
             )
         if exercise.id in QUEUE_IDS.values():
             yield from _before_task(checked, number)
-        yield Line(f"Write task {number}, then: {jobkit()} check {exercise.as_argument}", "strong")
+        yield Line(f"Implement task {number}, then: {jobkit()} check {exercise.as_argument}", "strong")
         if checked.hints:
             yield Line(f"For a first step: {jobkit()} hint {exercise.as_argument}")
 

@@ -82,10 +82,7 @@ def _why_forbidden(found: _Import, allowed_names: set[str]) -> str | None:
         )
     is_allowed = found.module in {LIBRARY, f"{LIBRARY}.clock"} and found.name in allowed_names
     if package == LIBRARY and not is_allowed:
-        return (
-            f"You must write this code yourself. From {LIBRARY}, you can import only "
-            f"{', '.join(sorted(allowed_names))}."
-        )
+        return f"Write this yourself. From {LIBRARY}, you can import only {', '.join(sorted(allowed_names))}."
     return None
 
 

@@ -71,7 +71,7 @@ def words(state: ExerciseProgress, exercise: Exercise, now: int) -> str:
     >>> words(ExerciseProgress(clock=1_000), challenge, 1_000 + 12 * 60)
     'Timer: 12 of 45 minutes used.'
     >>> words(ExerciseProgress(clock=1_000, no_hints=True), challenge, 1_000 + 12 * 60)
-    'Timer: 12 of 45 minutes used. Hints are off until the time is up.'
+    'Timer: 12 of 45 minutes used. You get no hints until the time is up.'
     >>> words(ExerciseProgress(clock=1_000, in_time=20), challenge, 1_000 + 46 * 60)
     'Timer: the 45 minutes are up, and you earned 20 of 42 points in that time. You can keep working.'
     >>> words(ExerciseProgress(took=38 * 60, in_time=42), challenge, 0)
@@ -89,7 +89,7 @@ def words(state: ExerciseProgress, exercise: Exercise, now: int) -> str:
 
     spent = max(0, now - state.clock) // MINUTE
     if spent < minutes:
-        rehearsal = " Hints are off until the time is up." if state.no_hints else ""
+        rehearsal = " You get no hints until the time is up." if state.no_hints else ""
         return f"Timer: {spent} of {minutes} minutes used.{rehearsal}"
     advice = "Hints are available again." if state.no_hints else "You can keep working."
     return f"Timer: the {minutes} minutes are up, and you earned {points} in that time. {advice}"
