@@ -62,7 +62,7 @@ def test_a_new_repository_counts_as_empty_and_a_file_among_the_pages_is_never_lo
     (tmp_path / "lessons").mkdir()
     (tmp_path / "lessons" / "mine.txt").write_text("mine")
     (tmp_path / build.MARKER).write_text(".nojekyll\nindex.html\nlessons")
-    assert "mine.txt would be lost" in jobkit_site(tmp_path).output
+    assert "mine.txt, which jobkit didn't write" in jobkit_site(tmp_path).output
     assert (tmp_path / "lessons" / "mine.txt").exists()
 
 
