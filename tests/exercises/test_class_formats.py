@@ -205,7 +205,7 @@ def test_of_a_hidden_check_a_learner_sees_the_family_only(written) -> None:
     said = written(Record("ada", (grade,)).as_json())
     assert kept not in said
     assert (
-        "The check with hidden inputs 'any kin' fails." in said
+        "A check from the hidden family 'any kin' fails." in said
         or r"The check with hidden inputs \'any kin\' fails." in said
     )
     assert "checks pass" not in said

@@ -309,7 +309,7 @@ YEAR_MILLIS = 365 * 24 * 3_600_000
 @FAMILIES.check(
     task=2,
     points=2,
-    promise="Hidden family 'anything': in any sequence of calls, every result must follow the rules.",
+    promise="Hidden family 'anything': in any sequence of calls, every result must be right.",
     hidden="anything",
     needs=(
         "run_at_as_given",

@@ -50,7 +50,7 @@ def without_hidden(result: Result, exercise: Exercise) -> Result:
 
 def _without_details(check: CheckResult, family: str) -> CheckResult:
     failed = check.verdict in {Verdict.FAIL, Verdict.STOPPED}
-    reason = f"The check with hidden inputs {family!r} fails." if failed else check.reason
+    reason = f"A check from the hidden family {family!r} fails." if failed else check.reason
     return CheckResult(
         name=check.name,
         task=check.task,
