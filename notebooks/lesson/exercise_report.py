@@ -214,7 +214,9 @@ def path_done(ahead: Outlook) -> Shown:
         html += pages.html
         lines.append(pages.text)
     if ahead.then and not ahead.step:
-        lines.append(f'To start “{PATHS[ahead.then].title}”, run lesson.course("{ahead.then}") in a new cell.')
+        lines.append(
+            f'To take “{PATHS[ahead.then].title}” next, run lesson.course("{ahead.then}") in a new cell.'
+        )
         html += tag("div", lines[-1])
     return Shown(html, "\n".join(lines))
 
