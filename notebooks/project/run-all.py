@@ -42,10 +42,7 @@ def print_output(name: str, program: subprocess.Popen[str]) -> None:
     """Print a program's lines until it ends."""
     for line in program.stdout or []:
         say(name, line.rstrip())
-    say(
-        name,
-        f"Ended with exit code {program.wait()}. You can start it again in another terminal, or restart run-all.py.",
-    )
+    say(name, f"Ended with exit code {program.wait()}. Start it in another terminal, or restart run-all.py.")
 
 
 def say(name: str, line: str) -> None:
