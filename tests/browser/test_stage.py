@@ -322,7 +322,7 @@ def test_a_story_asks_and_answers_without_a_server(page: Page, site: str) -> Non
     expect(question).to_be_hidden()
     page.locator("#play").click()
     expect(answer).to_be_visible()
-    expect(answer.locator(".number:visible")).to_have_text("10.5 s")
+    expect(answer.locator(".number:visible")).to_have_text("10.5 s,")
     expect(answer.locator(".verdict:visible")).to_contain_text("Not quite. You guessed: About 5 s.")
     expect(page.locator("#whole-run .alone .rows .tl")).to_contain_text(["bo waits 10.5 s", "bo waits 0.5 s"])
     expect(page.locator("#stages")).to_be_hidden()
