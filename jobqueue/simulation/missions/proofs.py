@@ -13,6 +13,7 @@ from pathlib import Path
 
 from jobqueue.simulation.missions.mission import Mission
 from jobqueue.simulation.missions.search import search
+from jobqueue.wording import plural
 
 FILE = Path(__file__).with_name("proofs.toml")
 _HEAD = """\
@@ -81,7 +82,9 @@ def won_words(mission: Mission, moves: int | None) -> str:
     """
     proof = proofs().get(mission.name)
     if proof is None:  # nothing was searched, so nothing is claimed
-        return "" if moves is None else f"Won in {moves} move{'' if moves == 1 else 's'}."
+        if moves is None:
+            return ""
+        return f"Won in {plural(moves, 'move')}."
     if moves is None:
         return f"You can win in {proof.fewest} moves."
     if moves <= proof.fewest:
