@@ -528,11 +528,8 @@ COUNTS_TOKENS_ANEW_AFTER_REDRIVE = story(
             Caption(On("dead", "J1"), "The job becomes a dead letter.", "Its latest token was J1:3."),
             Caption(
                 On("lease", "J1", attempt=4),
-                "After the redrive, the token J1:1 is valid again.",
-                (
-                    "The redrive reset the token numbers as well as the attempt count. The correct queue "
-                    "continues with J1:4."
-                ),
+                "The token J1:1 is valid again.",
+                "The redrive reset the token numbers. The correct queue continues with J1:4.",
                 is_crack=True,
             ),
             Caption(
