@@ -42,6 +42,11 @@ def snake(name: str) -> str:
     return re.sub("[A-Z]", lambda found: "_" + found[0].lower(), name)
 
 
+def optional_fields(record: Any) -> tuple[str, ...]:
+    """Return the names of the fields that a record's JSON leaves out when they are None."""
+    return getattr(record, "OPTIONAL_FIELDS", ())
+
+
 def to_wire(value: Any) -> Any:
     """Return a record, or several, as JSON values.
 
@@ -50,7 +55,9 @@ def to_wire(value: Any) -> Any:
     {'jobId': 'J1', 'replayed': False}
     """
     if is_dataclass(value) and not isinstance(value, type):
-        return {camel(field.name): to_wire(getattr(value, field.name)) for field in fields(value)}
+        omitted = [name for name in optional_fields(value) if getattr(value, name) is None]
+        names = [field.name for field in fields(value) if field.name not in omitted]
+        return {camel(name): to_wire(getattr(value, name)) for name in names}
     if isinstance(value, Mapping):
         return {str(key): to_wire(inner) for key, inner in value.items()}
     if isinstance(value, list | tuple):

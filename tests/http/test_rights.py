@@ -82,7 +82,7 @@ def test_a_token_for_some_tenants_sees_only_theirs(api) -> None:
     assert [job["id"] for job in seen["jobs"]] == ["J6", "J4", "J3"]
     rest = api.get(f"/jobs?limit=3&after={seen['next']}", "operator:a,c").json
     assert ([job["id"] for job in rest["jobs"]], rest["next"]) == (["J1"], None)
-    assert api.get("/jobs?tenant=b", "operator:a,c").json == {"jobs": [], "next": None, "unsearched": None}
+    assert api.get("/jobs?tenant=b", "operator:a,c").json == {"jobs": [], "next": None}
     assert [lease["tenant"] for lease in api.claim("worker:b,c", limit=9)] == ["b", "c", "b", "c"]
     assert [lease["tenant"] for lease in api.claim(limit=9)] == ["a", "a"]
 

@@ -188,7 +188,8 @@ def test_the_api_offers_the_rest_of_a_search_on_its_last_page(api, monkeypatch):
     monkeypatch.setattr(jobqueue.store, "SEARCHED_JOBS", 3)
     api.store.submit_many(["fax"] * 4)
     pages = [api.get(f"/jobs?q=fax&{more}").json for more in ("limit=2", "limit=3", "after=J2")]
-    assert [(page["next"], page["unsearched"]) for page in pages] == [("J3", None), (None, "J2"), (None, None)]
+    cursors = [{name: value for name, value in page.items() if name != "jobs"} for page in pages]
+    assert cursors == [{"next": "J3"}, {"next": None, "unsearched": "J2"}, {"next": None}]
 
 
 def test_an_action_returns_to_the_same_page_of_its_list(live):

@@ -88,7 +88,7 @@ _FILTERS = (
         "q",
         Text(LONGEST_SEARCH),
         "text to find in the id, type, tenant, request key or start of the last error. One request searches "
-        "10,000 jobs. To search older jobs, pass the response's `unsearched` as `after`.",
+        "10,000 jobs. If older jobs remain, the response has `unsearched`; pass that as `after`.",
     ),
     Field("after", JobId(), "the previous page's `next` value"),
     Field("limit", Integer(1, LARGEST_PAGE), "the page size", default=50),
