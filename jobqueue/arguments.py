@@ -1,6 +1,6 @@
 """Checks arguments, one function per kind. Its errors name the argument.
 
-The checks run first, so a refused call has changed nothing. A wrong type raises `TypeError`, a wrong value
+The checks run first, so a rejected call has changed nothing. A wrong type raises `TypeError`, a wrong value
 `ValueError`. They return a plain int or str: a subclass could bring its own code, and that must not run inside
 the queue's lock.
 
@@ -27,7 +27,7 @@ HIGHEST_COST = 1_000_000
 Document = str | dict[str, Any] | list[Any]
 """A payload or a result: text, or a dict or list that is stored as JSON text."""
 
-# PostgreSQL refuses a NUL, and a lone surrogate has no UTF-8 form.
+# PostgreSQL rejects a NUL, and a lone surrogate has no UTF-8 form.
 # If they got past this check, another store would fail on them later.
 _UNSTORABLE = re.compile("[\x00\ud800-\udfff]")
 
@@ -36,7 +36,7 @@ _PLAIN_NAME = re.compile("[ -~]{0,199}[!-~]")
 
 
 def check_integer(name: str, value: int, *, low: int = -LARGEST_INTEGER, high: int = LARGEST_INTEGER) -> int:
-    """Return `value` if it is an int (no bool) from `low` to `high`, both included.
+    """Return `value` if it is an int from `low` to `high` inclusive, and not a bool.
 
     >>> check_integer("priority", -3)
     -3
@@ -80,9 +80,9 @@ def check_document(name: str, value: Document) -> str:
 
 
 def json_text(name: str, value: object) -> str:
-    """Return a value as JSON text, as the HTTP API stores it: no blanks, and keys sorted.
+    """Serialize a value as JSON with sorted keys and no spaces, as the HTTP API stores it.
 
-    So equal values make equal texts, which a request key relies on.
+    Equal values then give equal texts, which a request key relies on.
     """
     try:
         # Written and read first: that turns keys such as 1 into text, and only then can all keys be sorted.
@@ -99,21 +99,21 @@ def json_text(name: str, value: object) -> str:
 
 
 def _without_duplicate_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-    found = dict(pairs)
-    if len(found) < len(pairs):
+    members = dict(pairs)
+    if len(members) < len(pairs):
         raise ValueError("two keys become the same string in JSON")
-    return found
+    return members
 
 
 def no_connection(where: str) -> ValueError:
-    """Return the error for `connection=` on a queue that shares no database with its caller."""
+    """Return the error to raise if `connection=` is passed to a queue that can't join a transaction."""
     return ValueError(
         f"connection: a queue {where} can't join your transaction; pass a database URL to open_queue instead"
     )
 
 
 def check_name(name: str, value: str) -> str:
-    """Return `value` if it is a name: 1 to 200 characters, not blank.
+    """Return `value` if it has 1 to 200 characters and isn't blank.
 
     >>> check_name("worker_id", " ")
     Traceback (most recent call last):
@@ -130,7 +130,10 @@ def check_name(name: str, value: str) -> str:
 
 
 def check_string(name: str, value: str) -> str:
-    """Return `value` if it is a str: enough for ids and tokens, which the queue only looks up."""
+    """Return `value` if it is a str.
+
+    That check is enough for ids and tokens, which the queue only looks up.
+    """
     if type(value) is str:
         return value
     if not isinstance(value, str):
@@ -139,7 +142,10 @@ def check_string(name: str, value: str) -> str:
 
 
 def _field_advice(name: str, value: object) -> str:
-    """Name the field to pass, if `value` is a whole record, such as a `Lease`, in place of an id or a token."""
+    """Return advice such as "; pass its .token" if a whole record was passed as an id or a token.
+
+    An example of such a record is a `Lease`. For any other value, return "".
+    """
     kind = type(value)
     if name not in {"job_id", "token"} or not is_dataclass(kind):
         return ""
@@ -148,7 +154,7 @@ def _field_advice(name: str, value: object) -> str:
 
 
 def check_job_id(name: str, value: str) -> int:
-    """Return the job number if `value` looks like a job id; the job need not exist.
+    """Check that `value` has the form of a job id, and return its number. The job need not exist.
 
     >>> check_job_id("after", "J12")
     12
@@ -167,17 +173,23 @@ def check_status(status: str) -> JobStatus:
 
 
 def check_asked(name: str, values: Iterable[str] | None) -> frozenset[str] | None:
-    """Validate a poll's types or tenants and return them as a set; None, which means all, stays None."""
+    """Validate the `types` or `tenants` argument of a poll, and return it as a set.
+
+    None means all, and is returned unchanged.
+    """
     if values is None:
         return None
-    asked = frozenset(check_name(name, value) for value in check_several(name, values))
-    if not asked:
+    names = frozenset(check_name(name, value) for value in check_several(name, values))
+    if not names:
         raise ValueError(f"{name}: is empty, so it would never match a job; leave it out to match all")
-    return asked
+    return names
 
 
 def check_several(name: str, values: Iterable[str]) -> Iterable[str]:
-    """Return `values` if it is a collection; refuse a single str, which would be read letter by letter."""
+    """Return `values` if it is an iterable other than a str.
+
+    A single str is rejected because it would be read letter by letter.
+    """
     if isinstance(values, str):
         raise TypeError(f"{name}: expected a list of names such as [{values!a}], found a str")
     if not isinstance(values, Iterable):
@@ -186,13 +198,13 @@ def check_several(name: str, values: Iterable[str]) -> Iterable[str]:
 
 
 def check_flag(name: str, value: object) -> None:
-    """Refuse any value except True and False."""
+    """Raise `TypeError` unless the value is True or False."""
     if value is not True and value is not False:
         raise TypeError(f"{name}: expected True or False, found {type(value).__name__}")
 
 
 def check_instance(name: str, value: object, *kinds: type) -> None:
-    """Refuse a value that isn't an instance of one of these classes."""
+    """Raise `TypeError` unless the value is an instance of one of these classes."""
     if not isinstance(value, kinds):
         expected = " or ".join(kind.__name__ for kind in kinds)
         found = value.__name__ + " itself" if isinstance(value, type) else type(value).__name__
@@ -200,7 +212,9 @@ def check_instance(name: str, value: object, *kinds: type) -> None:
 
 
 def error_text(error: object) -> str:
-    """Return the text to store for a reported failure. It never raises: reporting a failure must not fail.
+    """Return the text to store for a reported failure.
+
+    This never raises, because reporting a failure must not fail.
 
     >>> error_text(ValueError("no such mailbox"))
     'ValueError: no such mailbox'
@@ -222,7 +236,7 @@ def _described(error: object) -> str:
         text = str.__str__(str(error))
     except BaseException:  # foreign code can raise anything, and the failure must still be recorded
         text = "(its text could not be read)"
-    # Ask the type itself: a class can lie about its name and its bases.
+    # Go through `type`, because a class can override how its name and its bases are looked up.
     if BaseException in type.mro(type(error)):
         kind = type.__dict__["__name__"].__get__(type(error))
         return f"{kind}: {text}" if text else str(kind)
@@ -230,5 +244,5 @@ def _described(error: object) -> str:
 
 
 def _abbreviated(value: int) -> str:
-    """Return a number's digits, or its size if the digits would fill a page."""
+    """Format an integer for a message, giving only its size if it has more than 128 bits."""
     return str(value) if value.bit_length() <= 128 else f"a number of {value.bit_length()} bits"  # noqa: PLR2004

@@ -1,6 +1,6 @@
 """Validates the items of a batch, for the `_many` calls of `JobQueue` and of the HTTP client.
 
-An item with a wrong value gets a `ValueError` as its result, and the other items go on. A wrong type refuses
+An item with a wrong value gets a `ValueError` as its result, and the other items go on. A wrong type rejects
 the whole batch.
 """
 
@@ -15,13 +15,16 @@ T = TypeVar("T")
 Refusal = JobQueueError | ValueError
 
 MOST_AT_ONCE = 100
-"""The most jobs that a poll reads ahead."""
+"""The maximum number of jobs that a poll prefetches."""
 MOST_LARGE_AT_ONCE = 10
-"""The same for a poll that also limits the payloads' total size."""
+"""The maximum number of prefetched jobs for a poll that also limits the payloads' total size."""
 
 
 class Report(NamedTuple):
-    """A worker's validated report on one job: a result, or an error with the other arguments of `fail`."""
+    """A worker's validated report on one job.
+
+    It holds a result, or an error with the other arguments of `fail`.
+    """
 
     job_id: str
     token: str
@@ -39,7 +42,7 @@ class Report(NamedTuple):
 
 
 def checked(name: str, items: Iterable[Any], read: Callable[[Any], T]) -> list[T | ValueError]:
-    """Apply `read` to each item; return the results, with a `ValueError` in place of each invalid item.
+    """Validate each item with `read`, and return the results with a `ValueError` for each invalid item.
 
     Raises:
         TypeError: a value is of a wrong type.
@@ -47,13 +50,13 @@ def checked(name: str, items: Iterable[Any], read: Callable[[Any], T]) -> list[T
     if isinstance(items, str | Mapping) or not isinstance(items, Iterable):
         raise TypeError(f"{name}: expected a list or another iterable, found {type(items).__name__}")
     results: list[T | ValueError] = []
-    for place, item in enumerate(items):
+    for index, item in enumerate(items):
         try:
             results.append(read(item))
-        except ValueError as refusal:
-            results.append(refusal.with_traceback(None))
+        except ValueError as invalid:
+            results.append(invalid.with_traceback(None))
         except TypeError as error:
-            raise TypeError(f"{name}[{place}]: {error}") from None
+            raise TypeError(f"{name}[{index}]: {error}") from None
     return results
 
 
@@ -92,7 +95,10 @@ def success_of(item: tuple[Any, ...]) -> Report:
 
 
 def failures_of(items: Iterable[tuple[Any, ...]], retry_after_millis: int | None) -> list[Report | ValueError]:
-    """Validate the items of `fail_many`; `retry_after_millis` is the default for items without one."""
+    """Validate the items of `fail_many`.
+
+    `retry_after_millis` is the default for items that have no delay of their own.
+    """
     if retry_after_millis is not None:
         retry_after_millis = check_integer("retry_after_millis", retry_after_millis, low=0)
     return checked("items", items, lambda item: failure_of(item, retry_after_millis))

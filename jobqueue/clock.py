@@ -1,4 +1,4 @@
-"""Clocks: they tell the queue what time it is.
+"""The clocks from which a queue reads the time.
 
 Instants are integer milliseconds. Nothing else in the library reads the time, so with a `ManualClock` a test or
 a lesson controls every instant.
@@ -29,7 +29,10 @@ expire no lease and start no retry, and every new delay and deadline would be in
 
 
 class TimeSource(Protocol):
-    """Anything that tells the time. The queue calls it inside its lock, so it must not call the queue."""
+    """The interface of a clock.
+
+    The queue calls `now` inside its lock, so a clock must not call the queue.
+    """
 
     def now(self) -> int:
         """Return the current time in milliseconds."""
@@ -47,7 +50,7 @@ class ManualClock:
 
     def __init__(self, start: int = 0) -> None:
         self._now = check_integer("start", start)
-        # Two threads that advance at once must both count: read-add-write is three steps.
+        # Two threads that advance at the same time must both count: read-add-write is three steps.
         self._lock = threading.RLock()
 
     def now(self) -> int:
@@ -105,7 +108,7 @@ class MonotonicClock:
 
 
 def check_clock(clock: object) -> None:
-    """Refuse a queue's `time` argument if it isn't a clock."""
+    """Raise `TypeError` if a queue's `time` argument isn't a clock."""
     now = getattr(clock, "now", None)
     if not callable(now):
         found = clock.__name__ if isinstance(clock, type) else type(clock).__name__
@@ -119,9 +122,9 @@ def check_clock(clock: object) -> None:
 
 
 def after_going_back(clock: TimeSource, latest: int, reading: int) -> int:
-    """Return a queue's time after a `reading` that is earlier than its `latest` one.
+    """Return the time that a queue should use when its clock has gone back from `latest` to `reading`.
 
-    The time stands still, unless a wall clock was far ahead and has been corrected.
+    That is `latest`, unless a wall clock was far ahead and has been corrected.
     """
     if not isinstance(clock, SystemClock) or reading >= latest - LONGEST_STANDSTILL_MILLIS:
         return latest
@@ -134,13 +137,13 @@ def after_going_back(clock: TimeSource, latest: int, reading: int) -> int:
 
 
 class RunAtCheck:
-    """Warns a queue on a wall clock, once, of a `run_at_millis` in the wrong unit."""
+    """Logs one warning if a queue on a wall clock gets a `run_at_millis` in the wrong unit."""
 
     def __init__(self, clock: TimeSource) -> None:
         self._can_warn = isinstance(clock, SystemClock)
 
     def warn_if_seconds(self, run_at_millis: int) -> None:
-        """Warn if an instant looks like seconds or a delay, since its job would run at once."""
+        """Warn if `run_at_millis` looks like seconds or a delay, since the job would run immediately."""
         if self._can_warn and 0 < run_at_millis < _YEAR_1973:
             self._can_warn = False
             _logger.warning(
@@ -151,5 +154,5 @@ class RunAtCheck:
 
 
 def utc_text(millis: int) -> str:
-    """Return an instant of a `SystemClock` as a date and a time."""
+    """Format milliseconds since 1970 as a date and time in UTC."""
     return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(millis // 1000))

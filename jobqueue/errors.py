@@ -1,6 +1,6 @@
 """The errors that a queue raises: one base class, and one subclass for each reason.
 
-A message says what you asked, what the queue found, and what to do. A refused call has changed nothing.
+A message says what you asked, what the queue found, and what to do. A rejected call has changed nothing.
 """
 
 from typing import Self
@@ -23,7 +23,7 @@ class UnknownJobError(JobQueueError, LookupError):
     def of(cls, job_id: str, last_number: int | None) -> Self:
         """Return the error for an unknown id, with its likely cause.
 
-        `last_number` is the number of the newest job, or None if the caller mustn't learn it.
+        `last_number` is the number of the newest job, or None to hide that number from the caller.
         """
         number = number_of(job_id)
         if owner := job_id_in(job_id):

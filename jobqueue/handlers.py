@@ -1,4 +1,4 @@
-"""What you write a job with: `Context`, `@handler`, and two errors that say how to retry.
+"""The tools for writing a handler: `Context`, `@handler`, and two errors that control retries.
 
 A handler is a function that takes a `Context`. If it returns, its job is completed; if it raises, the attempt
 fails. `@handler` only stores the job types in an attribute of the function, its "mark". `handler_lookup.py`
@@ -75,7 +75,10 @@ class Context:
 
     @property
     def cancelled(self) -> bool:
-        """Whether the handler should stop: its lease may be lost, or its timeout or the grace period ended."""
+        """Whether the handler should stop.
+
+        It's true if the lease may be lost, or if the handler's timeout or the worker's grace period has ended.
+        """
         return self._is_stopped.is_set() or self._heart.is_lost(self._held)
 
     def checkpoint(self, text: str) -> bool:
@@ -90,7 +93,7 @@ class Context:
         return self.cancelled
 
     def stop(self) -> None:
-        """Set `cancelled`; the worker calls this when its grace period or the timeout is over."""
+        """Set `cancelled`. The worker calls this when its grace period or the handler's timeout is over."""
         self._is_stopped.set()
 
 
@@ -137,11 +140,11 @@ def handler(*types: str) -> Callable[[H], H]:
 def recording_marks() -> Iterator[Marks]:
     """Yield a list that collects each (type, callable) that `@handler` marks during the block."""
     marks: Marks = []
-    before = _recorded.set(marks)
+    reset_token = _recorded.set(marks)
     try:
         yield marks
     finally:
-        _recorded.reset(before)
+        _recorded.reset(reset_token)
 
 
 def marked_types(value: object) -> list[str]:

@@ -1,4 +1,4 @@
-"""The form of job ids and tokens: `J12` is the twelfth job, and `J12:3` the token of its third hand-out.
+"""The form of job ids and tokens: `J12` is the twelfth job, and `J12:3` the token of its third delivery.
 
 A token is readable on purpose: it only shuts out earlier lease holders, and isn't a secret.
 """
@@ -22,7 +22,7 @@ token_of: Callable[[str, int], str] = "{}:{}".format
 
 
 def job_number(job_id: str) -> int:
-    """Return a job's place in submission order; ids compared as text would put J10 before J2.
+    """Return the number in a job id, for sorting. As text, J10 would come before J2.
 
     >>> sorted(["J10", "J2"], key=job_number)
     ['J2', 'J10']
@@ -31,7 +31,7 @@ def job_number(job_id: str) -> int:
 
 
 def number_of(job_id: str) -> int | None:
-    """Return the number in a job id; None if `job_id` isn't one.
+    """Return the number in a job id, or None if the id is malformed.
 
     >>> number_of("J12"), number_of("J012"), number_of("12")
     (12, None, None)
@@ -40,7 +40,7 @@ def number_of(job_id: str) -> int | None:
 
 
 def generation_in(token: str, job_id: str) -> int | None:
-    """Return the generation in a token of this job; None if the token is malformed, or another job's.
+    """Return a token's generation, or None if the token is malformed or belongs to another job.
 
     >>> generation_in("J1:4", "J1"), generation_in("J1:04", "J1"), generation_in("J2:4", "J1")
     (4, None, None)
@@ -50,7 +50,7 @@ def generation_in(token: str, job_id: str) -> int | None:
 
 
 def job_id_in(token: str) -> str | None:
-    """Return the id of the job that a token belongs to; None if the token is malformed.
+    """Return the id of the job that a token belongs to, or None if the token is malformed.
 
     >>> job_id_in("J1:4"), job_id_in("J1"), job_id_in("mail:4")
     ('J1', None, None)

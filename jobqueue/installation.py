@@ -40,12 +40,15 @@ def module_command(module: str, *arguments: str) -> list[str]:
 
 
 def jobkit() -> str:
-    """Return what to type for `jobkit` in the current folder."""
+    """Return the shell command that runs `jobkit` from the current folder."""
     return program("jobkit")
 
 
 def program(name: str, folder: Path | str | None = None) -> str:
-    """Return what to type for "jobkit", "pytest" or "python" in a folder, by default the current one."""
+    """Return the shell command that runs "jobkit", "pytest" or "python" from a folder.
+
+    The default is the current folder.
+    """
     if not is_for_powershell():
         return name
     folder = Path(folder or ".").resolve()
@@ -65,27 +68,33 @@ def program(name: str, folder: Path | str | None = None) -> str:
 
 
 def with_programs(text: str, after: str = "`") -> str:
-    """Apply `program` to each command that follows `after` in a fixed or stored text. Never pass a user's."""
+    """Rewrite the jobkit, pytest and python commands in a text so that they work in the user's shell.
+
+    Only a command that follows `after` is rewritten. Pass a fixed or stored text, never a user's input.
+    """
     return re.sub(rf"(?<={after})(jobkit|pytest|python)(?= )", lambda name: program(name[0]), text)
 
 
 def is_for_powershell() -> bool:
-    """Return whether printed commands are spelled for PowerShell."""
+    """Return whether printed commands must use PowerShell's syntax."""
     return _WINDOWS and not _is_plain()
 
 
 @contextmanager
 def plain_commands() -> Iterator[None]:
-    """In this thread, spell commands as in the manual, for a text that's stored or read on other computers."""
-    before = _plain.set(True)
+    """Make this thread print commands as the manual does, without adapting them to this computer.
+
+    Use it for a text that's stored, or read on other computers.
+    """
+    reset_token = _plain.set(True)
     try:
         yield
     finally:
-        _plain.reset(before)
+        _plain.reset(reset_token)
 
 
 def can_advise_make() -> bool:
-    """Return whether advice may name a target of the Makefile."""
+    """Return whether a message may tell the user to run `make`."""
     from shutil import which  # noqa: PLC0415 - only advice needs it
 
     if _is_plain():
@@ -108,7 +117,7 @@ def tests_command() -> str:
 
 
 def pip_install() -> str:
-    """Return what to type for `pip install`."""
+    """Return the form of `pip install` that works in the user's shell."""
     return _command_line(_installer()) if is_for_powershell() else "pip install"
 
 
@@ -119,12 +128,12 @@ def install_command(extra: str) -> str:
     extra's packages. It does on Windows too, where a new install can't replace a running jobkit.exe.
     """
     if _is_clone() and not _WINDOWS:
-        wanted = ["-e", f"{_ROOT}[{extra}]"]
+        targets = ["-e", f"{_ROOT}[{extra}]"]
     elif packages := _packages_of(extra):
-        wanted = packages
+        targets = packages
     else:  # nothing says what the extra needs, so the command is one to run in a clone
-        wanted = ["-e", f".[{extra}]"]
-    return _command_line([*_installer(), *wanted])
+        targets = ["-e", f".[{extra}]"]
+    return _command_line([*_installer(), *targets])
 
 
 def argument(value: object) -> str:
@@ -154,7 +163,10 @@ def _installer() -> list[str]:
 
 
 def _packages_of(extra: str) -> list[str]:
-    """Return an extra's requirements with their environment markers, so pip skips those for other platforms."""
+    """Return the requirements of an extra, such as "postgres".
+
+    They keep their environment markers, so that pip skips those for other platforms.
+    """
     from importlib.metadata import PackageNotFoundError, requires  # noqa: PLC0415 - slow to import
 
     try:
@@ -162,8 +174,8 @@ def _packages_of(extra: str) -> list[str]:
     except PackageNotFoundError:
         return []
     # Matches the end of "psycopg; extra == 'postgres'", and of "x; os_name == 'nt' and extra == 'postgres'".
-    of_extra = re.compile(rf"(?:\s*;| and)\s*extra == '{re.escape(extra)}'$")
-    return [of_extra.sub("", line) for line in requirements if of_extra.search(line)]
+    extra_marker = re.compile(rf"(?:\s*;| and)\s*extra == '{re.escape(extra)}'$")
+    return [extra_marker.sub("", line) for line in requirements if extra_marker.search(line)]
 
 
 def _command_line(words: list[str]) -> str:

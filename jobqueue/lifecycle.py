@@ -19,7 +19,7 @@ LEASE_EXPIRED = "lease expired"
 """The error of an attempt whose worker did not report or renew in time."""
 
 PERMANENT, ATTEMPTS_EXHAUSTED, DEADLINE = "permanent", "attempts_exhausted", "deadline"
-"""Why a job died; if several reasons apply, the first one counts."""
+"""The reasons for which a job becomes a dead letter. If several apply, the first one counts."""
 
 
 class Lifecycle:
@@ -43,10 +43,10 @@ class Lifecycle:
         return job.status is PENDING and job.run_at <= now
 
     def due_at(self, job: Job, next_age_at: int | None, *, is_ready: bool) -> int | None:
-        """Return when time alone changes the job next; None if it never does.
+        """Return the next time at which the job changes without any call, or None if it never does.
 
-        A lease expires at its end, the first instant when it's no longer valid. A delayed job becomes ready
-        at its run_at; a ready one dies at its deadline, and gains a band at its next age.
+        A lease expires at `lease_until`, the first instant when it's invalid. A delayed job becomes ready at
+        its run_at. A ready job becomes a dead letter at its deadline, and moves up a band at `next_age_at`.
         """
         if job.status is RUNNING:
             return job.lease_until
@@ -61,10 +61,10 @@ class Lifecycle:
     # -- workers -----------------------------------------------------------------------------------------
 
     def leased(self, job: Job, now: int, worker_id: str, lease_millis: int) -> Changes:
-        """Hand a pending job to a worker.
+        """Deliver a pending job to a worker.
 
         The attempt counts now, so a worker that is killed has used it up too. The generation is the second half
-        of the token (J1:2), so each lease has a new one.
+        of the token (J1:2), so each lease has a new token.
         """
         return {
             "status": _follow("poll", job),
@@ -78,7 +78,7 @@ class Lifecycle:
         }
 
     def lease_until(self, started_at: int, now: int, lease_millis: int) -> int:
-        """Return when a lease that starts now ends: never later than the longest run allows.
+        """Return the expiry time of a lease that starts now, limited by `max_run_millis`.
 
         Without that bound a hung handler with a live heartbeat would keep its job forever.
         """
@@ -88,9 +88,9 @@ class Lifecycle:
         return min(until, LARGEST_INTEGER)
 
     def renewed(self, job: Job, now: int, lease_millis: int, checkpoint: str | None = None) -> Changes:
-        """Extend the lease to now + `lease_millis`, if that is later than it ends already.
+        """Extend the lease to now + `lease_millis`, unless it already expires later.
 
-        It counts from now, not from the old end. Otherwise renewals would add up, and a worker that dies
+        It counts from now, not from the old expiry. Otherwise renewals would add up, and a worker that dies
         after ten of them would keep its job for ten leases.
         """
         assert job.lease_until is not None and job.started_at is not None  # noqa: S101, PT018 - for the type checker
@@ -118,9 +118,9 @@ class Lifecycle:
         permanent: bool = False,
         retry_after_millis: int | None = None,
     ) -> Changes:
-        """End the running attempt as failed at the instant `at`: retry the job after its backoff, or bury it.
+        """End the running attempt as failed at `at`, and schedule a retry or make the job a dead letter.
 
-        `retry_after_millis` replaces the backoff, and nothing else: maximum and deadline still hold.
+        `retry_after_millis` replaces only the backoff. The attempt limit and the deadline still apply.
 
         >>> from jobqueue.retry import RetryPolicy
         >>> job = Job(1, "mail", "", 0, "default", 1, 0, 0, RUNNING, attempts=1)
@@ -145,7 +145,7 @@ class Lifecycle:
         return self.retry.delay_millis(job.id, job.attempts, job.generation, job.rest_millis)
 
     def to_retry(self, job: Job, at: int, error: str, outcome: Outcome, *, run_at: int) -> Changes:
-        """End the running attempt as failed; the job can be retried from `run_at`."""
+        """End the running attempt as failed, and schedule a retry for `run_at`."""
         return {
             "status": _follow("retry", job),
             "ended_at": at,
@@ -157,7 +157,7 @@ class Lifecycle:
         }
 
     def to_bury(self, job: Job, at: int, error: str, outcome: Outcome, *, reason: str) -> Changes:
-        """End the running attempt as failed; the job becomes a dead letter."""
+        """End the running attempt as failed, and make the job a dead letter."""
         return {
             "status": _follow("bury", job),
             "ended_at": at,
@@ -168,17 +168,17 @@ class Lifecycle:
         }
 
     def expired(self, job: Job, now: int) -> Changes:  # noqa: ARG002 - the lease's end counts, not now
-        """End an attempt whose lease has expired, as if it had failed at the exact end of the lease.
+        """End an attempt whose lease has expired, as if it had failed at the lease's expiry time.
 
-        Not at `now`, when somebody noticed: a queue that nobody polls would delay every retry.
+        If the failure counted from `now`, a queue that nobody polls would delay every retry.
         """
         assert job.lease_until is not None  # noqa: S101 - for the type checker
         return self.failed(job, job.lease_until, LEASE_EXPIRED, Outcome.EXPIRED)
 
     def released(self, job: Job, now: int) -> Changes:
-        """Release a job, started or not: it gets its place and its attempt back, but not its token.
+        """Put a running job back at its place in the queue, without counting the attempt.
 
-        After its deadline it dies instead.
+        The token stops working. If the job's deadline has passed, it becomes a dead letter instead.
         """
         changes: Changes = {"status": _follow("release", job), "ended_at": now, "outcome": Outcome.RELEASED}
         changes["attempts"] = job.attempts - 1
@@ -230,7 +230,7 @@ class Lifecycle:
     # -- tokens ------------------------------------------------------------------------------------------
 
     def check_token(self, job: Job, token: str, operation: str) -> None:
-        """Refuse any token except that of the job's current lease.
+        """Reject any token except that of the job's current lease.
 
         A worker with an older token had the job once and lost it. If its report were accepted because the job
         is RUNNING, or because the worker's name fits, a zombie could overwrite the current holder.
@@ -241,7 +241,7 @@ class Lifecycle:
 
 
 def _follow(arrow: str, job: Job) -> JobStatus:
-    """Return the state that a transition leads to; raise if the job's current state doesn't allow it."""
+    """Return the state that a transition leads to, or raise if the job's current state doesn't allow it."""
     transition = TRANSITIONS[arrow]
     if job.status is not transition.source:
         raise IllegalStateError(

@@ -20,7 +20,7 @@ def is_held(lock: RLock) -> bool:
 
 
 def release_all(lock: RLock) -> None:
-    """Release the lock however often this thread has acquired it, which can be never."""
+    """Release the lock as many times as this thread has acquired it, if at all."""
     if is_held(lock):
         lock._release_save()  # type: ignore[attr-defined]  # noqa: SLF001 - as `threading.Condition` does
 
@@ -41,7 +41,10 @@ class ForkAware(Protocol):
     """
 
     def begin_in_child(self) -> None:
-        """Replace the locks and connections. The child has only the thread that forked, so no other holder."""
+        """Replace the locks and connections in a forked child.
+
+        The child has only the thread that forked, so no other thread can be using them.
+        """
 
 
 FORKED: "WeakSet[ForkAware]" = WeakSet()
@@ -50,9 +53,9 @@ FORKED: "WeakSet[ForkAware]" = WeakSet()
 
 def _call_all(name: str) -> None:
     """Call the method of this name on each object in `FORKED` that has it."""
-    for part in list(FORKED):
-        if hasattr(part, name):
-            getattr(part, name)()
+    for member in list(FORKED):
+        if hasattr(member, name):
+            getattr(member, name)()
 
 
 if hasattr(os, "register_at_fork"):

@@ -17,7 +17,7 @@ WaitForChange = Callable[[int], bool]
 LOOK_MILLIS = 200
 """How long a waiting thread sleeps at most before it checks whether it should stop."""
 APART_MILLIS = 20
-"""The least time between the ends of two waits: a busy neighbour's changes must not make idle workers spin."""
+"""The minimum time between the ends of two waits, so that frequent changes don't make idle workers spin."""
 
 
 class Notifier:
@@ -31,7 +31,10 @@ class Notifier:
         FORKED.add(self)
 
     def begin_in_child(self) -> None:
-        """Reset the counters and the lock: at creation, and in a forked child, which has no listeners."""
+        """Reset the counters and the lock.
+
+        This runs at creation, and in a forked child, which has no listeners.
+        """
         self.listeners = 0  # threads inside `listening`
         self._waiting = 0  # those of them that wait right now
         self._changes = 0
@@ -39,7 +42,10 @@ class Notifier:
         self._condition = threading.Condition(self._lock)
 
     def notify(self) -> None:
-        """Wake all waiting threads; a thread that is listening but not waiting yet won't wait."""
+        """Wake all waiting threads.
+
+        For a thread that is listening but not waiting yet, the next wait returns immediately.
+        """
         try:
             with self._lock:
                 self._changes += 1
@@ -50,7 +56,10 @@ class Notifier:
 
     @contextmanager
     def listening(self) -> Iterator[WaitForChange]:
-        """Yield a function that waits for a `notify`, including any since the block began or the last wait."""
+        """Yield a function that waits for a call of `notify`.
+
+        The function returns immediately if there was such a call since the block began or since the last wait.
+        """
         with self._lock:
             self.listeners += 1
             seen = self._changes
@@ -71,15 +80,15 @@ class Notifier:
                 self.listeners -= 1
 
     def close(self) -> None:
-        """Nothing to do: it has no connections or files."""
+        """Do nothing, because this notifier has no connections or files."""
 
 
 class IdleWait:
-    """How one idle worker waits between its polls.
+    """Lets an idle worker wait between its polls.
 
     Args:
         wait_for_change: from `Notifier.listening`.
-        until_due: returns the milliseconds until the queue's next timed change; its argument if it knows none.
+        until_due: returns the milliseconds until the queue's next timed change, or its argument if unknown.
         is_over: says whether the worker is stopping.
     """
 
@@ -93,7 +102,7 @@ class IdleWait:
         self._earliest_end = self._clock.now()  # of the next wait
 
     def wait(self, millis: int) -> None:
-        """Wait for up to `millis`: until a change, until something is due, or until the worker stops."""
+        """Wait up to `millis`, or until the queue changes, something is due, or the worker stops."""
         # First keep two wake-ups apart, however many notices arrive. Nobody sets the event: it's a sleep.
         threading.Event().wait(max(0, self._earliest_end - self._clock.now()) / 1000)
 

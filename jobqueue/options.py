@@ -16,7 +16,7 @@ from jobqueue.scheduling.strict import PlainSchedule
 
 @dataclass(frozen=True, slots=True)
 class QueueOptions:
-    """The arguments of `JobQueue` apart from its clock and its log; its docstring explains each."""
+    """The arguments of `JobQueue`, apart from its clock and its log. `JobQueue` documents them."""
 
     policy: RetryPolicy
     scheduler: Scheduler
@@ -30,7 +30,7 @@ class QueueOptions:
     lifecycle: type[Lifecycle]
 
     def __post_init__(self) -> None:
-        """Refuse values of the wrong type, before anything depends on them."""
+        """Reject invalid options before anything depends on them."""
         check_instance("policy", self.policy, RetryPolicy)
         check_instance("scheduler", self.scheduler, StrictPriority, WeightedBands)
         check_instance("limits", self.limits, Limits)
@@ -48,7 +48,7 @@ class QueueOptions:
         return {name: getattr(self, name) for name in self.__slots__}
 
     def new_lifecycle(self) -> Lifecycle:
-        """Return the rules of a queue with these options."""
+        """Return a new `Lifecycle` that applies these options."""
         return self.lifecycle(RetryRule(self.policy, self.jitter), self.max_run_millis)
 
     def schedule(self) -> PlainSchedule | LaneSchedule:

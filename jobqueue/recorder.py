@@ -1,6 +1,6 @@
 """Counts what happens in a queue, and builds events if somebody listens.
 
-The queue calls its `Recorder` after each change and each refusal. `replay.py` turns the events back into
+The queue calls its `Recorder` after each change and each rejection. `replay.py` turns the events back into
 changes, so an event's detail must have everything that's needed to repeat its change.
 """
 
@@ -20,12 +20,12 @@ Details = Callable[[], Mapping[str, Any]]
 
 
 class Recorder:
-    """The counts of one queue object, and the events on their way to its dispatcher.
+    """Counts what happens in one queue object, and builds the events for its dispatcher.
 
     Args:
         dispatcher: where the events go.
         find: finds a job by its id.
-        attempt_of: finds the record of one hand-out of a job, by its generation.
+        attempt_of: finds the record of one delivery of a job, by its generation.
     """
 
     def __init__(
@@ -48,7 +48,10 @@ class Recorder:
         details: Details | None,
         token: str | None = None,
     ) -> None:
-        """Build and post the events of one change; a report's events name the attempt of its token."""
+        """Build and post the events for one change to a job.
+
+        If a `token` is given, the events describe the attempt that the token belongs to.
+        """
         # Without a token, only a change from or to RUNNING concerns an attempt: no worker causes a missed
         # deadline.
         is_about_attempt = token is not None or RUNNING in {before, job.status}
@@ -83,7 +86,10 @@ class Recorder:
             self.dispatcher.post(at, kind, None, None, 0, 0, {"type": type_})
 
     def refused(self, refusal: Exception, at: int) -> None:
-        """Count a refused call and post its event, which names the attempt of its token, if any."""
+        """Post the event for a rejected call, and count the call if its token was stale.
+
+        The event describes the attempt that the token belongs to, if there is one.
+        """
         if isinstance(refusal, StaleTokenError):
             self.counts["refused_tokens"] += 1
         if not self.dispatcher.listening:
@@ -137,7 +143,10 @@ def kinds_of(before: JobStatus, after: Job) -> tuple[EventKind, ...]:
 
 
 def detail_of(kind: EventKind, job: Job) -> dict[str, Any]:  # noqa: PLR0911 - one return per kind
-    """Return an event's `detail`, taken from the job. A submit's is empty here: its request supplies it."""
+    """Build an event's `detail` from the job.
+
+    For a submit the result is empty, because the request supplies the detail.
+    """
     match kind:
         case EventKind.LEASED:
             return {"token": job.token, "lease_until": job.lease_until}
@@ -164,7 +173,7 @@ def detail_of(kind: EventKind, job: Job) -> dict[str, Any]:  # noqa: PLR0911 - o
 
 
 def _refusal_detail(refusal: Exception, job: Job | None) -> dict[str, Any]:
-    """Return what a refused call tried to do, and why it was refused."""
+    """Return what a rejected call tried to do, and why it was rejected."""
     detail: dict[str, Any] = {
         "operation": "submit",
         "status": None,

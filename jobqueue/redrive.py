@@ -5,7 +5,7 @@ A *dead letter* is a job in the state DEAD, and a *redrive* makes it PENDING aga
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from jobqueue.arguments import (
     LARGEST_INTEGER,
@@ -21,13 +21,15 @@ from jobqueue.transitions import Changes
 from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE
 
 NAMED = 10
-"""The most job ids that an error message lists."""
+"""The maximum number of job ids that an error message lists."""
+
+ObstacleReason = Literal["wrong_state", "permanent", "deadline"]
 
 
 class Obstacle(NamedTuple):
     """Why a job can't be redriven. `reason` is "wrong_state", "permanent" or "deadline"."""
 
-    reason: str
+    reason: ObstacleReason
     sentence: str
 
 
@@ -48,12 +50,15 @@ class PlannedRedrive(NamedTuple):
 
 
 def each_once(ids: Iterable[str]) -> dict[str, None]:
-    """Return the given ids, checked, in order and without duplicates."""
+    """Validate job ids, and return them in order and without duplicates, as the keys of a dict."""
     return dict.fromkeys(check_string("ids", job_id) for job_id in check_several("ids", ids))
 
 
 def check_versions(expected: object) -> dict[str, int]:
-    """Return the expected redrive generations of a batch, checked; an empty dict for None."""
+    """Validate the argument `expected_redrive_generations`, and return it as a dict.
+
+    None gives an empty dict.
+    """
     name = "expected_redrive_generations"
     if expected is None:
         return {}
@@ -95,13 +100,13 @@ def planned(
 
 
 def by_place(row: RedriveRow) -> tuple[bool, int]:
-    """Return the sort key of a bulk redrive's result row: submission order, with unknown ids last."""
+    """Return a key that sorts the results of a bulk redrive in submission order, with unknown ids last."""
     is_unknown = row.reason == "unknown"
     return is_unknown, 0 if is_unknown else job_number(row.job_id)
 
 
 def partly_done(done: int, asked: int, left: Sequence[str], error: StoreError) -> StoreError:
-    """Return the error of a bulk redrive that failed halfway; it says how many jobs were redriven."""
+    """Return the error for a bulk redrive that failed partway, saying how many jobs were redriven."""
     names = ", ".join(left[:NAMED])
     if len(left) > NAMED:
         names += ", ..."
@@ -109,7 +114,7 @@ def partly_done(done: int, asked: int, left: Sequence[str], error: StoreError) -
 
 
 def redrive_obstacle(job: Job, run_at: int, *, is_corrected: bool, deadline: int | None) -> Obstacle | None:
-    """Return why a job can't be redriven; None if it can.
+    """Return why a job can't be redriven, or None if it can.
 
     Args:
         job: the job.
@@ -131,14 +136,14 @@ def redrive_obstacle(job: Job, run_at: int, *, is_corrected: bool, deadline: int
 
 
 def check_redrive(job: Job, run_at: int, *, is_corrected: bool, deadline: int | None) -> None:
-    """Raise `IllegalStateError` if a job isn't DEAD, or would only die again at once after a redrive."""
+    """Raise `IllegalStateError` if a job isn't DEAD, or would die again immediately after a redrive."""
     obstacle = redrive_obstacle(job, run_at, is_corrected=is_corrected, deadline=deadline)
     if obstacle is not None:
         raise _refusal("redrive", job, obstacle.sentence)
 
 
 def is_changed(job: Job, expected: int | None) -> bool:
-    """Return whether a job's `redrive_generation` isn't the expected one; None expects any.
+    """Return whether a job's `redrive_generation` differs from `expected`. None matches any value.
 
     That number is a dead letter's version, because only a redrive changes a dead letter.
     """
@@ -146,14 +151,21 @@ def is_changed(job: Job, expected: int | None) -> bool:
 
 
 def check_version(job: Job, expected: int | None) -> None:
-    """Raise `IllegalStateError` if a job has another version, so that no correction is overwritten unseen."""
+    """Raise `IllegalStateError` if a job's `redrive_generation` isn't the expected one.
+
+    This keeps a caller from overwriting a correction that it hasn't seen.
+    """
     if is_changed(job, expected):
         sentence = f"its redrive generation is {job.redrive_count}, not {expected}; read the job again first"
         raise _refusal("redrive", job, sentence)
 
 
 def check_retry_dead(job: Job, now: int) -> None:
-    """Do `check_redrive` for `retry_dead`. That takes only a job's id, so the advice is a call of `redrive`."""
+    """Raise `IllegalStateError` if `retry_dead` can't redrive this job.
+
+    The rules are those of `check_redrive`. `retry_dead` takes only a job's id, so for a DEAD job the message
+    suggests a call of `redrive`.
+    """
     obstacle = redrive_obstacle(job, now, is_corrected=False, deadline=None)
     if obstacle is None:
         return

@@ -38,7 +38,7 @@ def follow(job: Job, verb: str, **changes: Any) -> Job:
 
 @_shown_as(Lifecycle.leased)
 def leased(job: Job, now: int, worker_id: str, lease_millis: int, max_run_millis: int | None = None) -> Job:
-    """Return a copy of the job, changed by `Lifecycle.leased`: handed to a worker."""
+    """Return a copy of the job after its delivery to a worker, by the rule `Lifecycle.leased`."""
     return replace(job, **Lifecycle(_RULES.retry, max_run_millis).leased(job, now, worker_id, lease_millis))
 
 
@@ -46,7 +46,7 @@ def leased(job: Job, now: int, worker_id: str, lease_millis: int, max_run_millis
 def renewed(
     job: Job, now: int, lease_millis: int, checkpoint: str | None = None, max_run_millis: int | None = None
 ) -> Job:
-    """Return a copy of the job, changed by `Lifecycle.renewed`: its lease is extended."""
+    """Return a copy of the job with its lease extended, by the rule `Lifecycle.renewed`."""
     return replace(job, **Lifecycle(_RULES.retry, max_run_millis).renewed(job, now, lease_millis, checkpoint))
 
 
@@ -60,13 +60,13 @@ def failed(
     *,
     permanent: bool = False,
 ) -> Job:
-    """Return a copy of the job, changed by `Lifecycle.failed`: to be retried, or dead."""
+    """Return a copy of the job after a failed attempt, by the rule `Lifecycle.failed`."""
     return replace(job, **Lifecycle(rule).failed(job, at, error, outcome, permanent=permanent))
 
 
 @_shown_as(Lifecycle.expired)
 def expired(job: Job, rule: RetryRule) -> Job:
-    """Return a copy of the job, changed by `Lifecycle.expired`: its lease has expired."""
+    """Return a copy of the job after its lease has expired, by the rule `Lifecycle.expired`."""
     return replace(job, **Lifecycle(rule).expired(job, job.lease_until or 0))
 
 

@@ -1,4 +1,4 @@
-"""Rebuilds a queue's jobs from its events: the inverse of `recorder.py`. `EventLog.replay` leads here.
+"""Rebuilds a queue's jobs from its events, for `EventLog.replay`. It is the inverse of `recorder.py`.
 
 An event's detail says enough to ask the same rule of `lifecycle.py` again, so a replay makes the same changes
 as the queue did. A LEASED event, for example, becomes a call of `Lifecycle.leased`.
@@ -25,7 +25,7 @@ from jobqueue.transitions import Changes
 
 
 def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts: Counter[str]) -> int | None:
-    """Repeat the events in an empty store, and count them for the statistics as the queue did.
+    """Replay the events into an empty store, and count them for the statistics as the queue did.
 
     Returns:
         The instant of the last event; None if there is none.
@@ -52,14 +52,14 @@ def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts
 
 
 def _advance_time(store: Store, now: int) -> None:
-    """Let jobs become ready or move up a band until `now`; those changes have no events."""
+    """Make jobs ready, or move them up a band, where that is due by `now`. These changes have no events."""
     # `due` makes them on its way to the first expired job. Stop there: an expiry has an event of its own.
     for _expired in store.due(now):
         break
 
 
 def _redo_in_store(event: Event, job: Job | None, store: Store, counts: Counter[str]) -> None:
-    """Repeat what an event did apart from changing its job's fields."""
+    """Replay an event's effects on the store and the counts, apart from changes to its job's fields."""
     detail = event.detail
     match event.kind:
         case EventKind.SUBMITTED:
@@ -81,7 +81,7 @@ def _redo_in_store(event: Event, job: Job | None, store: Store, counts: Counter[
 
 
 def changes_of(event: Event, job: Job, previous: Event | None, lifecycle: Lifecycle) -> Changes | None:  # noqa: PLR0911 - one return per kind
-    """Return the changes to a job's fields that an event records; None if it records none by itself."""
+    """Return the changes to a job's fields that an event records, or None if it records none by itself."""
     at = event.at
     detail = event.detail
     is_past_deadline = job.deadline is not None and at >= job.deadline

@@ -3,8 +3,8 @@
 The oldest go first. But a job with a request key is protected for `key_life_millis` after its submit: deleting
 it would delete its key, and a producer that repeats its request would get a second job.
 
-For example, J1 (protected), J2 and J3 finish in this order, and `keep` is 1. Then J2 is deleted at once, and J1
-when its protection ends. `SURPLUS` in `stores/statements.py` is the same rule for a database.
+For example, J1 (protected), J2 and J3 finish in this order, and `keep` is 1. Then J2 is deleted immediately,
+and J1 when its protection ends. `SURPLUS` in `stores/statements.py` is the same rule for a database.
 """
 
 from bisect import bisect_left
@@ -39,7 +39,7 @@ class Retention:
         return reversed(self._place_of)
 
     def may_forget(self, job: Job, now: int) -> bool:
-        """Return whether a job can be deleted: it has no request key, or the key's life has ended."""
+        """Return whether a job can be deleted because it has no request key, or its key has expired."""
         return job.request_key is None or self._protected_until(job) <= now
 
     def add(self, job: Job, now: int) -> None:
@@ -61,7 +61,10 @@ class Retention:
             del self._place_of[number]
 
     def surplus(self, keep: int, now: int) -> Iterator[int]:
-        """Yield the numbers of the deletable jobs beyond the newest `keep`; the caller must `drop` each."""
+        """Yield the numbers of the deletable jobs that are older than the newest `keep`.
+
+        The caller must `drop` each job.
+        """
         while first := self._protected.first():
             (protected_until, _), number = first
             if protected_until > now:
@@ -73,7 +76,7 @@ class Retention:
             yield oldest
 
     def _oldest_deletable(self) -> int | None:
-        """Return the number of the earliest finished job that isn't protected; None if there is none."""
+        """Return the number of the earliest finished job that isn't protected, or None."""
         while self._never_protected and self._never_protected[0] not in self._place_of:
             self._never_protected.popleft()
         candidates = []
@@ -85,9 +88,9 @@ class Retention:
         return min(candidates, key=self._place_of.__getitem__, default=None)
 
     def _count_newer(self, oldest_deletable: int) -> int:
-        """Return how many jobs finished after this one: all others, except the older ones, which are protected.
+        """Return how many jobs finished after the oldest deletable job.
 
-        If those counted towards `keep`, they would push out the new ones.
+        Any older job is protected. If those counted toward `keep`, they would push out the new ones.
         """
         older = bisect_left(self._protected_places, self._place_of[oldest_deletable])
         return len(self) - 1 - older

@@ -25,7 +25,7 @@ class RetryPolicy:
     max_backoff_millis: int = 60_000
 
     def __post_init__(self) -> None:
-        """Refuse a policy that makes no sense, before any job depends on it."""
+        """Reject an invalid policy before any job depends on it."""
         check_integer("max_attempts", self.max_attempts, low=1)
         check_integer("base_backoff_millis", self.base_backoff_millis, low=0)
         check_integer("max_backoff_millis", self.max_backoff_millis, low=0)
@@ -71,7 +71,7 @@ class Jitter:
     seed: int = 0
 
     def __post_init__(self) -> None:
-        """Refuse a seed that isn't a number, and an unknown kind."""
+        """Reject an unknown kind, or a seed that isn't an integer."""
         JitterKind(self.kind)
         check_integer("seed", self.seed)
 
@@ -103,7 +103,7 @@ class Jitter:
 
 @dataclass(frozen=True, slots=True)
 class RetryRule:
-    """A policy, and the jitter on top of it if there is one."""
+    """A retry policy together with its optional jitter."""
 
     policy: RetryPolicy
     jitter: Jitter | None = None
@@ -112,9 +112,9 @@ class RetryRule:
         """Return the backoff after a failed attempt.
 
         Args:
-            job_id: whose attempt it was.
-            attempt: which attempt, from 1; a redrive starts over.
-            generation: which hand-out in the job's life.
+            job_id: the id of the job that failed.
+            attempt: the attempt's number, which starts at 1, and again after a redrive.
+            generation: how many times the job has been delivered.
             previous: the previous backoff; None at first, and after a redrive.
         """
         backoff = self.policy.backoff_millis(attempt)
@@ -146,7 +146,7 @@ class RetryBudget:
     floor: int = 1
 
     def __post_init__(self) -> None:
-        """Refuse a budget under which no retry could ever run."""
+        """Reject a negative `percent`, or a `floor` below 1, under which no retry might ever run."""
         check_integer("percent", self.percent, low=0)
         check_integer("floor", self.floor, low=1)
 

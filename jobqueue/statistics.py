@@ -63,7 +63,7 @@ class Stats(ShownAsTable):
 
 
 def stats_of(jobs: Iterable[Job], counts: Mapping[str, int], schedule: Schedule, now: int) -> Stats:
-    """Compute the `Stats` of these jobs at the instant `now`; `counts` has the totals by event kind."""
+    """Compute the `Stats` of these jobs at `now`. `counts` has the totals by event kind."""
     all_jobs = list(jobs)
     live = [job for job in all_jobs if job.status in {PENDING, RUNNING}]
     ready = [job for job in live if job.status is PENDING and job.run_at <= now]
@@ -98,7 +98,7 @@ def stats_of(jobs: Iterable[Job], counts: Mapping[str, int], schedule: Schedule,
 
 
 def _counted(jobs: Iterable[Job], key: Callable[[Job], str], names: Iterable[str] = ()) -> dict[str, int]:
-    """Count the jobs by a key. Each of `names` is there, with 0 if no job has it."""
+    """Count the jobs by a key. The result includes each of `names`, even if its count is 0."""
     return {**dict.fromkeys(names, 0), **Counter(key(job) for job in jobs)}
 
 

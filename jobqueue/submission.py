@@ -11,7 +11,9 @@ from jobqueue.model import Job
 
 
 def content_hash(**content: object) -> str:
-    """Return the SHA-256 of what was submitted, as the caller gave it (None stays None), in hexadecimal.
+    """Return the SHA-256 of the arguments in hexadecimal.
+
+    They are hashed as the caller gave them, so None isn't replaced by a default.
 
     >>> content_hash(type="mail", payload="a") == content_hash(payload="a", type="mail")
     True
@@ -29,7 +31,7 @@ class RequestKeys:
         self._jobs: dict[tuple[str, str], str] = {}
 
     def find(self, tenant: str, request_key: str) -> str | None:
-        """Return the id of the job with this tenant and request key; None if there is none."""
+        """Return the id of the job with this tenant and request key, or None."""
         return self._jobs.get((tenant, request_key))
 
     def bind(self, job: Job) -> None:
@@ -38,13 +40,13 @@ class RequestKeys:
             self._jobs[job.tenant, job.request_key] = job.id
 
     def forget(self, job: Job) -> None:
-        """Free a job's request key."""
+        """Remove a job's request key, so that the key can be used again."""
         if job.request_key is not None:
             self._jobs.pop((job.tenant, job.request_key), None)
 
 
 def check_same(job: Job, asked: str) -> None:
-    """Raise `RequestKeyConflictError` unless `asked`, a request's content hash, equals the job's."""
+    """Raise `RequestKeyConflictError` unless the job's content hash equals `asked`, the new request's hash."""
     if job.content_hash != asked:
         raise RequestKeyConflictError(
             f"cannot submit with request key {job.request_key!a}: {job.id} already has that key, with "
@@ -65,7 +67,10 @@ class Submission:
 
 
 class JobRequest(NamedTuple):
-    """The checked arguments of one submit; `job_request` makes one, and `JobQueue.submit` explains each."""
+    """The validated arguments of one submit.
+
+    `job_request` builds this tuple, and `JobQueue.submit` documents the arguments.
+    """
 
     type: str
     payload: str
@@ -77,11 +82,11 @@ class JobRequest(NamedTuple):
     request_key: str | None = None
 
     def details(self) -> dict[str, Any]:
-        """Return every argument by its name."""
+        """Return the submit's arguments as a dict."""
         return self._asdict()
 
     def content_hash(self) -> str:
-        """Return the hash of what a request key is bound to: every argument except the key and its tenant.
+        """Return the hash of all arguments except the request key and the tenant.
 
         Stores keep these hashes. So an argument with a default here counts only when it has another value:
         otherwise adding one would turn each repeat of a stored request into a conflict.
@@ -113,7 +118,7 @@ class JobRequest(NamedTuple):
 
 
 def check_deadline(deadline: int, now: int, run_at: int) -> None:
-    """Refuse a deadline that leaves no time to start."""
+    """Raise `ValueError` unless the deadline is later than the job's earliest start."""
     start = max(now, run_at)
     if deadline <= start:
         raise ValueError(
@@ -132,7 +137,7 @@ def job_request(  # noqa: PLR0917 - in the order of the signature of submit
     cost: int = 1,
     request_key: str | None = None,
 ) -> JobRequest:
-    """Validate a submit's arguments and return a `JobRequest`; checks against the clock come later."""
+    """Validate a submit's arguments and return a `JobRequest`. Checks against the clock come later."""
     return JobRequest(
         check_name("type", type),
         check_document("payload", "" if payload is None else payload),

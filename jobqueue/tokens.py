@@ -1,18 +1,23 @@
-"""Reads tokens: which hand-out a token belongs to, and why the queue refuses it."""
+"""Works out which delivery a token belongs to, and why the queue rejects the token."""
 
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from jobqueue.errors import StaleTokenError
 from jobqueue.ids import generation_in, job_id_in
 from jobqueue.model import RUNNING, Job, Outcome
 
-_LONGEST_SHOWN = 40  # characters of a token in a message
+_LONGEST_SHOWN = 40  # of a token in a message
+
+StaleReason = Literal["stale_generation", "lease_expired", "wrong_state"]
 
 
 class Staleness(NamedTuple):
-    """Why the queue refuses a token: `StaleTokenError.reason`, and what the queue found instead, in words."""
+    """Why the queue rejects a token.
 
-    reason: str
+    `reason` becomes `StaleTokenError.reason`, and `found` describes what the queue found instead.
+    """
+
+    reason: StaleReason
     found: str
 
 
@@ -30,7 +35,10 @@ def stale_token(job: Job, token: str, operation: str) -> StaleTokenError:
 
 
 def token_advice(job_id: str, token: str) -> str:
-    """Return the end of a message that names the likely mistake; "" if the token has this job's form."""
+    """Return advice to append to an error message if the token is malformed or belongs to another job.
+
+    Otherwise, return "".
+    """
     owner = job_id_in(token)
     if owner is None:
         return "; the second argument must be the token of the lease that poll returned"
@@ -40,7 +48,7 @@ def token_advice(job_id: str, token: str) -> str:
 
 
 def staleness(job: Job, token: str) -> Staleness:
-    """Return why the queue refuses a token."""
+    """Return why the queue rejects a token."""
     if job.status is RUNNING:
         holder = f"the current lease is {job.token}, held by {job.worker_id} until {job.lease_until}"
         return Staleness("stale_generation", holder)
@@ -57,7 +65,7 @@ def staleness(job: Job, token: str) -> Staleness:
 
 
 def token_generation(job: Job, token: str) -> int:
-    """Return which hand-out of this job a token was made for, counted from 1; 0 if for none.
+    """Return the number of the delivery that a token belongs to, or 0 if the job never had this token.
 
     >>> job = Job(4, "mail", "", 0, "default", 1, submitted_at=0, run_at=0, generation=2)
     >>> token_generation(job, "J4:2"), token_generation(job, "J4:3"), token_generation(job, "J1:2")
@@ -68,6 +76,6 @@ def token_generation(job: Job, token: str) -> int:
 
 
 def quoted(token: str) -> str:
-    """Return a token for a message: a well-formed one as it is, any other text quoted and shortened."""
+    """Format a token for an error message, quoting and shortening it if it's malformed."""
     is_plain = token.replace(":", "").isalnum() and token.isascii() and len(token) <= _LONGEST_SHOWN
     return token if is_plain else ascii(token[:_LONGEST_SHOWN])

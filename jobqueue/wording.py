@@ -22,7 +22,7 @@ _NAMED = re.compile(r"((?:password|passwd|pwd)\s*=).*", re.IGNORECASE | re.DOTAL
 
 
 def plural(number: int, one: str, many: str = "") -> str:
-    """Return a number with its noun.
+    """Return a number followed by the singular or plural form of a noun.
 
     >>> plural(1, "job"), plural(1200, "job"), plural(0, "story", "stories")
     ('1 job', '1,200 jobs', '0 stories')
@@ -33,7 +33,7 @@ def plural(number: int, one: str, many: str = "") -> str:
 
 
 def scheme_of(url: str) -> str:
-    """Return the only part of a wrong URL that is safe to show.
+    """Return the scheme of an invalid URL, which is the only part that is safe to show.
 
     >>> scheme_of("mysql://ada:secret@db/shop"), scheme_of("nowhere:"), scheme_of("password=secret")
     ('mysql://...', 'nowhere:', '...')
@@ -44,7 +44,7 @@ def scheme_of(url: str) -> str:
 
 
 def masked(text: str) -> str:
-    """Return a path or a message without what looks like a URL's password.
+    """Return a path or a message with anything that looks like a URL's password replaced by ***.
 
     >>> masked("unexpected argument (postgresql://ada:se/c@ret@db/shop)"), masked("jobs.db?password=secret")
     ('unexpected argument (postgresql://ada:***@db/shop)', 'jobs.db?password=***')
