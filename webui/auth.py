@@ -19,7 +19,7 @@ from ipaddress import ip_address
 
 
 class Role(StrEnum):
-    """What a token is for."""
+    """The kind of client that a token is issued to."""
 
     PRODUCER = "producer"
     WORKER = "worker"
@@ -46,7 +46,7 @@ class Grant:
 
     @property
     def tenant(self) -> str:
-        """The one tenant of a producer."""
+        """The only tenant that a producer's token covers."""
         assert self.tenants is not None, "a producer's token must have exactly one tenant"  # noqa: S101 - for the type checker
         return next(iter(self.tenants))
 
@@ -65,11 +65,11 @@ class Access:
 
     def find(self, token: str) -> Grant | None:
         """Return the token's grant, or None if the token is unknown."""
-        wanted = hash_of(token)
+        token_hash = hash_of(token)
         found = None
         for digest, grant in self._grants:
-            # All of them are compared, each in constant time: how long it takes tells nothing.
-            if hmac.compare_digest(digest, wanted):
+            # Compare every hash, each in constant time, so that the duration reveals nothing about the token.
+            if hmac.compare_digest(digest, token_hash):
                 found = grant
         return found
 
@@ -92,5 +92,5 @@ def new_token() -> str:
 
 
 def hash_of(token: str) -> str:
-    """Return the token's SHA-256 hash in hexadecimal; only the hash is stored."""
+    """Return the token's SHA-256 hash in hexadecimal. Only the hash is stored."""
     return sha256(token.encode("utf-8", "surrogatepass")).hexdigest()

@@ -1,7 +1,7 @@
 """Computes slow results for pages in the background, once each, however many learners ask for them.
 
-`app.py` makes one `Background` for the lessons' outputs, and one for the load lab's runs. While `find` returns
-None, their pages tell the browser to load them again.
+`app.py` makes one `BackgroundCache` for the lessons' outputs, and one for the load lab's runs. While
+`find_or_compute` returns None, their pages tell the browser to load them again.
 """
 
 import io
@@ -45,7 +45,7 @@ class Background(Generic[K, V]):
     Args:
         compute: returns a key's result. It should start another process: a thread would hold the GIL.
         stored: returns a result that needs no computing, or None.
-        at_once: how many results are computed at once; by default one less than there are processors.
+        at_once: how many results are computed at the same time; by default one less than there are processors.
         most_cached: how many results are kept.
     """
 
@@ -66,7 +66,11 @@ class Background(Generic[K, V]):
         self._processors = BoundedSemaphore(at_once or max(1, (os.cpu_count() or 1) - 1))
 
     def find(self, *keys: K) -> list[V] | None:
-        """Return the keys' results, computing missing ones; None if they aren't ready within a few seconds."""
+        """Return the keys' results, and compute any that are missing.
+
+        Return None if they aren't ready within a few seconds, or if too many results are waiting to be
+        computed.
+        """
         futures: dict[K, Future[V]] = {}
         with self._lock:
             for key in keys:
@@ -81,7 +85,7 @@ class Background(Generic[K, V]):
         return [futures[key].result() for key in keys]
 
     def known(self, key: K) -> V | None:
-        """Return a result if it is ready. Nothing is computed."""
+        """Return a key's result if it is ready, without starting a computation."""
         with self._lock:
             future = self._cache.get(key)
         return future.result() if future and future.done() and not future.exception() else None
@@ -99,7 +103,10 @@ class Background(Generic[K, V]):
             self._cache.pop(key, None)
 
     def _future_of(self, key: K) -> Future[V] | None:
-        """Return a key's future, cached or new; None if too many are waiting. The caller holds the lock."""
+        """Return a key's cached or new future, or None if too many computations are waiting.
+
+        The caller holds the lock.
+        """
         future = self._cache.get(key) or self._start(key)
         if future is not None:
             self._cache[key] = future
@@ -109,7 +116,10 @@ class Background(Generic[K, V]):
         return future
 
     def _start(self, key: K) -> Future[V] | None:
-        """Return a future with the stored result, or start to compute one; None if too many are waiting."""
+        """Return a future for a key's result, and start computing the result unless it is stored.
+
+        Return None if too many computations are waiting.
+        """
         future: Future[V] = Future()
         stored = self._stored(key)
         if stored is not None:
@@ -118,13 +128,13 @@ class Background(Generic[K, V]):
         unfinished = [cached for cached in self._cache.values() if not cached.done()]
         if len(unfinished) >= MOST_WAITING:
             return None
-        if not IN_BROWSER:  # a daemon: a board that is told to stop waits for no result
+        if not IN_BROWSER:  # a daemon thread, so that the board can stop without waiting for a result
             Thread(target=self._run, args=(key, future), daemon=True).start()
         return future
 
     def _wait_for(self, futures: dict[K, Future[V]]) -> bool:
         """Wait up to `PATIENCE_SECONDS` for the futures, and return whether all are done."""
-        if IN_BROWSER:  # `_start` has started no thread
+        if IN_BROWSER:  # `_start_computation` has started no thread
             for key, future in futures.items():
                 if not future.done():
                     self._run(key, future)
@@ -134,5 +144,5 @@ class Background(Generic[K, V]):
         try:
             with self._processors:
                 future.set_result(self._compute(key))
-        except Exception as error:  # `find` raises it in the request's thread
+        except Exception as error:  # `find_or_compute` raises it in the request's thread
             future.set_exception(error)

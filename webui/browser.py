@@ -32,7 +32,10 @@ def can_open() -> bool:
 
 
 def open_address(address: str) -> Thread:
-    """Start the browser in a thread. Any user of the machine can read its command line, so pass no secret."""
+    """Open a URL in the browser from a new thread, and return the thread.
+
+    Any user of the machine can read the browser's command line, so the URL must not hold a secret.
+    """
     thread = Thread(target=webbrowser.open, args=(address,), daemon=True)  # with some browsers it never returns
     thread.start()
     return thread

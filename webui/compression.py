@@ -6,7 +6,7 @@ from http import HTTPStatus
 
 from flask import Response, request
 
-_LEAST_BYTES = 1400  # less fits into one packet anyway
+_LEAST_BYTES = 1400  # a smaller response fits into one packet anyway
 _TEXT_TYPES = frozenset(
     {"text/html", "text/css", "text/javascript", "application/json", "application/javascript", "image/svg+xml"}
 )
@@ -33,7 +33,7 @@ The compressed size of a page that has both a secret and a visitor's input would
 
 
 def compress(response: Response) -> Response:
-    """Gzip a response if the browser accepts that; streams and partial responses stay unchanged."""
+    """Gzip a response if the browser accepts gzip. Streams and partial responses stay unchanged."""
     is_static = request.endpoint == "static"
     is_whole = response.status_code == HTTPStatus.OK
     has_no_secrets = is_static or request.blueprint in _WITHOUT_SECRETS

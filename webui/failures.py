@@ -7,7 +7,7 @@ from werkzeug.exceptions import HTTPException, MethodNotAllowed
 
 
 class ErrorText(NamedTuple):
-    """What an error page says."""
+    """The title and the explanation on an error page."""
 
     title: str
     text: str
@@ -61,14 +61,18 @@ def words_of(error: HTTPException) -> ErrorText:
 
 
 def has_own_description(error: HTTPException) -> bool:
-    """Return whether the code that raised an error described it. Werkzeug's default is on the class instead."""
+    """Return whether an error was raised with a description of its own.
+
+    Werkzeug's default description is a class attribute, so it doesn't count.
+    """
     return "description" in vars(error)
 
 
 def problem(code: int, title: str, text: str, suggested: dict[str, str] | None = None) -> Response:
-    """Return an error page with this status, title and text; for an htmx request, only the error card.
+    """Return an error page with this status, title and text.
 
-    `suggested` has the addresses that may have been meant, by their titles.
+    An htmx request gets only the error card. `suggested` maps titles to addresses that the visitor may have
+    meant.
     """
     is_live = "service" in current_app.extensions and f"{request.path}/".startswith("/live/")
     page = render_template(

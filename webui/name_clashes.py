@@ -1,4 +1,7 @@
-"""Finds a project's own packages that are named like the kit's: a process can import only one of each name."""
+"""Finds packages in a user's project that have the same name as one of the kit's.
+
+A process can import only one package of each name.
+"""
 
 import sys
 from pathlib import Path
@@ -7,11 +10,11 @@ _KIT_PACKAGES = ("exercises", "webui")
 
 
 def name_clashes(error: BaseException | None = None) -> list[str]:
-    """Return a message for each such package or module on the import path.
+    """Return a message for each package or module on the import path that clashes with one of the kit's.
 
     A folder without `__init__.py` can hold anything, so it counts only if `error` is a failed import from it.
     """
-    failed = error.name.partition(".")[0] if isinstance(error, ImportError) and error.name else None
+    failed_package = error.name.partition(".")[0] if isinstance(error, ImportError) and error.name else None
     messages = []
     for folder in dict.fromkeys(Path(entry).resolve() for entry in sys.path):
         if _has(folder, "jobqueue/core.py"):  # the kit itself, or another copy of it
@@ -19,7 +22,8 @@ def name_clashes(error: BaseException | None = None) -> list[str]:
         names = [
             name
             for name in _KIT_PACKAGES
-            if _has(folder, f"{name}.py") or _has(folder, name if name == failed else f"{name}/__init__.py")
+            if _has(folder, f"{name}.py")
+            or _has(folder, name if name == failed_package else f"{name}/__init__.py")
         ]
         messages += [
             f"Your {name!r} in {folder} clashes with jobkit's own package {name!r}, and Python can import "

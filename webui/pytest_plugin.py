@@ -37,7 +37,7 @@ _UNMATCHED = pytest.StashKey[set[Path]]()  # the Python files in answers/ that a
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add `--exercises`, as jobkit's commands have it."""
+    """Add the `--exercises` option that jobkit's commands also have."""
     with suppress(ValueError):  # another answers/ folder of this run has added it
         parser.getgroup("jobkit").addoption(
             "--exercises", dest=OWN_EXERCISES, metavar="DIR", help="A folder with your own exercises."
@@ -45,7 +45,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path) -> bool | None:
-    """Leave out lesson 14's project. pytest doesn't ask this about a path that its command names."""
+    """Exclude lesson 14's project from collection.
+
+    pytest doesn't call this hook for a path that is named on its command line.
+    """
     is_project = collection_path.name == PROJECT and collection_path.parent.name == FOLDER
     return True if is_project else None  # None leaves the decision to other plugins
 
@@ -54,37 +57,43 @@ def pytest_ignore_collect(collection_path: Path) -> bool | None:
 def pytest_collect_file(
     file_path: Path, parent: pytest.Collector
 ) -> Generator[None, list[pytest.Collector], list[pytest.Collector]]:
-    """Collect an answer as its checks. pytest would import it, and only the grader can stop an endless loop."""
-    usual = yield  # what pytest itself would collect from the file
+    """Collect a learner's answer file as one test for each check of its exercise.
+
+    This replaces pytest's own import of the file, because only the grader can stop an endless loop.
+    """
+    default_collectors = yield  # what pytest itself would collect from the file
     if file_path.parent.name != FOLDER:
-        return usual
+        return default_collectors
     # For the learner's own tests. It comes last, so that their queue.py doesn't hide Python's.
     if str(file_path.parent) not in sys.path:
         sys.path.append(str(file_path.parent))
     if file_path.suffix != ".py" or file_path.stem.startswith(("conftest", "test_", "_")):
-        return usual
-    if own := parent.config.getoption(OWN_EXERCISES, default=None):
-        os.environ[OWN_EXERCISES] = str(Path(own).expanduser().resolve())
+        return default_collectors
+    if own_folder := parent.config.getoption(OWN_EXERCISES, default=None):
+        os.environ[OWN_EXERCISES] = str(Path(own_folder).expanduser().resolve())
     try:
-        known = [folder.name for folder in catalogue.folders()]
+        exercise_names = [folder.name for folder in catalogue.folders()]
     except ExerciseError as problem:
         raise pytest.UsageError(str(problem)) from None
-    if file_path.stem in known:
+    if file_path.stem in exercise_names:
         return [Answer.from_parent(parent, path=file_path)]
     if ".backup-" not in file_path.stem:  # `jobkit reset` makes those
         parent.config.stash.setdefault(_UNMATCHED, set()).add(file_path)
-    return usual
+    return default_collectors
 
 
 @pytest.hookimpl(tryfirst=True)  # before pytest looks for skip marks
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Skip a check if it should be. With a mark, unlike `pytest.skip`, pytest names the answer's file."""
+    """Add a skip mark to a check that has a reason to be skipped.
+
+    With a mark, unlike with `pytest.skip`, pytest reports the answer's file.
+    """
     if isinstance(item, CheckItem) and (reason := item.reason_to_skip):
         item.add_marker(pytest.mark.skip(reason=reason))
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Name the files that match no exercise. Print each checked answer's points, clock and warnings."""
+    """List the files that match no exercise, and print each checked answer's points, clock and warnings."""
     unmatched: set[Path] = config.stash.get(_UNMATCHED, set())
     for path in sorted(unmatched):
         # Beside a checked answer, a file with any other name is probably its helper module.

@@ -21,7 +21,10 @@ _FILES = frozenset({"test.py", "story.json", "timeline.svg", "timeline.txt"})
 
 
 def register(app: Flask) -> None:
-    """Register the routes of earlier releases; those of the live pages only if the app has a live queue."""
+    """Register the routes of earlier releases.
+
+    Those of the live pages are added only if the app has a live queue.
+    """
     app.register_blueprint(_old)
     if "service" in app.extensions:
         app.add_url_rule("/live/types/<name:type>/<any(pause, resume):verb>", None, _paused, methods=["POST"])
@@ -31,7 +34,7 @@ def register(app: Flask) -> None:
 @_old.get("/labs/<lab_id>/<part>")
 @_old.post("/labs/<lab_id>/<part>")
 def _lab(lab_id: str, part: str = "") -> Response | BaseResponse:  # noqa: ARG001 - the state says it all
-    """Redirect an old `/labs` URL to the simulation, or to its download, that the URL's state describes."""
+    """Redirect an old `/labs` URL to the simulation that its state describes, or to a download of it."""
     state = request.args.get("s") or request.form.get("state")
     if not state:
         words = (
@@ -85,5 +88,8 @@ def _moved_code() -> BaseResponse | None:
 
 
 def _paused(type: str, verb: str) -> BaseResponse:
-    """Redirect a pause or resume that has its job type in the path to the route that takes it in the query."""
+    """Redirect an old URL that pauses or resumes a job type.
+
+    The old URL has the type in its path, and the current route takes it in the query.
+    """
     return redirect(url_for("live.set_paused", verb=verb, type=type), 307)

@@ -27,7 +27,7 @@ _OWN_KEYS: dict[Path, str] = {}  # of this process's boards, by their files, whi
 
 
 def _notes() -> Path:
-    """Return the folder with one file (a note) for each board, named after its port."""
+    """Return the folder that has one file for each running board, named after the board's port."""
     # A lab's machines can share home folders, and each has its own 127.0.0.1.
     # A Mac's host name doesn't identify it, because it can change with the Wi-Fi network.
     machine = "this-mac" if sys.platform == "darwin" else quote(socket.gethostname(), safe="")
@@ -37,13 +37,15 @@ def _notes() -> Path:
 @contextmanager
 def noted(address: str) -> Iterator[None]:
     """Record a running board's URL in a locked file until the block ends. File errors are ignored."""
-    note = _notes() / str(urlsplit(address).port)
+    board_file = _notes() / str(urlsplit(address).port)
     with suppress(OSError):
-        note.parent.mkdir(parents=True, exist_ok=True)
-    with ExitStack() as held:
-        held.callback(_remove, note)  # registered first, so it runs last: Windows can't remove an open file
+        board_file.parent.mkdir(parents=True, exist_ok=True)
+    with ExitStack() as stack:
+        stack.callback(
+            _remove, board_file
+        )  # registered first, so it runs last: Windows can't remove an open file
         with suppress(OSError):
-            file = held.enter_context(note.open("wb", buffering=0))
+            file = stack.enter_context(board_file.open("wb", buffering=0))
             if sys.platform != "win32":
                 fcntl.flock(file, fcntl.LOCK_SH)
             file.write(address.encode())
@@ -52,7 +54,10 @@ def noted(address: str) -> Iterator[None]:
 
 @contextmanager
 def editor_key(address: str) -> Iterator[str]:
-    """Yield a new key for the board at this address. Until the block ends, `with_key` finds it."""
+    """Yield a new secret key that lets the pages of the board at this address edit answers.
+
+    `with_key` can find the key until the block ends.
+    """
     key = secrets.token_urlsafe(32)
     file = _key_file(address)
     _remove(file)  # a killed board has left it
@@ -69,7 +74,10 @@ def editor_key(address: str) -> Iterator[str]:
 
 
 def with_key(address: str) -> str:
-    """Return the address of a page with its board's key, if this user runs that board. It's a secret then."""
+    """Return a page's URL with its board's editor key appended, if this user runs that board.
+
+    A URL with a key must be kept secret.
+    """
     file = _key_file(address)
     try:
         return f"{address}#key={_OWN_KEYS.get(file) or file.read_text(encoding='ascii')}"
@@ -88,17 +96,20 @@ def _remove(note: Path) -> None:
 
 def noted_addresses() -> list[str]:
     """Return the addresses of the boards that this user is running on this machine."""
-    found = []
-    for note in sorted(_notes().glob("*")):
+    addresses = []
+    for board_file in sorted(_notes().glob("*")):
         with suppress(OSError, ValueError):
-            address = note.read_text(encoding="utf-8")
-            if urlsplit(address).hostname in LOOPBACK and _is_locked(note):
-                found.append(address)
-    return found
+            address = board_file.read_text(encoding="utf-8")
+            if urlsplit(address).hostname in LOOPBACK and _is_locked(board_file):
+                addresses.append(address)
+    return addresses
 
 
 def _is_locked(note: Path) -> bool:
-    """Return whether a running board holds this note. On Windows, the test deletes a note that none holds."""
+    """Return whether a running board has locked this file.
+
+    On Windows, this deletes the file if no board has it open.
+    """
     try:
         if sys.platform == "win32":
             note.unlink()  # Windows refuses this while the board has the file open

@@ -1,4 +1,7 @@
-"""Protects every request: who can make changes, and what a page can load."""
+"""Adds security checks and headers to every request.
+
+They control who can make changes, and what a page can load.
+"""
 
 from urllib.parse import urlsplit
 
@@ -8,21 +11,21 @@ _SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 
 
 def guard(app: Flask) -> None:
-    """Install the request guards: refuse unknown Host names and cross-site writes, and add security headers."""
+    """Make the app reject unknown host names and cross-site writes, and add security headers."""
     app.before_request(_refuse_other_names)
     app.before_request(_refuse_other_origins)
     app.after_request(_add_headers)
 
 
 def _refuse_other_names() -> Response | None:
-    """Refuse a request whose Host header isn't in `ALLOWED_HOSTS`.
+    """Reject a request whose Host header isn't in `ALLOWED_HOSTS`.
 
     This stops DNS rebinding: any domain can point to 127.0.0.1, and its pages could then use the board.
     """
     allowed = current_app.config["ALLOWED_HOSTS"]
     if allowed is None or _name_of(request.host) in allowed:
         return None
-    # Not a page of ours: its links would carry the foreign name.
+    # Respond with plain text, because the links on an error page would contain the rejected name.
     text = f"This server doesn't accept the host name {request.host[:80]!a}, only {', '.join(allowed)}.\n"
     if "service" in current_app.extensions:
         text += "Behind a proxy, start it with --token-file and --prefix, which can be /.\n"
@@ -30,7 +33,7 @@ def _refuse_other_names() -> Response | None:
 
 
 def _name_of(host: str) -> str | None:
-    """Return the name in a Host header, without the port; None if the header is malformed."""
+    """Return the name in a Host header without the port, or None if the header is malformed."""
     try:
         return urlsplit(f"//{host}").hostname
     except ValueError:
@@ -38,7 +41,7 @@ def _name_of(host: str) -> str | None:
 
 
 def _refuse_other_origins() -> None:
-    """Refuse a request that can change something if a page of another site sent it.
+    """Reject a request that can change something if a page of another site sent it.
 
     There is no login whose cookie a foreign page could misuse, but any page that the learner visits could
     post to this address all the same.
@@ -62,7 +65,7 @@ def _refuse_other_origins() -> None:
 
 
 def _host_of(origin: str) -> str | None:
-    """Return the host and port of an Origin header; None if the header is malformed."""
+    """Return the host and port of an Origin header, or None if the header is malformed."""
     try:
         return urlsplit(origin).netloc or None
     except ValueError:
@@ -70,7 +73,7 @@ def _host_of(origin: str) -> str | None:
 
 
 def content_policy(*, inline_styles: bool = False) -> str:
-    """Return the Content-Security-Policy: a page loads nothing from other hosts, and runs no inline script."""
+    """Return a Content-Security-Policy that forbids inline scripts and content from other hosts."""
     ancestors = " ".join(["'self'", *current_app.config["FRAME_ANCESTORS"]])
     styles = "'self' 'unsafe-inline'; frame-src 'self'" if inline_styles else "'self'"
     return (

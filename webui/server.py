@@ -17,9 +17,9 @@ class PortTakenError(Exception):
 
 
 class _Quiet(WSGIRequestHandler):
-    """A request handler without an access log: a playing story would fill the terminal."""
+    """A request handler without an access log, which would fill the terminal while a story plays."""
 
-    # A request that isn't HTTP never reaches the application, so the kit's answer comes from here.
+    # A request that isn't HTTP never reaches the application, so the response comes from here.
     error_content_type = "text/plain; charset=utf-8"
     error_message_format = "This request can't be read (%(code)d %(message)s). Open the board's own address.\n"
     timeout = 30  # seconds without a byte, after which the connection is closed
@@ -29,7 +29,9 @@ class _Quiet(WSGIRequestHandler):
 
 
 def listen(host: str, port: int | None, *, defaults: Sequence[int] = DEFAULT_PORTS) -> socket.socket:
-    """Return a socket that listens at `port`; None means the first default that is free, or else any free port.
+    """Return a socket that listens on `port`.
+
+    If `port` is None, use the first free port in `defaults`, or else any free port.
 
     Raises:
         PortTakenError: the port that was asked for is taken.
@@ -45,7 +47,7 @@ def listen(host: str, port: int | None, *, defaults: Sequence[int] = DEFAULT_POR
 def _listen_at(host: str, port: int, description: str) -> socket.socket:
     """Return a socket that listens at one port. `description` names the address in an error."""
     sock = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
-    # SO_REUSEADDR gives a restarted board its port at once. On Windows it would let two boards share one.
+    # SO_REUSEADDR gives a restarted board its port immediately. On Windows it would let two boards share one.
     address_option = getattr(socket, "SO_EXCLUSIVEADDRUSE", socket.SO_REUSEADDR)
     sock.setsockopt(socket.SOL_SOCKET, address_option, 1)
     try:

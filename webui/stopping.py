@@ -13,7 +13,7 @@ from types import FrameType
 
 
 def stop_signals() -> list[signal.Signals]:
-    """Return the signals that stop a command. Under `nohup`, a closed terminal isn't one of them."""
+    """Return the signals that stop a command. SIGHUP is left out if it's ignored, as under `nohup`."""
     signals = [signal.SIGINT, signal.SIGTERM]
     hang_up = getattr(signal, "SIGHUP", None)  # Windows has none
     if hang_up and signal.getsignal(hang_up) != signal.SIG_IGN:
@@ -35,7 +35,7 @@ def stop_politely() -> None:
 
 
 def call_on_stop_signals(stop: Callable[[int], object]) -> None:
-    """Call `stop` with the number of each stop signal, in place of raising.
+    """Make each stop signal call `stop` with the signal's number, instead of raising an exception.
 
     Forked children get the earlier signal handlers. A job's child processes must still end on SIGTERM, because
     that is how a process pool stops them.

@@ -32,7 +32,7 @@ _OWN_TENANTS = {Role.PRODUCER: frozenset({"default"}), Role.WORKER: None, Role.O
 
 
 class TokenFileError(Exception):
-    """The token file can't be read or is malformed; the message says where."""
+    """The token file can't be read or is malformed. The message says where the problem is."""
 
 
 def own_tokens(path: Path) -> tuple[Access, dict[Role, str]]:
@@ -88,11 +88,11 @@ def read_tokens(path: Path, *, is_configured: bool = True) -> Access:
     try:
         content = read_whole(path)
         # Notepad writes a byte order mark, and PowerShell's `>` writes UTF-16.
-        given = tomllib.loads(content.decode(json.detect_encoding(content)))
+        document = tomllib.loads(content.decode(json.detect_encoding(content)))
     except (OSError, UnicodeDecodeError, tomllib.TOMLDecodeError) as error:
         raise TokenFileError(f"{path}: {error}") from error
-    entries = given.get("token")
-    if not isinstance(entries, list) or not entries or set(given) != {"token"}:
+    entries = document.get("token")
+    if not isinstance(entries, list) or not entries or set(document) != {"token"}:
         raise TokenFileError(f"{path}: expected one or more [[token]] tables, and nothing else")
     grants = [_read_entry(path, number, entry) for number, entry in enumerate(entries, 1)]
     return Access(grants, is_configured=is_configured)
@@ -117,7 +117,7 @@ def _read_entry(path: Path, number: int, entry: Any) -> tuple[str, Grant]:
 
 
 def read_tenants(role: Role, given: str | Sequence[str]) -> frozenset[str] | None:
-    """Return the tenants that a token covers; None for all of them.
+    """Validate the tenants that a token covers, and return them as a set, or None for all tenants.
 
     Raises:
         ValueError: a producer doesn't have exactly one tenant, or there are too many tenants.
@@ -128,9 +128,9 @@ def read_tenants(role: Role, given: str | Sequence[str]) -> frozenset[str] | Non
         return None
     names = [given] if isinstance(given, str) else list(given)
     tenants = frozenset(check_name("tenants", name) for name in names)
-    most = 1 if role is Role.PRODUCER else MOST_TENANTS
-    if not 1 <= len(tenants) <= most:
-        raise ValueError(f"tenants: a {role}'s token must have 1 to {most} tenants, or * for all")
+    max_tenants = 1 if role is Role.PRODUCER else MOST_TENANTS
+    if not 1 <= len(tenants) <= max_tenants:
+        raise ValueError(f"tenants: a {role}'s token must have 1 to {max_tenants} tenants, or * for all")
     return tenants
 
 

@@ -1,4 +1,4 @@
-"""The folder in which jobkit keeps a user's queue, tokens and notes."""
+"""The folder in which jobkit keeps a user's queue, tokens and records of running boards."""
 
 from collections.abc import Mapping
 from pathlib import Path

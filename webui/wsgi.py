@@ -80,7 +80,11 @@ class _WithSweeper:
 @queue_flag
 @rule_flags
 def _open_queue(queue_name: str | None, rules: Rules) -> JobQueue:
-    """Open the queue. As a command without arguments, it gets the flags' variables read and validated."""
+    """Open the queue that the environment names.
+
+    This is a click command without arguments, so that click reads and validates the flags' environment
+    variables.
+    """
     if queue_name is not None:
         queue = load_queue(queue_name, is_shared=True)
         for line in rules_in_force(queue_name, queue):
@@ -96,7 +100,7 @@ _application = cache(from_environment)
 
 
 def __getattr__(name: str) -> WSGIApplication:
-    """Make `application` when a server asks for it, so that an import alone opens nothing."""
+    """Create `application` when a server asks for it, so that an import alone opens nothing."""
     if name != "application":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return _application()
