@@ -55,16 +55,16 @@ def picture_after(script, cards="", **page):
 )
 def test_the_hue_the_cure_and_the_button_fit_the_news(script, hue, subject, button):
     advice = picture_after(script)["advice"]
-    assert (advice.hue, advice.subject, advice.button) == (hue, subject, button)
+    assert (advice.hue, advice.trouble_to_fix, advice.button) == (hue, subject, button)
 
 
 @pytest.mark.parametrize(
     ("what", "hue", "subject"),
-    [("refused", "ghost", "zombie"), ("accepted", "dead", "zombie"), ("zombie", "ghost", "")],
+    [("rejected", "ghost", "zombie"), ("accepted", "dead", "zombie"), ("zombie", "ghost", "")],
 )
 def test_the_token_check_is_offered_once_a_zombie_has_reported(what, hue, subject):
     advice = Advice(World(), News(what, worker="A"))
-    assert (advice.hue, advice.subject) == (hue, subject)
+    assert (advice.hue, advice.trouble_to_fix) == (hue, subject)
 
 
 @pytest.mark.sampled(5)
@@ -162,7 +162,7 @@ def test_an_invoice_that_comes_twice_is_explained(script, said):
 @pytest.mark.parametrize(("moves", "is_compared"), [("hold", True), ("hold; play", False)])
 def test_the_comparison_is_shown_only_while_the_replays_end_is_held(moves, is_compared):
     advice = picture_after(f"crash A; hold; cure crash on; again; {moves}")["advice"]
-    assert bool(advice.changes) is is_compared
+    assert bool(advice.measured_changes) is is_compared
 
 
 @pytest.mark.parametrize(
@@ -179,7 +179,7 @@ def test_the_comparison_is_shown_only_while_the_replays_end_is_held(moves, is_co
 def test_a_new_world_asks_for_the_next_trouble_and_has_no_button(cards, page, asked, has_ended, said):
     picture = picture_after("", cards, **page)
     advice = picture["advice"]
-    assert (advice.asked, advice.has_ended, advice.button) == (asked, has_ended, "")
+    assert (advice.asked, advice.has_tour_ended, advice.button) == (asked, has_ended, "")
     assert said in picture["message"]
 
 

@@ -27,9 +27,9 @@ from exercises.grader.progress.built import built_in_words
 from exercises.grader.progress.ending import find_readme, summarize
 from exercises.grader.progress.outlook import (
     Outlook,
+    describe_for_terminal,
     exercise_groups,
-    in_a_terminal,
-    offered_beside,
+    optional_exercise_beside,
     outlook,
     titled,
     work_shown,
@@ -157,10 +157,10 @@ def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
             f"One lesson is left, “{ahead.lesson.title}” ({ahead.lesson.number}): {jobkit()} lab", "strong"
         )
     elif ahead.step:
-        yield Line(in_a_terminal(ahead.work or [ahead.step]), "strong")
+        yield Line(describe_for_terminal(ahead.work or [ahead.step]), "strong")
         if ahead.step.task == PAY_ONCE and ahead.lesson:  # not everybody can run that step
             yield Line(f"Or skip to lesson {ahead.lesson.number}, {ahead.lesson.title}: {jobkit()} lab")
-        if offer := offered_beside(saved, ahead.step):
+        if offer := optional_exercise_beside(saved, ahead.step):
             yield Line(f"Optional: {titled(offer)}. To try it: {jobkit()} start {offer.exercise}")
     elif ahead.then:
         yield Line(f"Take “{PATHS[ahead.then].title}” next: {jobkit()} progress --path {ahead.then}", "strong")

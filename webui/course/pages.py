@@ -29,7 +29,7 @@ from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.progress import ending
 from exercises.grader.progress.built import built_by
-from exercises.grader.progress.outlook import exercise_groups, offered_beside, outlook, titled
+from exercises.grader.progress.outlook import exercise_groups, optional_exercise_beside, outlook, titled
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
@@ -147,7 +147,7 @@ def render_map(progress: Progress) -> str:
         beyond=beyond_path(list(chain(*rows.values())), progress),
         ahead=ahead,
         following=step_item(ahead.step, progress) if ahead.step else None,
-        offer=offered_beside(progress, ahead.step),
+        offer=optional_exercise_beside(progress, ahead.step),
         built=built_by(progress) if knows_the_work else [],
         summary=ending.describe_work(progress) if knows_the_work else [],
         feats=ending.list_feats(progress),

@@ -1,6 +1,6 @@
 """Chooses what the caption is about, and what it offers.
 
-`current_news` keeps the latest news for as long as the picture bears it out. `Advice` decides the hue, the cure
+`current_news` keeps the latest news for as long as the picture bears it out. `Advice` decides the hue, the fix
 and the button that go with that news.
 """
 
@@ -20,7 +20,7 @@ FLOOD = 4 * BACKLOG_JOBS  # with so many pending jobs, the visitor needs a way o
 LONGEST_OVERDUE = 6000  # milliseconds; a storm whose invoices have all died is never held, so the wait must end
 
 _HUES = {key: trouble.hue for key, trouble in TROUBLES.items()} | {
-    "next": "prompt", "replay": "prompt", "refused": "ghost",
+    "next": "prompt", "replay": "prompt", "rejected": "ghost",
     "crash": "dead", "storm": "dead", "accepted": "dead",
 }  # fmt: skip
 
@@ -31,7 +31,7 @@ class Advice:
 
     Args:
         is_flooded: whether the line is long, and still growing.
-        asleep: the zombies that are frozen.
+        frozen_zombies: the zombies that are frozen.
         to_wake: those that the visitor should wake now, each with another worker's payment of its invoice.
         is_forgotten: whether a new world stands in for the visitor's own, which is gone.
         is_on_site: whether the page belongs to a site of files, where Python runs in the browser.
@@ -42,7 +42,7 @@ class Advice:
     world: World
     news: News
     is_flooded: bool = False
-    asleep: Sequence[str] = ()
+    frozen_zombies: Sequence[str] = ()
     to_wake: Mapping[str, Payment | None] = field(default_factory=dict)
     is_forgotten: bool = False
     is_on_site: bool = False
@@ -50,25 +50,25 @@ class Advice:
     is_returning: bool = False
 
     @property
-    def what(self) -> str:
+    def kind(self) -> str:
         """The kind of news to tell."""
-        return "forgotten" if self.is_forgotten else self.news.what
+        return "forgotten" if self.is_forgotten else self.news.kind
 
     @property
-    def who(self) -> str:
+    def worker_name(self) -> str:
         """The worker that the news is about."""
         return self.news.lease.worker_id if self.news.lease else self.news.worker
 
     @property
-    def down(self) -> list[str]:
+    def crashed_workers(self) -> list[str]:
         """The workers that have crashed."""
         return [name for name, worker in self.world.workers.items() if worker.state == "crashed"]
 
     @property
     def asked(self) -> str | None:
         """The trouble that the caption asks for: "" at the tour's end, and None if it doesn't ask."""
-        is_in_order = self.world.bank.is_up and not self.down and not self.is_flooded
-        if self.news.what == "next" and is_in_order and not self.waits_for_python:
+        is_in_order = self.world.bank.is_up and not self.crashed_workers and not self.is_flooded
+        if self.news.kind == "next" and is_in_order and not self.waits_for_python:
             return self.world.discoveries.next_trouble
         return None
 
@@ -78,79 +78,81 @@ class Advice:
         return self.is_returning and not self.world.has_played and bool(self.asked)
 
     @property
-    def has_ended(self) -> bool:
+    def has_tour_ended(self) -> bool:
         """Whether the caption shows the tour's results."""
-        return self.what == "next" and self.asked == ""
+        return self.kind == "next" and self.asked == ""
 
     @property
     def hue(self) -> str:
         """The CSS class of the caption's color."""
-        return "ok" if self.news.is_cured or self.has_ended else _HUES.get(self.what, "")
+        return "ok" if self.news.is_fixed or self.has_tour_ended else _HUES.get(self.kind, "")
 
     @property
     def is_under_way(self) -> bool:
         """Whether the visitor should watch, or press something in the picture, and not in the caption."""
         world, lease = self.world, self.news.lease
-        is_building_up = world.clock.now() < world.discoveries.due_at.get(self.what, 0) + LONGEST_OVERDUE
+        is_building_up = world.clock.now() < world.discoveries.due_at.get(self.kind, 0) + LONGEST_OVERDUE
         if self.waits_for_python or self.asked is not None or (world.is_guided and is_building_up):
             return True
-        match self.what:
+        match self.kind:
             case "frozen" | "crashed" | "woke":
                 return lease is not None
             case "zombie":
-                return self.who in self.asleep
+                return self.worker_name in self.frozen_zombies
             case "twice" if lease and world.is_guided and not world.caption.spotlight:
-                in_hand = world.workers[self.who].lease  # the picture is held once the worker has reported
+                in_hand = world.workers[
+                    self.worker_name
+                ].lease  # the picture is held once the worker has reported
                 return in_hand is not None and in_hand.token == lease.token
-        is_outage = self.what == "bank" and not world.bank.is_up
-        is_rush = self.what == "rate" and world.jobs_a_second > 1
-        return is_outage or is_rush or self.what in {"broken", "replay"}
+        is_outage = self.kind == "bank" and not world.bank.is_up
+        is_rush = self.kind == "rate" and world.jobs_a_second > 1
+        return is_outage or is_rush or self.kind in {"broken", "replay"}
 
     @property
-    def subject(self) -> str:
-        """The trouble whose cure has its switch in the caption, or ""."""
-        if self.is_under_way or (self.world.caption.spotlight and self.news.is_cured):
+    def trouble_to_fix(self) -> str:
+        """The trouble whose fix has its switch in the caption, or ""."""
+        if self.is_under_way or (self.world.caption.spotlight and self.news.is_fixed):
             return ""
-        match self.what:
+        match self.kind:
             case "zombie":  # Wake is the button to press
                 return ""
-            case "refused" | "accepted":
+            case "rejected" | "accepted":
                 return "zombie"
             case "switched":
                 return self.news.trouble
             case "next" if self.is_flooded:
                 return "backlog"
-        return self.what if self.what in TROUBLES else ""
+        return self.kind if self.kind in TROUBLES else ""
 
     @property
-    def is_cure_on(self) -> bool:
-        """Whether the subject's cure is switched on."""
-        return bool(self.subject) and TROUBLES[self.subject].cure in self.world.cures
+    def is_fix_on(self) -> bool:
+        """Whether the subject's fix is switched on."""
+        return bool(self.trouble_to_fix) and TROUBLES[self.trouble_to_fix].fix in self.world.fixes
 
     @property
     def can_replay(self) -> bool:
         """Whether "Try again" can replay the subject."""
-        return bool(self.subject) and self.subject == self.world.replayable
+        return bool(self.trouble_to_fix) and self.trouble_to_fix == self.world.replayable
 
     @property
     def button(self) -> Literal["again", "carry on", "next", ""]:
         """The caption's main button, if it has one."""
-        if self.can_replay and self.is_cure_on:
+        if self.can_replay and self.is_fix_on:
             return "again"
-        is_held_uncured = self.world.caption.spotlight and not self.news.is_cured
-        if is_held_uncured and (self.can_replay or self.what != "crash"):
+        is_held_unfixed = self.world.caption.spotlight and not self.news.is_fixed
+        if is_held_unfixed and (self.can_replay or self.kind != "crash"):
             return "carry on"
         return "" if self.is_under_way else "next"
 
     @property
-    def changes(self) -> dict[str, float]:
-        """What the cure has added to each measure, while a replay's last picture is held; else empty."""
+    def measured_changes(self) -> dict[str, float]:
+        """What the fix has added to each measure, while a replay's last picture is held; else empty."""
         world, trial = self.world, self.world.trial
-        if not (trial and trial.without_cure and trial.with_cure):
+        if not (trial and trial.without_fix and trial.with_fix):
             return {}
         if trial.trouble != world.caption.spotlight or trial.ended_at != world.clock.now():
             return {}
-        return {name: result - trial.without_cure[name] for name, result in trial.with_cure.items()}
+        return {name: result - trial.without_fix[name] for name, result in trial.with_fix.items()}
 
 
 def current_news(world: World, pending: int) -> list[News]:
@@ -164,14 +166,14 @@ def current_news(world: World, pending: int) -> list[News]:
         return [caption.news]
 
     events = [news for news in caption.events.values() if is_true(news, world, pending)]
-    is_answer = caption.news.what not in TROUBLES
+    is_answer = caption.news.kind not in TROUBLES
     if is_answer and not caption.events and is_true(caption.news, world, pending):
         return [caption.news]
 
-    if (zombie := sleeping_zombie(world)) and all(news.what != "zombie" for news in events):
+    if (zombie := sleeping_zombie(world)) and all(news.kind != "zombie" for news in events):
         events.append(zombie)
     # A double payment comes first, then the rest of a zombie's story, which waits for the visitor.
-    events.sort(key=lambda news: (news.what != "twice", news.lease is None))
+    events.sort(key=lambda news: (news.kind != "twice", news.lease is None))
     return events or [News("next")]
 
 
@@ -186,20 +188,20 @@ def sleeping_zombie(world: World) -> News | None:
 def is_true(news: News, world: World, pending: int) -> bool:
     """Return whether the picture still shows what the news says."""
     if news.lease:
-        return is_true_of_lease(news.what, news.lease, world)
-    asks_to_watch = news.what in {"broken", "bank", "rate"}
+        return is_true_of_lease(news.kind, news.lease, world)
+    asks_to_watch = news.kind in {"broken", "bank", "rate"}
     if asks_to_watch and all(worker.state != "awake" for worker in world.workers.values()):
         return False
-    if news.what in TROUBLES and not news.is_cured and world.jobs_a_second > 1 and pending >= FLOOD:
+    if news.kind in TROUBLES and not news.is_fixed and world.jobs_a_second > 1 and pending >= FLOOD:
         return False
     if news.job_id:
         return is_true_of_job(news, world)
     still_so = {
-        "storm": not world.bank.is_up and news.is_cured == bool(world.queue.paused()),
-        "backlog": world.jobs_a_second > 1 and (news.is_cured or pending > FULL_LINE),
+        "storm": not world.bank.is_up and news.is_fixed == bool(world.queue.paused()),
+        "backlog": world.jobs_a_second > 1 and (news.is_fixed or pending > FULL_LINE),
         "next": False,
     }
-    return still_so.get(news.what, True)
+    return still_so.get(news.kind, True)
 
 
 def is_true_of_lease(what: str, lease: Lease, world: World) -> bool:
@@ -220,9 +222,9 @@ def is_true_of_job(news: News, world: World) -> bool:
     if news.job_id not in world.drawer.lives:
         return False
     status = world.queue.view(news.job_id).status
-    if news.what == "broken":
+    if news.kind == "broken":
         return status in {JobStatus.PENDING, JobStatus.RUNNING}
-    if news.what == "dead":
+    if news.kind == "dead":
         return status is JobStatus.DEAD
-    is_about_new_job = news.what in YOUR_JOBS
+    is_about_new_job = news.kind in YOUR_JOBS
     return not is_about_new_job or news.job_id == world.drawer.shows

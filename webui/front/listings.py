@@ -1,6 +1,6 @@
 """The source listings for "Show the code", read from the functions that the front page really runs.
 
-A *cure* is a remedy that the visitor can switch on there, such as heartbeats or an idempotency key.
+A *fix* is a remedy that the visitor can switch on there, such as heartbeats or an idempotency key.
 """
 
 import inspect
@@ -15,31 +15,31 @@ from markupsafe import Markup
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.simulation.flawed import BelievesAnybody
 from webui.front.bank import Bank
-from webui.front.workers import Cure, Worker
+from webui.front.workers import Fix, Worker
 from webui.front.world import SwitchableQueue, World
 from webui.reading.prose import coloured
 
-# For the worker and for each cure: the functions to show, and a regular expression for the lines to mark.
+# For the worker and for each fix: the functions to show, and a regular expression for the lines to mark.
 # After a change to one of those functions, see that its pattern still matches.
 SHOWN: dict[str, tuple[list[Callable[..., object]], str]] = {
     "worker": (
         [Worker.step, Worker.poll, Worker.carry_on, Worker.work, Worker.handle],
         r"self\.queue\.|bank\.pay",
     ),
-    Cure.TOKEN: (
+    Fix.TOKEN: (
         [
             Lifecycle.check_token,
             BelievesAnybody.lifecycle.check_token,
             SwitchableQueue.check_tokens,
             World.switch,
         ],
-        r"Cure\.TOKEN|rules =|job\.token|raise|operation !=",
+        r"Fix\.TOKEN|rules =|job\.token|raise|operation !=",
     ),
-    Cure.KEY: ([Worker.handle, Bank.pay], r"Cure\.KEY|key ==|\"ignored\""),
-    Cure.HEARTBEATS: ([Worker.poll, Worker.work], r"has_heartbeat|renew"),
-    Cure.FAIL_FAST: ([Worker.work, Lifecycle.failed], r"Cure\.FAIL_FAST|if permanent|PERMANENT"),
-    Cure.BREAKER: ([Worker.work, World.check_bank], r"Cure\.BREAKER|queue\.pause|queue\.resume"),
-    Cure.BACKPRESSURE: ([World.produce, World.turns_jobs_away], r"Cure\.BACKPRESSURE|turn\w+_away"),
+    Fix.KEY: ([Worker.handle, Bank.pay], r"Fix\.KEY|key ==|\"ignored\""),
+    Fix.HEARTBEATS: ([Worker.poll, Worker.work], r"has_heartbeat|renew"),
+    Fix.FAIL_FAST: ([Worker.work, Lifecycle.failed], r"Fix\.FAIL_FAST|if permanent|PERMANENT"),
+    Fix.BREAKER: ([Worker.work, World.check_bank], r"Fix\.BREAKER|queue\.pause|queue\.resume"),
+    Fix.BACKPRESSURE: ([World.produce, World.turns_jobs_away], r"Fix\.BACKPRESSURE|turn\w+_away"),
 }
 
 
@@ -60,7 +60,7 @@ class Listing(NamedTuple):
 
 @cache
 def listings() -> dict[str, list[Listing]]:
-    """Return the listings for the worker and for each cure."""
+    """Return the listings for the worker and for each fix."""
     by_topic = {}
     for topic, (functions, marked) in SHOWN.items():
         by_topic[topic] = [_listing(function, marked) for function in functions]

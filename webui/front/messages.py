@@ -14,7 +14,7 @@ from webui.front.advice import Advice
 from webui.front.caption import News
 from webui.front.options import YOUR_JOBS
 from webui.front.troubles import TROUBLES
-from webui.front.workers import HEARTBEAT, WORK, Cure
+from webui.front.workers import HEARTBEAT, WORK, Fix
 from webui.front.world import World
 
 _RATES = {
@@ -32,11 +32,11 @@ _IN_A_REPLAY = {
 
 def message(advice: Advice) -> Markup:
     """Return what the caption says about its news."""
-    if advice.button == "again" and advice.what != "next":
-        cure = TROUBLES[advice.subject].cure_title
-        text = f"**{cure}: on.** Press Try again to replay what just happened, this time with the fix."
+    if advice.button == "again" and advice.kind != "next":
+        fix = TROUBLES[advice.trouble_to_fix].fix_title
+        text = f"**{fix}: on.** Press Try again to replay what just happened, this time with the fix."
     else:
-        text = _WORDED_BY.get(advice.what, _fixed)(advice)
+        text = _WORDED_BY.get(advice.kind, _other_news)(advice)
     html = re.sub(r"\*\*(.+?)\*\*", r"<b>\1</b>", escape(text, quote=False))
     return Markup(html.replace("♥", '<span aria-hidden="true">♥</span>'))  # noqa: S704 - it's escaped above
 
@@ -44,10 +44,15 @@ def message(advice: Advice) -> Markup:
 def reminder(advice: Advice) -> str:
     """Return the sentence that follows the message, if the visitor has something left to do."""
     is_held = bool(advice.world.caption.spotlight)
-    if is_held and advice.can_replay and not advice.is_cure_on:
+    if is_held and advice.can_replay and not advice.is_fix_on:
         return Markup("<strong>Switch the fix on.</strong>")
-    if advice.down and advice.button == "next" and advice.what in TROUBLES and not advice.changes:
-        names = " and ".join(advice.down)
+    if (
+        advice.crashed_workers
+        and advice.button == "next"
+        and advice.kind in TROUBLES
+        and not advice.measured_changes
+    ):
+        names = " and ".join(advice.crashed_workers)
         return f"Pressing Next restarts {names}." if is_held else f"Restart {names}, or press Next."
     return ""
 
@@ -58,7 +63,7 @@ def how_to_cause(trouble: str, world: World) -> str:
     needs_zombie = trouble in {"zombie", "twice"}
     if (needs_zombie or trouble == "crash") and "awake" not in states:
         return "restart a crashed worker." if "crashed" in states else "wake a frozen worker."
-    if needs_zombie and Cure.HEARTBEATS in world.cures:
+    if needs_zombie and Fix.HEARTBEATS in world.fixes:
         return "switch heartbeats off, so that a zombie worker finishes its job."
     if needs_zombie and not world.bank.is_up:
         return "switch the bank on, so that a zombie worker can pay its invoice."
@@ -74,9 +79,9 @@ def _job(news: News) -> str:
     return f"{news.lease.type} {news.lease.job_id}" if news.lease else ""
 
 
-def _fixed(advice: Advice) -> str:
+def _other_news(advice: Advice) -> str:
     """Word the news that reads the same in any state of the world."""
-    news, who, job = advice.news, advice.who, _job(advice.news)
+    news, who, job = advice.news, advice.worker_name, _job(advice.news)
     delay = YOUR_JOBS["delayed"].delay_millis // 1000
     attempts = advice.world.rules.attempts
     jobs = "job" if news.jobs == 1 else "jobs"
@@ -95,7 +100,7 @@ def _fixed(advice: Advice) -> str:
         "full": f"**The queue rejected your job.** The queue is full: its limit is {news.jobs} pending jobs.",
         "redriven": f"**You put dead job {news.job_id} back in the queue.** This is called a redrive. "
         f"The job has a corrected payload and {attempts} new attempts.",
-        "refused": f"**Worker {who} reported too late.** Its lease on {job} had expired, "
+        "rejected": f"**Worker {who} reported too late.** Its lease on {job} had expired, "
         "so the queue rejected its token.",
         "accepted": f"**The queue accepted a zombie's report.** Worker {who}'s lease on {job} had expired, "
         "but the token check is off.",
@@ -103,7 +108,7 @@ def _fixed(advice: Advice) -> str:
         f"With heartbeats off, {who} would have finished the job.",
         "deleted": f"**Worker {who} woke up far too late.** The queue has already deleted {job}.",
     }
-    return sentences[advice.what]
+    return sentences[advice.kind]
 
 
 # -- the tour --------------------------------------------------------------------------------------------
@@ -111,15 +116,15 @@ def _fixed(advice: Advice) -> str:
 
 def _next(advice: Advice) -> str:
     world = advice.world
-    if advice.is_flooded and advice.down:
+    if advice.is_flooded and advice.crashed_workers:
         return (
-            f"**The backlog keeps growing, and worker {advice.down[0]} is still down.** "
+            f"**The backlog keeps growing, and worker {advice.crashed_workers[0]} is still down.** "
             "Restart the worker, and lower the rate of new jobs."
         )
     if advice.is_flooded:
         return "**The backlog keeps growing.** Lower the rate of new jobs, or switch this fix on."
-    if advice.down:
-        return f"**Worker {advice.down[0]} is still down.** Restart the worker, or press Next."
+    if advice.crashed_workers:
+        return f"**Worker {advice.crashed_workers[0]} is still down.** Restart the worker, or press Next."
     if not world.bank.is_up:
         return "**The bank is still down.** Switch the bank on, or press Next."
     return _next_trouble(advice)
@@ -154,7 +159,7 @@ def _replay(advice: Advice) -> str:
     to_watch = _IN_A_REPLAY.get(trouble, "")
     if trouble == "dead" and world.flaky_job:
         to_watch = f"Watch your broken job. Also watch photo {world.flaky_job}, which fails only once."
-    return f"**↻ Replay** with {TROUBLES[trouble].cure_title.lower()}. {to_watch}"
+    return f"**↻ Replay** with {TROUBLES[trouble].fix_title.lower()}. {to_watch}"
 
 
 # -- the answers to a move -------------------------------------------------------------------------------
@@ -162,37 +167,37 @@ def _replay(advice: Advice) -> str:
 
 def _switched(advice: Advice) -> str:
     trouble = advice.news.trouble
-    cure = TROUBLES[trouble].cure_title
+    fix = TROUBLES[trouble].fix_title
     step = how_to_cause(trouble, advice.world)
-    if trouble == "zombie" and advice.asleep:
-        step = f"wake {advice.asleep[0]}."
-    if advice.down and "restart" not in step:
-        step = f"restart {' and '.join(advice.down)}. Then {step}"
+    if trouble == "zombie" and advice.frozen_zombies:
+        step = f"wake {advice.frozen_zombies[0]}."
+    if advice.crashed_workers and "restart" not in step:
+        step = f"restart {' and '.join(advice.crashed_workers)}. Then {step}"
 
-    if advice.is_cure_on:
-        return f"**{cure}: on.** Now {step}"
+    if advice.is_fix_on:
+        return f"**{fix}: on.** Now {step}"
     if trouble == "zombie":
-        return f"**{cure}: off.** The queue now lets any worker complete a job. Now {step}"
-    return f"**{cure}: off.**"
+        return f"**{fix}: off.** The queue now lets any worker complete a job. Now {step}"
+    return f"**{fix}: off.**"
 
 
 def _frozen(advice: Advice) -> str:
     if not advice.news.lease:
-        return f"**Worker {advice.who} is frozen,** but it wasn't running a job."
+        return f"**Worker {advice.worker_name} is frozen,** but it wasn't running a job."
     return (
-        f"**Worker {advice.who} is frozen,** but the queue doesn't know that. "
+        f"**Worker {advice.worker_name} is frozen,** but the queue doesn't know that. "
         "Watch the worker's lease, which is its time limit for the job."
     )
 
 
 def _crashed(advice: Advice) -> str:
     if not advice.news.lease:
-        return f"**Worker {advice.who} crashed,** but it wasn't running a job."
-    return f"**Worker {advice.who} crashed.** Watch its lease expire."
+        return f"**Worker {advice.worker_name} crashed,** but it wasn't running a job."
+    return f"**Worker {advice.worker_name} crashed.** Watch its lease expire."
 
 
 def _woke(advice: Advice) -> str:
-    text = f"**Worker {advice.who} woke up,** and continues where it stopped."
+    text = f"**Worker {advice.worker_name} woke up,** and continues where it stopped."
     if advice.news.lease and advice.news.lease.lease_until > advice.world.clock.now():
         text += " Its lease hasn't expired yet."
     return text
@@ -200,7 +205,7 @@ def _woke(advice: Advice) -> str:
 
 def _broken(advice: Advice) -> str:
     world = advice.world
-    if Cure.FAIL_FAST in world.cures:
+    if Fix.FAIL_FAST in world.fixes:
         return "**You added a broken job.** Watch it fail."
     text = "**You added a job that always fails,** but the queue doesn't know that."
     backoffs = world.rules.attempts - 1
@@ -223,7 +228,7 @@ def _rate(advice: Advice) -> str:
 
 def _lease(advice: Advice) -> str:
     seconds = advice.world.rules.lease
-    if Cure.HEARTBEATS in advice.world.cures:
+    if Fix.HEARTBEATS in advice.world.fixes:
         return f"**New leases will last {seconds} s** once you switch heartbeats off."
     if seconds * 1000 < WORK["invoice"]:
         return f"**New leases last {seconds} s.** An invoice takes longer to pay, so watch the bank."
@@ -245,20 +250,20 @@ def _retries(advice: Advice) -> str:
 
 
 def _zombie(advice: Advice) -> str:
-    who = advice.who
+    who = advice.worker_name
     text = f"**You made a zombie:** worker {who} doesn't know that the queue took {_job(advice.news)} back. "
     if who in advice.to_wake:
         if payment := advice.to_wake[who]:
             text += f"Worker {payment.lease.worker_id} has paid the invoice. "
         text += f"**Now wake {who}.**"
-    elif who in advice.asleep:
+    elif who in advice.frozen_zombies:
         text += "Wait until another worker pays the invoice."
     return text
 
 
 def _twice(advice: Advice) -> str:
-    news, who, job = advice.news, advice.who, _job(advice.news)
-    if news.earlier and not news.is_cured:
+    news, who, job = advice.news, advice.worker_name, _job(advice.news)
+    if news.earlier and not news.is_fixed:
         text = f"**Paid twice!** {news.earlier.worker_id} paid {job}, then {who} paid it again."
         if news.key:
             text += " The first payment had no idempotency key."
@@ -274,16 +279,16 @@ def _late_report(advice: Advice) -> str:
         return ""
     if late.is_accepted:
         return f"With the token check off, the queue accepted {late.lease.worker_id}'s late report."
-    if advice.news.is_cured:
+    if advice.news.is_fixed:
         return "The queue rejected the late report."
     return f"The queue rejected {late.lease.worker_id}'s report, but can't undo the payment."
 
 
 def _crash(advice: Advice) -> str:
-    who, job_id = advice.who, advice.news.job_id
+    who, job_id = advice.worker_name, advice.news.job_id
     stuck = f"{advice.news.millis / 1000:g} s"
-    if advice.news.is_cured:
-        has_no_gain = advice.changes and advice.changes["stuck"] >= 0
+    if advice.news.is_fixed:
+        has_no_gain = advice.measured_changes and advice.measured_changes["stuck"] >= 0
         headline = "Recovered." if has_no_gain else "Recovered sooner."
         return (
             f"**{headline}** {who}'s heartbeats stopped, so {job_id} was stuck for {stuck}. "
@@ -292,19 +297,19 @@ def _crash(advice: Advice) -> str:
     text = (
         f"**A stuck job.** After worker {who} crashed, {job_id} was stuck for {stuck}, until the lease expired."
     )
-    if Cure.HEARTBEATS in advice.world.cures:
+    if Fix.HEARTBEATS in advice.world.fixes:
         text += f" {who} got the job before you switched heartbeats on."
     return text
 
 
 def _dead(advice: Advice) -> str:
-    if advice.changes and advice.changes["lost"] > 0:
+    if advice.measured_changes and advice.measured_changes["lost"] > 0:
         photo = advice.world.flaky_job
         return (
             f"**No more retries.** Your job died after one attempt. So did photo {photo}, "
             "which a retry would have saved."
         )
-    if advice.news.is_cured:
+    if advice.news.is_fixed:
         return (
             "**No more retries.** The worker reported the failure as permanent, so your job is dead. "
             "If the worker is wrong, a good job is lost."
@@ -316,14 +321,14 @@ def _dead(advice: Advice) -> str:
 
 
 def _storm(advice: Advice) -> str:
-    if advice.changes:
+    if advice.measured_changes:
         held = advice.world.awaited_jobs
         paid = [job_id for job_id in held if job_id in advice.world.bank.payments]
         return (
             "**The circuit breaker paused the invoices** during the outage. "
             f"Now the bank is up, and has paid {len(paid)} of {len(held)}."
         )
-    if advice.news.is_cured:
+    if advice.news.is_fixed:
         return (
             "**No retry storm.** After a call to the bank failed, the circuit breaker paused all invoices "
             "until the bank is up again."
@@ -335,7 +340,7 @@ def _storm(advice: Advice) -> str:
 
 
 def _backlog(advice: Advice) -> str:
-    if advice.news.is_cured:
+    if advice.news.is_fixed:
         return (
             "**The backlog stopped growing.** New jobs are rejected immediately "
             f"until fewer than {advice.news.jobs} jobs are ready to run."

@@ -1,4 +1,4 @@
-"""What "Try again" needs: a journal of the visitor's moves, and a trouble's trial without and with its cure.
+"""What "Try again" needs: a journal of the visitor's moves, and a trouble's trial without and with its fix.
 
 Nothing in a world is random. So the same moves at the same instants lead to the same state, and
 `World.try_again` gets back to a trouble by playing the journal on a new queue.
@@ -11,7 +11,7 @@ from jobqueue import JobQueue
 from webui.front.bank import Bank
 from webui.front.caption import News
 from webui.front.troubles import TROUBLES
-from webui.front.workers import Cure
+from webui.front.workers import Fix
 
 # One request plays the whole journal, so a queue that is older or busier than this has no replay.
 MOST_MOVES = 200
@@ -33,7 +33,7 @@ class Move(NamedTuple):
 
 
 class Aftermath(NamedTuple):
-    """The end of a replay, which waits for the jobs that bear the cure's cost."""
+    """The end of a replay, which waits for the jobs that bear the fix's cost."""
 
     news: News
     results: dict[str, float]  # as measured when that news came
@@ -43,9 +43,9 @@ class Aftermath(NamedTuple):
 
 @dataclass
 class Journal:
-    """The cures that a queue began with, and the moves since."""
+    """The fixes that a queue began with, and the moves since."""
 
-    cures: set[Cure]
+    fixes: set[Fix]
     moves: list[Move] = field(default_factory=list)
     is_whole: bool = True
 
@@ -66,15 +66,15 @@ class Trial:
     jobs: list[tuple[str, int, str | None]]  # the `job_states` right after that move
     totals: dict[str, int]  # `World.totals` when the latest run began
     ended_at: int = 0
-    without_cure: dict[str, float] | None = None  # the results, by `Measure.name`
-    with_cure: dict[str, float] | None = None
+    without_fix: dict[str, float] | None = None  # the results, by `Measure.name`
+    with_fix: dict[str, float] | None = None
     is_replaying: bool = False
     aftermath: Aftermath | None = None
 
     def ends_with(self, sight: News) -> bool:
         """Return whether the run that is under way was waiting for this sight."""
-        is_under_way = self.is_replaying or not (self.without_cure or sight.is_cured)
-        return is_under_way and not self.aftermath and (sight.what, sight.job_id) == (self.trouble, self.job_id)
+        is_under_way = self.is_replaying or not (self.without_fix or sight.is_fixed)
+        return is_under_way and not self.aftermath and (sight.kind, sight.job_id) == (self.trouble, self.job_id)
 
     def measure(self, news: News, queue: JobQueue, bank: Bank, totals: dict[str, int]) -> dict[str, float]:
         """Measure a run that ends with this news. `Trouble.measures` picks the results to show."""
@@ -97,19 +97,19 @@ class Trial:
     def finish(self, results: dict[str, float], now: int) -> None:
         """Keep the results of the run that is under way."""
         if self.is_replaying:
-            self.with_cure = results
+            self.with_fix = results
         else:
-            self.without_cure = results
+            self.without_fix = results
         self.ended_at = now
         self.is_replaying = False
 
-    def moves_with_cure(self) -> list[Move]:
-        """Return the same moves, with the cure switched on in time."""
+    def moves_with_fix(self) -> list[Move]:
+        """Return the same moves, with the fix switched on in time."""
         *earlier, cause = self.moves
-        cure = Move(max(0, cause.at - TROUBLES[self.trouble].head_start), f"cure {self.trouble} on")
-        before = [move for move in earlier if move.at <= cure.at]
-        after = [move for move in earlier if move.at > cure.at and move.text != f"cure {self.trouble} off"]
-        return [*before, cure, *after, cause]
+        fix = Move(max(0, cause.at - TROUBLES[self.trouble].head_start), f"cure {self.trouble} on")
+        before = [move for move in earlier if move.at <= fix.at]
+        after = [move for move in earlier if move.at > fix.at and move.text != f"cure {self.trouble} off"]
+        return [*before, fix, *after, cause]
 
 
 def job_states(queue: JobQueue) -> list[tuple[str, int, str | None]]:

@@ -1,4 +1,4 @@
-"""The six things that a visitor can make go wrong on the front page, each with its cure.
+"""The six things that a visitor can make go wrong on the front page, each with its fix.
 
 `discoveries.py` notices them, and `templates/front/cards.html` shows a card for each. The keys are saved in the
 visitor's cookie, and name messages in `messages.py`.
@@ -7,11 +7,11 @@ visitor's cookie, and name messages in `messages.py`.
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from webui.front.workers import Cure
+from webui.front.workers import Fix
 
 
 class Measure(NamedTuple):
-    """A column of the comparison without and with a cure."""
+    """A column of the comparison without and with a fix."""
 
     name: str  # in `Trial.measure`
     label: str
@@ -26,12 +26,12 @@ class Trouble:
     hue: str  # the CSS class of its colour
     how: str  # how to cause it
     story: str | None  # the story that explains it; None for the load lab
-    lesson: str  # the number of the lesson that teaches its cure
-    cure: Cure
-    cure_title: str
-    cure_does: str  # what the cure does, and what it doesn't
-    measures: tuple[Measure, ...] = ()  # the cure's gain, its cost, and what else makes those add up
-    head_start: int = 0  # in a replay, the cure is on so many milliseconds before the trouble's cause
+    lesson: str  # the number of the lesson that teaches its fix
+    fix: Fix
+    fix_title: str
+    fix_does: str  # what the fix does, and what it doesn't
+    measures: tuple[Measure, ...] = ()  # the fix's gain, its cost, and what else makes those add up
+    head_start: int = 0  # in a replay, the fix is on so many milliseconds before the trouble's cause
     builds_up: int = 0  # its picture is held no sooner than so many milliseconds after its cause
 
 
@@ -42,9 +42,9 @@ TROUBLES = {
         how="Freeze a worker, then wake it after its lease expires.",
         story="zombie",
         lesson="03",
-        cure=Cure.TOKEN,
-        cure_title="Token check",
-        cure_does="The queue rejects a zombie's report, but can't stop its work.",
+        fix=Fix.TOKEN,
+        fix_title="Token check",
+        fix_does="The queue rejects a zombie's report, but can't stop its work.",
     ),
     "twice": Trouble(
         title="Paid twice",
@@ -52,9 +52,9 @@ TROUBLES = {
         how="Freeze a worker that has an invoice, and wake it after its lease expires.",
         story="zombie",
         lesson="08b",
-        cure=Cure.KEY,
-        cure_title="Idempotency key",
-        cure_does="The job still runs twice, but the bank pays once.",
+        fix=Fix.KEY,
+        fix_title="Idempotency key",
+        fix_does="The job still runs twice, but the bank pays once.",
         measures=(Measure("payments", "payments"), Measure("keys", "keys stored, one per invoice")),
         head_start=86_400_000,  # the first payment needs the key too, however long ago it was
     ),
@@ -64,9 +64,9 @@ TROUBLES = {
         how="Crash a busy worker.",
         story="late_poll",
         lesson="02b",
-        cure=Cure.HEARTBEATS,
-        cure_title="Heartbeats",
-        cure_does="Workers keep renewing their leases, so leases can be short.",
+        fix=Fix.HEARTBEATS,
+        fix_title="Heartbeats",
+        fix_does="Workers keep renewing their leases, so leases can be short.",
         measures=(
             Measure("stuck", "time stuck", " s"),
             Measure("heartbeats", "extra calls to the queue"),
@@ -79,9 +79,9 @@ TROUBLES = {
         how="Add a broken job.",
         story="redrive",
         lesson="05",
-        cure=Cure.FAIL_FAST,
-        cure_title="Fail fast",
-        cure_does="A broken job still fails, but isn't retried.",
+        fix=Fix.FAIL_FAST,
+        fix_title="Fail fast",
+        fix_does="A broken job still fails, but isn't retried.",
         measures=(Measure("attempts", "wasted attempts"), Measure("lost", "good jobs lost")),
     ),
     "storm": Trouble(
@@ -90,9 +90,9 @@ TROUBLES = {
         how="Switch the bank off.",
         story="retry_storm",
         lesson="10",
-        cure=Cure.BREAKER,
-        cure_title="Circuit breaker",
-        cure_does="The queue pauses invoices until the bank is back.",
+        fix=Fix.BREAKER,
+        fix_title="Circuit breaker",
+        fix_does="The queue pauses invoices until the bank is back.",
         measures=(Measure("calls", "missed calls"), Measure("held", "invoices paused")),
         builds_up=6600,
     ),
@@ -102,9 +102,9 @@ TROUBLES = {
         how="Raise the rate to 5 new jobs per second.",
         story=None,
         lesson="10",
-        cure=Cure.BACKPRESSURE,
-        cure_title="Backpressure",
-        cure_does="The queue rejects new jobs while the backlog is full.",
+        fix=Fix.BACKPRESSURE,
+        fix_title="Backpressure",
+        fix_does="The queue rejects new jobs while the backlog is full.",
         measures=(
             Measure("pending", "pending jobs"),
             Measure("away", "jobs rejected"),

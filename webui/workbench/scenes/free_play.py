@@ -236,7 +236,7 @@ class Minute:
 
     def _late_reports(self) -> Iterator[Caption]:
         for worker in self.world.workers.values():
-            if (lease := worker.refused) and self._is_new("late", lease.token):
+            if (lease := worker.rejected) and self._is_new("late", lease.token):
                 self.goals.add("zombie")
                 self._zombies.add(lease.token)
                 refused = f"Your queue rejected {worker.name}'s late report on {lease.job_id}."

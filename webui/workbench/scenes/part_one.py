@@ -100,7 +100,7 @@ def zombie(world: World) -> Caption:
     worker.state = "awake"
     world.say("Worker A continues as if nothing had happened.")
     world.run(WORK["invoice"], until=lambda: worker.worked == 0)
-    if not worker.refused:
+    if not worker.rejected:
         text = f"Your `complete` accepted worker A's call, although job {invoice} had gone to {rival.name}."
         return Caption("Your queue didn't reject the zombie.", text, Ending.FAILED)
     text = "The invoice was still paid twice, because the bank doesn't check tokens."

@@ -77,7 +77,7 @@ class World:
         self.queue = queue
         self.clock = clock
         self.bank = bank or _new_bank()
-        as_queue = cast("JobQueue", queue)  # without cures, a worker calls only poll, complete and fail
+        as_queue = cast("JobQueue", queue)  # without fixes, a worker calls only poll, complete and fail
         self.workers = {
             name: worker(name, as_queue, clock, lambda _lease, _error: None, LEASE_MILLIS, self.bank, set())
             for name in WORKERS

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from exercises.grader.judging.answer_session import Answer
 from jobqueue import JobStatus, Lease, ManualClock
 from webui.front.options import NewJob
-from webui.front.workers import FAILS_AFTER, TICK, Cure, Worker
+from webui.front.workers import FAILS_AFTER, TICK, Fix, Worker
 from webui.workbench.scenes.answer_calls import Call, CallError
 from webui.workbench.scenes.part_two.calls import CYCLE, GrownCalls
 from webui.workbench.scenes.part_two.herd import Herd
@@ -158,7 +158,7 @@ class GrownWorld(World):
         self.is_fragile = False  # whether three calls at once knock the bank over
         self.knock_outs: list[int] = []  # when they have
         for worker in self.workers.values():
-            worker.cures = {Cure.KEY, Cure.HEARTBEATS} if "renew" in queue.features else {Cure.KEY}
+            worker.fixes = {Fix.KEY, Fix.HEARTBEATS} if "renew" in queue.features else {Fix.KEY}
             worker.has_own_pay = paying is not None
         self._load_pay()
 
