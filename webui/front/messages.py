@@ -7,13 +7,14 @@ into HTML.
 import re
 from collections.abc import Callable
 from html import escape
+from typing import cast
 
 from markupsafe import Markup
 
 from webui.front.advice import Advice
-from webui.front.caption import News
+from webui.front.caption import News, NewsKind
 from webui.front.options import YOUR_JOBS
-from webui.front.troubles import TROUBLES
+from webui.front.troubles import TROUBLES, TroubleKey
 from webui.front.workers import HEARTBEAT, WORK, Fix
 from webui.front.world import World
 
@@ -22,7 +23,7 @@ _RATES = {
     1: "**About 1 job arrives per second.**",
     5: "**5 jobs arrive per second.** Watch the pending jobs.",
 }
-_IN_A_REPLAY = {
+_IN_A_REPLAY: dict[TroubleKey, str] = {
     "twice": "The same frozen worker wakes up.",
     "crash": "The same worker crashes.",
     "storm": "The bank goes down again. Count the missed calls.",
@@ -32,8 +33,9 @@ _IN_A_REPLAY = {
 
 def message(advice: Advice) -> Markup:
     """Return what the caption says about its news."""
-    if advice.button == "again" and advice.kind != "next":
-        fix = TROUBLES[advice.trouble_to_fix].fix_title
+    trouble = advice.trouble_to_fix
+    if trouble and advice.button == "again" and advice.kind != "next":
+        fix = TROUBLES[trouble].fix_title
         text = f"**{fix}: on.** Press Try again to replay what just happened, this time with the fix."
     else:
         text = _WORDED_BY.get(advice.kind, _other_news)(advice)
@@ -46,18 +48,14 @@ def reminder(advice: Advice) -> str:
     is_held = bool(advice.world.caption.spotlight)
     if is_held and advice.can_replay and not advice.is_fix_on:
         return Markup("<strong>Switch the fix on.</strong>")
-    if (
-        advice.crashed_workers
-        and advice.button == "next"
-        and advice.kind in TROUBLES
-        and not advice.measured_changes
-    ):
+    explains_a_trouble = advice.kind in TROUBLES and not advice.measured_changes
+    if explains_a_trouble and advice.crashed_workers and advice.button == "next":
         names = " and ".join(advice.crashed_workers)
         return f"Pressing Next restarts {names}." if is_held else f"Restart {names}, or press Next."
     return ""
 
 
-def how_to_cause(trouble: str, world: World) -> str:
+def how_to_cause(trouble: TroubleKey, world: World) -> str:
     """Return how to cause a trouble from where the world stands now, as the end of a sentence."""
     states = {worker.state for worker in world.workers.values()}
     needs_zombie = trouble in {"zombie", "twice"}
@@ -70,7 +68,7 @@ def how_to_cause(trouble: str, world: World) -> str:
     if trouble == "storm" and not world.bank.is_up:
         by_hand = "add a job while the bank is down."
         return "watch the workers try to pay while the bank is down." if world.jobs_a_second else by_hand
-    if trouble == "backlog" and world.jobs_a_second > 1:
+    if trouble == "backlog" and world.is_rush:
         return "watch the number of pending jobs."
     return TROUBLES[trouble].how.lower()
 
@@ -85,7 +83,7 @@ def _other_news(advice: Advice) -> str:
     delay = YOUR_JOBS["delayed"].delay_millis // 1000
     attempts = advice.world.rules.attempts
     jobs = "job" if news.jobs == 1 else "jobs"
-    sentences = {
+    sentences: dict[NewsKind, str] = {
         "fine": f"**You added invoice {news.job_id}.** Your jobs have a higher priority, "
         "so they run before the other pending jobs.",
         "urgent": "**You added an urgent job.** It runs before all less urgent jobs, "
@@ -133,7 +131,7 @@ def _next(advice: Advice) -> str:
 def _next_trouble(advice: Advice) -> str:
     world = advice.world
     goal = world.discoveries.next_trouble
-    if advice.welcomes_back:
+    if goal and advice.welcomes_back:
         return f"**Welcome back.** Continue the course, or break the queue: {how_to_cause(goal, world)}"
     is_newcomer = not advice.is_returning and not world.discoveries.found
     if is_newcomer and how_to_cause("zombie", world) == TROUBLES["zombie"].how.lower():
@@ -153,7 +151,8 @@ def _forgotten(advice: Advice) -> str:
 
 
 def _replay(advice: Advice) -> str:
-    world, trouble = advice.world, advice.news.trouble
+    world = advice.world
+    trouble = cast("TroubleKey", advice.news.trouble)  # this kind of news always names one
     if trouble == "storm" and world.trial and world.trial.aftermath:
         return "**↻ Replay:** the bank is up again, so the circuit breaker lets the waiting invoices run."
     to_watch = _IN_A_REPLAY.get(trouble, "")
@@ -166,7 +165,7 @@ def _replay(advice: Advice) -> str:
 
 
 def _switched(advice: Advice) -> str:
-    trouble = advice.news.trouble
+    trouble = cast("TroubleKey", advice.news.trouble)  # this kind of news always names one
     fix = TROUBLES[trouble].fix_title
     step = how_to_cause(trouble, advice.world)
     if trouble == "zombie" and advice.frozen_zombies:
@@ -348,7 +347,7 @@ def _backlog(advice: Advice) -> str:
     return "**A backlog.** Jobs arrive faster than the workers finish them, so each new job waits longer."
 
 
-_WORDED_BY: dict[str, Callable[[Advice], str]] = {
+_WORDED_BY: dict[NewsKind, Callable[[Advice], str]] = {
     "next": _next, "forgotten": _forgotten, "replay": _replay,
     "switched": _switched, "frozen": _frozen, "crashed": _crashed, "woke": _woke, "broken": _broken,
     "bank": _bank, "rate": _rate, "lease": _lease, "backoff": _retries, "attempts": _retries,

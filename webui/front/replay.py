@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from jobqueue import JobQueue
 from webui.front.bank import Bank
-from webui.front.caption import News
-from webui.front.troubles import TROUBLES
+from webui.front.caption import News, NewsKind
+from webui.front.troubles import TROUBLES, TroubleKey
 from webui.front.workers import Fix
 
 # One request plays the whole journal, so a queue that is older or busier than this has no replay.
@@ -19,7 +19,13 @@ MOST_MILLIS = 900_000
 LONGEST_MOVE = 40  # characters; a request can name a job by any text
 LONGEST_AFTERMATH = 20_000  # milliseconds; in a backlog, a job can starve
 
-CAUSES = {"woke": "twice", "crashed": "crash", "broken": "dead", "bank": "storm", "rate": "backlog"}
+CAUSES: dict[NewsKind, TroubleKey] = {
+    "woke": "twice",
+    "crashed": "crash",
+    "broken": "dead",
+    "bank": "storm",
+    "rate": "backlog",
+}
 """By the news that answers a move: the trouble that this move can cause."""
 
 
@@ -60,7 +66,7 @@ class Journal:
 class Trial:
     """A trouble that one move has caused. It's dropped if the visitor interferes."""
 
-    trouble: str
+    trouble: TroubleKey
     moves: list[Move]  # the journal, which ends with that move
     job_id: str  # the job that it's about, if any
     jobs: list[tuple[str, int, str | None]]  # the `job_states` right after that move

@@ -5,9 +5,12 @@ visitor's cookie, and name messages in `messages.py`.
 """
 
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from webui.front.workers import Fix
+
+TroubleKey = Literal["zombie", "twice", "crash", "dead", "storm", "backlog"]
+OptionalTrouble = Literal[TroubleKey, ""]  # "" means no trouble
 
 
 class Measure(NamedTuple):
@@ -35,7 +38,7 @@ class Trouble:
     builds_up: int = 0  # its picture is held no sooner than so many milliseconds after its cause
 
 
-TROUBLES = {
+TROUBLES: dict[TroubleKey, Trouble] = {
     "zombie": Trouble(
         title="A zombie",
         hue="ghost",

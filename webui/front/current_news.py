@@ -1,0 +1,112 @@
+"""Picks the news that is still true.
+
+No timer ends a piece of news. It stays in the caption for as long as the picture shows what it says.
+`advice.py` then decides what the caption offers with it.
+"""
+
+from jobqueue import JobStatus, Lease
+from webui.front.caption import News, NewsKind
+from webui.front.discoveries import BACKLOG_JOBS
+from webui.front.options import YOUR_JOBS
+from webui.front.troubles import TROUBLES
+from webui.front.world import FULL_LINE, World
+
+FLOOD_JOBS = 4 * BACKLOG_JOBS  # with so many pending jobs, the visitor needs a way out more than an explanation
+
+
+def current_news(world: World, pending_jobs: int) -> list[News]:
+    """Return the news that is still true, the most important first.
+
+    The caption tells the first in full, and only names the other troubles. If there is nothing to tell,
+    the news is "next", which suggests what to try.
+    """
+    caption = world.caption
+    if caption.spotlight or world.is_replaying:
+        return [caption.news]
+
+    # The response to the visitor's last move stays until something happens.
+    is_latest_response = caption.news.kind not in TROUBLES and not caption.events
+    if is_latest_response and _is_still_true(caption.news, world, pending_jobs):
+        return [caption.news]
+
+    events = [news for news in caption.events.values() if _is_still_true(news, world, pending_jobs)]
+
+    # Each move clears the events, but a frozen zombie still waits for the visitor.
+    zombie_lease = _frozen_zombies_lease(world)
+    if zombie_lease and not any(news.kind == "zombie" for news in events):
+        events.append(News("zombie", lease=zombie_lease))
+
+    # Equally important events stay oldest first, so that there is time to read each.
+    return sorted(events, key=_rank) or [News("next")]
+
+
+def _rank(event: News) -> int:
+    """Return an event's place in the caption: a double payment, then other news of a zombie, then the rest."""
+    if event.kind == "twice":
+        return 0
+    return 1 if event.lease else 2
+
+
+def _frozen_zombies_lease(world: World) -> Lease | None:
+    """Return the expired lease of a frozen worker, if there is one."""
+    for worker in world.workers.values():
+        if worker.state == "frozen" and worker.lease and worker.lease.lease_until <= world.clock.now():
+            return worker.lease
+    return None
+
+
+def _is_still_true(news: News, world: World, pending_jobs: int) -> bool:
+    """Return whether the picture still shows what the news says."""
+    if news.lease:
+        return _is_true_of_lease(news.kind, news.lease, world)
+
+    asks_to_watch_workers = news.kind in {"broken", "bank", "rate"}
+    if asks_to_watch_workers and not any(worker.state == "awake" for worker in world.workers.values()):
+        return False
+
+    explains_a_trouble = news.kind in TROUBLES and not news.is_fixed
+    if explains_a_trouble and world.is_rush and pending_jobs >= FLOOD_JOBS:
+        return False
+
+    if news.job_id:
+        return _is_true_of_job(news.kind, news.job_id, world)
+    return _is_true_of_queue(news, world, pending_jobs)
+
+
+def _is_true_of_lease(kind: NewsKind, lease: Lease, world: World) -> bool:
+    """Return whether a lease and its worker still are as the news says."""
+    match kind:
+        case "frozen" | "crashed":
+            return lease.lease_until > world.clock.now()
+        case "woke" | "zombie":
+            return world.workers[lease.worker_id].holds(lease)
+        case "twice":
+            return any(payment.lease.token == lease.token for payment in world.bank.ledger)
+        case _:  # the other kinds tell of the past
+            return True
+
+
+def _is_true_of_job(kind: NewsKind, job_id: str, world: World) -> bool:
+    """Return whether a job still is as the news says."""
+    is_deleted = job_id not in world.drawer.lives
+    if is_deleted:
+        return False
+
+    status = world.queue.view(job_id).status
+    if kind == "broken":
+        return status in {JobStatus.PENDING, JobStatus.RUNNING}
+    if kind == "dead":
+        return status is JobStatus.DEAD
+    if kind in YOUR_JOBS:  # "You added a job" stays while the visitor follows that job
+        return job_id == world.drawer.shows
+    return True
+
+
+def _is_true_of_queue(news: News, world: World, pending_jobs: int) -> bool:
+    """Return whether the queue as a whole still is as the news says."""
+    if news.kind == "storm":
+        has_breaker_paused = bool(world.queue.paused())
+        return not world.bank.is_up and news.is_fixed == has_breaker_paused
+    if news.kind == "backlog":
+        return world.is_rush and (news.is_fixed or pending_jobs > FULL_LINE)
+    return news.kind != "next"  # that stands for no news
