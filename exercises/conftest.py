@@ -13,7 +13,10 @@ from jobqueue.installation import jobkit, program
 
 
 def pytest_collection(session: pytest.Session) -> None:
-    """End the run with the two commands to type, in place of "no tests ran"."""
+    """Stop pytest with instructions for starting the exercise, if it's run on an exercise's folder.
+
+    Otherwise it would only say "no tests ran".
+    """
     config = session.config
     if config.getoption("doctestmodules", default=False):  # the folders do have doctests to run
         return
@@ -29,7 +32,10 @@ def pytest_collection(session: pytest.Session) -> None:
 
 
 def _exercise_at(path: Path) -> str | None:
-    """Return the id of the exercise whose folder has this path; for the folder of all, the first one's."""
+    """Return the id of the exercise whose folder contains this path, or None.
+
+    For the folder of all exercises, return the first exercise's id.
+    """
     if path == EXERCISES:
         return folders(EXERCISES)[0].name
     return next((folder.name for folder in folders(EXERCISES) if path.is_relative_to(folder)), None)

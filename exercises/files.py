@@ -19,14 +19,14 @@ RETRIES = 100
 RETRY_SECONDS = 0.02
 
 T = TypeVar("T")
-_given_up_on: set[Path] = set()  # the files whose last operation was denied to the end
+_given_up_on: set[Path] = set()  # the files whose last operation was still denied after all retries
 
 
 def when_free(path: Path, operation: Callable[[Path], T]) -> T:
-    """Return `operation(path)`. While that raises `PermissionError`, try again for about two seconds.
+    """Return `operation(path)`, retrying for about two seconds while it raises `PermissionError`.
 
     A file that stays denied isn't waited for again until an operation on it succeeds. Otherwise a page, which
-    reads the progress many times for each request, would stand still.
+    reads the progress many times for each request, would hang.
     """
     retries_left = 0 if path in _given_up_on else RETRIES
     while True:
@@ -35,7 +35,7 @@ def when_free(path: Path, operation: Callable[[Path], T]) -> T:
         except PermissionError as error:
             if retries_left == 0:
                 _given_up_on.add(path)
-                if sys.platform == "win32":  # its own words are often only "Access is denied"
+                if sys.platform == "win32":  # Windows often says only "Access is denied"
                     reason = f"{error.strerror} (another program may have {path.name} open)"
                     raise PermissionError(error.errno, reason, str(path)) from error
                 raise
@@ -47,24 +47,26 @@ def when_free(path: Path, operation: Callable[[Path], T]) -> T:
 
 
 def read_whole(path: Path) -> bytes:
-    """Read a file as soon as it's free."""
+    """Read a file's bytes, retrying briefly while another program has it open."""
     return when_free(path, Path.read_bytes)
 
 
 def rename(path: Path, target: Path) -> Path:
-    """Rename a file or a folder as soon as it's free, and return its new path."""
+    """Rename a file or a folder, retrying briefly while it's in use, and return its new path."""
     return when_free(path, lambda source: source.rename(target))
 
 
 def remove(path: Path) -> None:
-    """Remove a file as soon as it's free. It can be missing."""
+    """Remove a file if it exists, retrying briefly while it's in use."""
     when_free(path, lambda file: file.unlink(missing_ok=True))
 
 
 def write_whole(
     path: Path, content: str | bytes, *, before_replacing: Callable[[], object] = lambda: None
 ) -> None:
-    """Write bytes, or text as UTF-8, and make the folder if needed. Several processes can write at once.
+    """Write a file atomically, and create its folder if needed.
+
+    Text is encoded as UTF-8. Several processes can write at the same time.
 
     A reader finds the old file or the new one, never a part. `before_replacing` is called once the new content
     is safely written, and can back up the old file. It's called again if another program changes the file
@@ -105,7 +107,7 @@ def _replace(path: Path, temporary: Path, before_replacing: Callable[[], object]
 
 
 def _last_change(path: Path) -> tuple[int, int] | None:
-    """Return a file's modification time and size; None if it can't be found."""
+    """Return a file's modification time and size, or None if it can't be found."""
     try:
         status = path.stat()
     except OSError:
@@ -131,7 +133,7 @@ def write_new(path: Path, content: str | bytes, mode: int = USUAL_MODE) -> bool:
 
 
 def mode_of(path: Path) -> int | None:
-    """Return a file's permissions; None if it can't be found."""
+    """Return a file's permission bits, or None if it can't be found."""
     try:
         return stat.S_IMODE(path.stat().st_mode)
     except OSError:
@@ -140,7 +142,7 @@ def mode_of(path: Path) -> int | None:
 
 @contextmanager
 def _errors_named(path: Path) -> Iterator[None]:
-    """Add the file's name to the error of a failed write, which has none."""
+    """Add the file's path to an `OSError` from the `with` block that has no file name."""
     try:
         yield
     except OSError as error:

@@ -58,7 +58,10 @@ def _has_server(programs: Path) -> bool:
 
 
 def can_serve(folder: Path) -> bool:
-    """Return whether an installed server can access a folder. Started by root, it runs as user `postgres`."""
+    """Return whether an installed PostgreSQL server would be able to access a folder.
+
+    A server that root starts runs as the user `postgres`.
+    """
     if not _is_root():
         return True
     import pwd  # noqa: PLC0415  Windows has none, nor this user
@@ -146,7 +149,10 @@ class InstalledServer:
 
 
 def url_in(folder: Path) -> str:
-    """Return the URL of the server that runs in a folder, or was killed there; empty if there is none."""
+    """Return the server's URL from the postmaster.pid in a data folder, or "" if there is none.
+
+    The server may have been killed since it wrote that file.
+    """
     with suppress(OSError, ValueError):
         # The file's lines: pid, data folder, start time, port, socket folder, listening address.
         _, _, _, port, sockets, host, *_ = (folder / "postmaster.pid").read_text().splitlines()
@@ -157,7 +163,7 @@ def url_in(folder: Path) -> str:
 
 
 def running_in(folder: Path) -> str:
-    """Return the URL of the server that runs in a folder; empty if none does."""
+    """Return the URL of the server that is running in a data folder, or "" if none is."""
     import psycopg  # noqa: PLC0415  an extra
 
     url = url_in(folder)

@@ -44,7 +44,10 @@ class NoServerError(Exception):
 
 
 def missing() -> str:
-    """Try to start or reach a PostgreSQL server. Return "" on success, else a message on what to do."""
+    """Try to start or reach a PostgreSQL server, and return a message on what to do if that fails.
+
+    Return "" on success.
+    """
     try:
         url()
     except NoServerError as problem:
@@ -69,7 +72,10 @@ def schema() -> str:
 
 @lru_cache(maxsize=2)
 def _url(named_url: str | None) -> str:
-    """Return the URL that the user named, or that of a new server, after a test connection. It's cached."""
+    """Return `named_url`, or the URL of a new temporary server, after testing the connection.
+
+    The result is cached.
+    """
     try:
         import psycopg  # noqa: PLC0415  an extra
 
@@ -112,7 +118,9 @@ class Server(Protocol):
 
 
 def server_in(folder: Path) -> Server:
-    """Return an unstarted server for a data folder, of the PostgreSQL version that made its data, if any.
+    """Return a server object for a data folder, without starting it.
+
+    If the folder already has data, the PostgreSQL version that created the data is used.
 
     Raises:
         NoServerError: No server is installed.
@@ -126,7 +134,7 @@ def server_in(folder: Path) -> Server:
 
 
 def _bundled_server(folder: Path, data_version: str | None) -> Server:
-    """Return a server of the extra `postgres`, which bundles several versions of PostgreSQL."""
+    """Return a server from the optional dependency `postgres`, which bundles several PostgreSQL versions."""
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # it warns on import if there is no login session
@@ -143,7 +151,9 @@ def _bundled_server(folder: Path, data_version: str | None) -> Server:
 
 
 def new_server() -> Server:
-    """Start a server in a new folder, and return its handle; both end with this program, however it ends.
+    """Start a PostgreSQL server in a new temporary folder, and return it.
+
+    The server is stopped and the folder is deleted when this program ends, however it ends.
 
     Raises:
         NoServerError: None is installed, or it did not start.
@@ -158,14 +168,17 @@ def new_server() -> Server:
     atexit.register(_end_watchdog, watchdog)
     try:
         server.start()
-    except Exception as problem:  # whatever its programs or the machine object to
+    except Exception as problem:  # any error from PostgreSQL's programs or from the system
         _end_watchdog(watchdog)  # each later try starts another
         raise NoServerError(f"{NOT_STARTED}: {problem}") from problem
     return server
 
 
 def _start_watchdog(folder: str) -> subprocess.Popen[bytes]:
-    """Start a watchdog process that stops the server once this process ends and so closes its stdin."""
+    """Start a watchdog process that stops the server when this process exits.
+
+    The watchdog notices the exit because its stdin closes.
+    """
     environment = {**os.environ, "PYTHONPATH": str(Path(__file__).resolve().parents[1])}
     command = module_command("exercises.postgres_server", folder)  # this module, which then runs `keep`
     return subprocess.Popen(  # noqa: S603
@@ -187,7 +200,10 @@ def _end_watchdog(watchdog: subprocess.Popen[bytes]) -> None:
 
 
 def keep(folder: str) -> None:
-    """Be the watchdog: wait until standard input ends, then stop the folder's server and remove the folder."""
+    """Wait until standard input closes, then stop the folder's server and delete the folder.
+
+    This is the main function of the watchdog process.
+    """
     # Not in a thread: on Windows an import can hang while another thread blocks on this pipe.
     sys.stdin.read()
     try:

@@ -9,14 +9,19 @@ from typing import Any
 
 
 def own_group() -> dict[str, Any]:
-    """Return the arguments for a child that its parent ends. On Windows, its own children ignore Ctrl-C too."""
+    """Return the `Popen` options that start a child in its own process group, out of Ctrl-C's reach.
+
+    Use them for a child that its parent ends. On Windows, the child's own children ignore Ctrl-C too.
+    """
     if sys.platform == "win32":
         return {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP}
     return {"start_new_session": True}
 
 
 def own_console() -> dict[str, Any]:
-    """Return the arguments for a child that cleans up after its parent, even if the terminal is closed.
+    """Return the `Popen` options for a child that must keep running after the terminal is closed.
+
+    Use them for a child that cleans up after its parent.
 
     Ctrl-C still works in terminals that the child opens, as JupyterLab does. Redirect all its standard streams.
     """

@@ -1,4 +1,4 @@
-"""Plays a learner's own queue on the board.
+"""Runs a learner's own queue through a story or a check, and records it for the board to show.
 
 player.py           plays a story or a failed check
 interfaces.py       which exercises can play, and which stories

@@ -27,7 +27,7 @@ _STATES = tuple(str(status) for status in JobStatus)
 
 
 class _SubmittedJob(NamedTuple):
-    """What is remembered from a submit, because a learner's leases and views needn't repeat it."""
+    """A submitted job's type and payload, which a learner's leases and views needn't include."""
 
     type: str
     payload: str
@@ -107,17 +107,20 @@ class AnswerQueue:
         )
 
     def complete(self, job_id: str, token: str) -> None:
-        """Complete a job in the learner's queue. Raise `StaleTokenError` if the queue refuses the token."""
+        """Complete a job in the learner's queue. Raise `StaleTokenError` if the queue rejects the token."""
         self._call_as_worker("complete", job_id, token)
         self._writer.completed(self.clock.now(), job_id, token)
 
     def fail(self, job_id: str, token: str, error: object = None) -> None:
-        """Fail a job in the learner's queue. Raise `StaleTokenError` if the queue refuses the token."""
+        """Fail a job in the learner's queue. Raise `StaleTokenError` if the queue rejects the token."""
         self._call_as_worker("fail", job_id, token, str(error))
         self._writer.failed(self.clock.now(), job_id, token, str(error))
 
     def renew(self, job_id: str, token: str, lease_millis: int) -> None:
-        """Renew a lease in the learner's queue, which can return the new expiry time or a lease with it."""
+        """Renew a lease in the learner's queue.
+
+        That queue may return either the new expiry time, or a lease that contains it.
+        """
         result = self._call_as_worker("renew", job_id, token, lease_millis)
         lease = result if isinstance(result, Record) else Record("renewed lease", {"lease_until": result})
         until = number_field(lease, "lease_until")
@@ -148,7 +151,7 @@ class AnswerQueue:
         if job_id not in self._views:
             holder = self._writer.holder(job_id)
             if holder and holder.until <= self.clock.now() and not self.interface.views_expire:
-                self._remote.call("complete", job_id, "no token")  # refused, after it has expired the lease
+                self._remote.call("complete", job_id, "no token")  # rejected, but makes the lease expire
             shown = self._remote.value_of(self._remote.call("view", job_id))
             status = text_field(shown, "status")
             if status not in _STATES:
@@ -166,13 +169,13 @@ class AnswerQueue:
         return [job.id for job in jobs if job.status is JobStatus.PENDING and job.next_run_at <= now][:most]
 
     def sweep(self) -> int:
-        """Do nothing and return 0: the learner's queue has to expire leases without a sweep."""
+        """Do nothing and return 0, because the learner's queue has to expire leases without a sweep."""
         return 0
 
     # -- helpers -----------------------------------------------------------------------------------------
 
     def _view_of(self, job_id: str, status: JobStatus, shown: Record) -> JobView:
-        """Convert the answer's view of a job to the kit's, without a priority or an error."""
+        """Convert the learner's view of a job to a `JobView`, without a priority or an error."""
         run_at = self.clock.now()
         run_at_name = "run_at" if "run_at" in shown.fields else "next_run_at"  # exercises differ in this
         if status is JobStatus.PENDING and run_at_name in shown.fields:
@@ -193,7 +196,10 @@ class AnswerQueue:
         )
 
     def _call_as_worker(self, method: str, job_id: str, token: str, *extra_args: str | int) -> Any:
-        """Make a worker's call. If the answer refuses the token, raise the kit's error for that."""
+        """Call a method that takes a lease token, and return its result.
+
+        Raise `StaleTokenError` if the learner's queue rejects the token.
+        """
         reply = self._call(method, job_id, token, *extra_args)
         if has_raised(reply, self.interface.token_error):
             self._writer.refused(self.clock.now(), method, job_id, token, reply["message"])
@@ -201,7 +207,10 @@ class AnswerQueue:
         return self._remote.value_of(reply)
 
     def _call_as_operator(self, method: str, job_id: str, *extra_args: str) -> None:
-        """Make an operator's call. If the answer refuses the job's state, raise the kit's error for that."""
+        """Call an operator's method, such as `cancel`, on the learner's queue.
+
+        Raise `IllegalStateError` if the queue rejects the call because of the job's state.
+        """
         reply = self._call(method, job_id, *extra_args)
         if has_raised(reply, self.interface.state_error):
             self._writer.refused(self.clock.now(), method, job_id, None, reply["message"])
@@ -209,7 +218,7 @@ class AnswerQueue:
         self._remote.value_of(reply)
 
     def _call(self, method: str, *args: object) -> Reply:
-        """Make a call that can change the queue."""
+        """Call a method that can change the learner's queue, after clearing the cached views."""
         self._views.clear()
         return self._remote.call(method, *args)
 

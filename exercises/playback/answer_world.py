@@ -37,7 +37,7 @@ def record_story(
 
 
 def _copy_entries(world: World, recorder: Recorder) -> None:
-    """From now on, give the recorder each entry of the world's chronicle."""
+    """Make the recorder receive every later entry of the simulation's log."""
     add_to_chronicle = world.chronicle.add
 
     def add_to_both(entry: Entry) -> None:

@@ -27,7 +27,7 @@ class _Call(NamedTuple):
 
 @dataclass
 class _Script:
-    """What a check did with one clock, from the instant `start` on."""
+    """The calls that a check made to one queue and its clock, which starts at the time `start`."""
 
     start: int = 0
     steps: list[str] = field(default_factory=list)  # its lines in the trace, without their results
@@ -65,21 +65,24 @@ class Listener:
             script.actions.append(_Call(command["method"], command["args"], reply))
 
     def choose_script(self, trace: Sequence[str]) -> None:
-        """Set `shown` to the script that a check's final trace ends with, and caption it from that trace."""
-        fitting = [script for script in self._scripts if _ends_with(trace, script.steps)]
-        if not fitting:
+        """Choose the sequence of calls that the board shows, and store its recording in `shown`.
+
+        It's the script that matches the end of the check's final trace. The trace's lines become its captions.
+        """
+        matching = [script for script in self._scripts if _ends_with(trace, script.steps)]
+        if not matching:
             self.shown = self._play(self._scripts[-1])  # without captions
             return
 
         # A short script can fit by chance, so take the longest. `reversed` makes the latest win a tie.
-        script = max(reversed(fitting), key=lambda script: len(script.steps))
+        script = max(reversed(matching), key=lambda script: len(script.steps))
         captions = trace[len(trace) - len(script.steps) :]
         recorder = self._play(script)
         frames = zip(recorder.frames, captions, strict=False)  # a recorder keeps only the first frames
         self.shown = replace(recorder, frames=[replace(frame, words=caption) for frame, caption in frames])
 
     def _play(self, script: _Script) -> Recorder:
-        """Return a script's events and frames, without captions."""
+        """Return a recorder with the events and frames for a script's calls, without captions."""
         player = ScriptRecorder(self._interface, script.start)
         for action in script.actions:
             if isinstance(action, RetryPolicy):

@@ -40,7 +40,7 @@ class _LeaseState:
         settled    neither: the job is new, done, dead, or waits for a retry that is recorded
 
     Attributes:
-        generation: how often the job was handed out.
+        generation: how often the job was delivered.
         attempt: the attempt's number as the learner's queue reports it, which can be wrong.
         counted_attempts: our count of the attempts since the last redrive, from which the backoff is computed.
         failed_at: when the attempt failed, while the job is undecided.
@@ -61,11 +61,14 @@ class _LeaseState:
 
     @property
     def is_undecided(self) -> bool:
-        """Whether the attempt has failed, and it isn't known yet what follows."""
+        """Whether the attempt has failed, and it isn't known yet whether the job is retried or dead."""
         return self.failed_at is not None
 
     def settle(self) -> int:
-        """End the state undecided, and return when the attempt had failed."""
+        """Return the time at which the attempt failed, and clear it.
+
+        The job then stops being undecided.
+        """
         failed_at = self.failed_at or 0
         self.failed_at = None
         return failed_at
@@ -120,9 +123,8 @@ class EventWriter:
         """Record that a poll leased a job. Return the lease's generation: 1 for the job's first lease."""
         job = self._jobs.setdefault(job_id, _LeaseState())
         if self._is_overdue(job, at):
-            self._record_expiry(
-                job_id, job, job.until
-            )  # no view showed the expiry, but the new lease implies it
+            # No view showed the expiry, but the new lease implies it.
+            self._record_expiry(job_id, job, job.until)
         if job.is_undecided:  # the new lease also implies a retry, which was due by now at the latest
             self._record_retry(job_id, job, min(self._retry_at(job), at))
 
@@ -181,7 +183,10 @@ class EventWriter:
         self._emit(at, EventKind.CANCELLED, job_id, None, {})
 
     def refused(self, at: int, operation: str, job_id: str, token: str | None, message: str) -> None:
-        """Record that the queue refused a report or, if `token` is None, a redrive or a cancellation."""
+        """Record that the queue rejected a call.
+
+        `token` is None for a redrive or a cancellation.
+        """
         job = self._jobs.get(job_id, _LeaseState())
         detail: dict[str, Any] = {
             "operation": operation,
@@ -199,7 +204,7 @@ class EventWriter:
         self._emit(at, EventKind.REFUSED, job_id, self._lease_with_token(job_id, token), detail)
 
     def viewed(self, at: int, job_id: str, status: str, shown: Mapping[str, Any]) -> None:
-        """Record the lease expiry, retry or dead letter that a view of a job reveals, if there is one.
+        """Record any lease expiry, retry or dead letter that can be inferred from a view of a job.
 
         Args:
             at: the time of the view.
@@ -226,12 +231,12 @@ class EventWriter:
             self._record_dead_letter(job_id, job, shown.get("dead_reason", ATTEMPTS_EXHAUSTED))
 
     def holder(self, job_id: str) -> Holder | None:
-        """Return who holds a job's lease; None if the job isn't leased."""
+        """Return the worker and expiry time of a job's lease, or None if the job isn't leased."""
         job = self._jobs.get(job_id)
         return Holder(job.worker, job.until) if job is not None and job.is_open else None
 
     def generation(self, job_id: str) -> int:
-        """Return how often a job was handed out."""
+        """Return how many times a job has been delivered."""
         return self._jobs[job_id].generation if job_id in self._jobs else 0
 
     def is_undecided(self, job_id: str) -> bool:
@@ -239,7 +244,7 @@ class EventWriter:
         return job_id in self._jobs and self._jobs[job_id].is_undecided
 
     def _is_overdue(self, job: _LeaseState, at: int) -> bool:
-        """Return whether a job's lease has run out, although nothing has revealed that yet."""
+        """Return whether a job's lease is past its expiry time, although no expiry has been recorded yet."""
         return job.is_open and at >= job.until and self._leases_end
 
     def _record_expiry(self, job_id: str, job: _LeaseState, at: int) -> None:
@@ -248,13 +253,19 @@ class EventWriter:
         self._attempt_failed(job_id, job, at)
 
     def _attempt_failed(self, job_id: str, job: _LeaseState, at: int) -> None:
-        """Make the job undecided, unless the policy leaves no doubt about what follows."""
+        """Store the time at which an attempt failed.
+
+        If the policy always retries immediately, also record the retry.
+        """
         job.failed_at = at
         if self._policy == RETRY_AT_ONCE:
             self._record_retry(job_id, job, at)  # no limit on attempts: a retry is the only outcome
 
     def _record_retry(self, job_id: str, job: _LeaseState, run_at: int) -> None:
-        """Record an undecided job's retry. The event is dated back to the failure."""
+        """Record that a failed job is retried at `run_at`.
+
+        The event has the time of the failure.
+        """
         at = job.settle()
         self._emit(at, EventKind.RETRY_SCHEDULED, job_id, job, {"run_at": run_at})
 
@@ -281,7 +292,10 @@ class EventWriter:
     def _emit(
         self, at: int, kind: EventKind, job_id: str, lease: _LeaseState | None, detail: dict[str, Any]
     ) -> None:
-        """Pass on the next event. It names the worker, attempt and generation of `lease`, if there is one."""
+        """Create the next event, and pass it to the listener.
+
+        The event has the worker, attempt and generation of `lease`, if there is one.
+        """
         self._seq += 1
         if lease is None:
             event = Event(self._seq, at, kind, job_id, None, 0, 0, detail)

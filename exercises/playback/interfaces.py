@@ -7,7 +7,7 @@ from typing import Any, Literal
 from jobqueue import RetryPolicy
 
 RETRY_AT_ONCE = RetryPolicy(max_attempts=1_000_000, base_backoff_millis=0, max_backoff_millis=0)
-"""The retry policy of a queue without backoff: retry at once, with practically no limit on attempts."""
+"""The retry policy of a queue without backoff, which retries immediately and practically without limit."""
 
 PARAMETERS = {
     "submit": ("type", "payload", "priority", "run_at_millis", "tenant", "request_key"),
@@ -22,7 +22,9 @@ PARAMETERS = {
 
 
 def named_arguments(names: Sequence[str], args: Sequence[Any], options: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a call's arguments by these names. A learner may have renamed one, so others go by position.
+    """Map a call's positional and keyword arguments to the parameter names in `names`.
+
+    A learner may have renamed a parameter, so unknown keywords are assigned by position.
 
     >>> named_arguments(PARAMETERS["fail"], ["J1"], {"error": "oops", "tok": "a1"})
     {'job_id': 'J1', 'token': 'a1', 'error': 'oops'}

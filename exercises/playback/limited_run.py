@@ -19,7 +19,10 @@ LIMITS = Limits(call_seconds=1.0, total_seconds=4.0)
 
 
 class RunEnd(NamedTuple):
-    """How a playback ended: why it stopped early, or "", and what the answer printed."""
+    """The result of a playback, with the learner's printed output.
+
+    `ending` says why the playback stopped early, and is empty if it didn't.
+    """
 
     ending: str
     printed: str = ""

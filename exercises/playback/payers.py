@@ -1,8 +1,8 @@
 """Calls the learner's `pay` in the answer's process, and returns what it asked of the bank.
 
-A browser has no threads, so `pay` can't wait inside `bank.pay` while other workers go on. Instead, the
-picture's worker runs it in one piece once its `Fate` is known, and says what the bank knew when it began.
-Nothing here pays: `webui/workbench/scenes/paying.py` takes the calls to the picture's bank.
+A browser has no threads, so `pay` can't wait inside `bank.pay` while other workers continue. Instead, a scene's
+worker runs `pay` to its end once the attempt's `Fate` is known, and passes the bank's state at the attempt's
+start. Nothing is paid here. `webui/workbench/scenes/paying.py` applies the calls to the scene's bank.
 """
 
 import datetime
@@ -27,17 +27,17 @@ _SLIPS = (AttributeError, NameError, TypeError)  # nobody raises these to have a
 
 
 class Fate(StrEnum):
-    """What happens inside an attempt's call of `bank.pay`."""
+    """The simulated outcome of an attempt's call to `bank.pay`."""
 
     ANSWER = auto()
     OUTAGE = auto()
-    CRASH_BEFORE = auto()  # the payment leaves
+    CRASH_BEFORE = auto()  # the worker crashes before the payment is sent
     CRASH_AFTER = auto()
 
 
 @dataclass(frozen=True, slots=True)
 class Lease:
-    """The fields that the learner's poll has returned."""
+    """A lease with the six standard fields, as the learner's `poll` returned them."""
 
     job_id: str
     token: str
@@ -47,27 +47,30 @@ class Lease:
     lease_until: int
 
     def __getattr__(self, name: str) -> NoReturn:
-        """Say why a field of the learner's own `Lease` can be missing here."""
+        """Raise an `AttributeError` that explains why extra fields of the learner's `Lease` are missing."""
         raise AttributeError(f"The lease has no attribute {name!r}. A worker gets only the six given fields.")
 
 
 class Crash(BaseException):
-    """Ends the `pay` of a worker that has crashed."""
+    """Raised inside the learner's `pay` to simulate a crash of the worker."""
 
 
 class TooManyCalls(BaseException):
-    """Ends a `pay` that keeps calling the bank. An `except Exception` in its loop doesn't catch this."""
+    """Raised to stop a `pay` that keeps calling the bank.
+
+    An `except Exception` in its loop doesn't catch this.
+    """
 
 
 class Bank:
-    """The bank as one attempt sees it.
+    """A fake bank that records the calls of one attempt of the learner's `pay`.
 
     Args:
-        lease: the attempt's.
+        lease: the attempt's lease.
         fate: what happens inside `pay`.
         was_paid: whether the invoice was paid when the attempt began; None if the bank was down.
         is_paid: whether it's paid by the time that this attempt's payment arrives.
-        keys: those that the bank knows by then.
+        keys: the idempotency keys that the bank knows by then.
     """
 
     def __init__(
@@ -122,7 +125,10 @@ class Bank:
 
 
 class _ShiftedClocks:
-    """Stand-ins for Python's ways to tell the time, which are `seconds_ahead`. A sleep takes no time."""
+    """Replacements for Python's time functions that run `seconds_ahead` ahead of the real time.
+
+    A sleep advances them without waiting.
+    """
 
     def __init__(self) -> None:
         self.seconds_ahead = 0.0
@@ -160,7 +166,10 @@ class _ShiftedClocks:
 
 
 class Payers:
-    """Runs the answer's `pay`. Each worker has its own copy of the file's variables, as on its own machine."""
+    """Runs the learner's `pay` function for each simulated worker.
+
+    Each worker has its own copy of the file's global variables, as it would on its own machine.
+    """
 
     def __init__(self, source: str, path: str) -> None:
         self._code = compile(source, path, "exec", dont_inherit=True)
@@ -170,7 +179,9 @@ class Payers:
         self._calls: list[tuple[str, object]] = []
 
     def pay(self, process: str, fields: list[Any], fate: str, *known: Any) -> tuple[list[Any], bool, str]:
-        """Run one attempt. `known` has the `was_paid`, `is_paid` and `keys` of its `Bank`.
+        """Run the learner's `pay` for one attempt.
+
+        `known` has the `was_paid`, `is_paid` and `keys` of the attempt's `Bank`.
 
         Return its calls to the bank, whether it failed because the bank was down, and the name of a collection
         in which `pay` looks something up, if any.
@@ -195,9 +206,12 @@ class Payers:
         return self._calls
 
     def keys_sent(self, attempts: list[list[Any]]) -> list[list[str | None]]:
-        """Run attempts at unpaid invoices, each given as process, lease and fate. Return each one's keys."""
+        """Run `pay` for several attempts on unpaid invoices, and return the keys that each sent to the bank.
+
+        Each attempt is given as its process, its lease's fields and its `Fate`.
+        """
         keys = []
-        with redirect_stdout(StringIO()):  # the picture doesn't show these attempts
+        with redirect_stdout(StringIO()):  # the scene doesn't show these attempts
             for process, fields, fate in attempts:
                 calls, _has_failed, _memory = self.pay(process, fields, fate, False, False, [])  # noqa: FBT003
                 keys.append([key for method, key in calls if method == "pay"])
@@ -239,7 +253,10 @@ def _run(pay: Any, bank: Bank, lease: Lease) -> bool:
 
 
 def _end_callers(error: BaseException) -> NoReturn:
-    """Raise an error, and again at the caller's next line. So a bare `except` or a `finally` doesn't run."""
+    """Raise an error that the learner's code can't catch.
+
+    The error is raised again at the caller's next line, so a bare `except` or a `finally` doesn't run.
+    """
 
     def on_event(_frame: FrameType, event: str, _value: object) -> Any:
         if event == "line":

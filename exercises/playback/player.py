@@ -80,7 +80,7 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
 
 
 def _recording_case(source: str, ask: Asks, listener: Listener) -> Case:
-    """Return a case whose calls the listener records."""
+    """Return a check's `Case` that also passes each command and reply to the listener."""
 
     def ask_and_record(command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
         reply = ask(command, serve)
@@ -107,7 +107,10 @@ def _run_check(check: Check, case: Case, listener: Listener) -> str:
 
 
 def shown_check(exercise: Exercise, name: str) -> Check | None:
-    """Return the named check if the board can replay it, else None. A dry run up to its first call decides."""
+    """Return the named check if the board can replay it, or else None.
+
+    A dry run of the check, up to its first call, decides that.
+    """
     check = next((check for check in exercise.checks if check.name == name), None)
     if check is None or exercise.short not in INTERFACES:
         return None
@@ -127,7 +130,7 @@ def shown_check(exercise: Exercise, name: str) -> Check | None:
 
 
 class _FirstCall(Exception):  # noqa: N818  no fault
-    """Ends the dry run of a check."""
+    """Raised to end a check's dry run at its first call to the learner's code."""
 
 
 class _NotShownError(Exception):
@@ -138,11 +141,11 @@ class _ReplayCase(Case):
     """A `Case` for replaying a check on the board. It aborts a check that has hidden inputs or uses threads."""
 
     def hide(self, family: str, what: str = "script") -> NoReturn:
-        """Refuse, because a playback would reveal the check's hidden inputs."""
+        """Abort the replay, because it would reveal the check's hidden inputs."""
         del what
         raise _NotShownError(f"the scripts of the family {family} are hidden")
 
     def meet(self, ask: str, *args: Any) -> NoReturn:
-        """Refuse, because concurrent calls have no single order for the board to show."""
+        """Abort the replay of a race test, because concurrent calls have no single order to show."""
         del ask, args
         raise _NotShownError("calls of several threads cannot be shown one after another")

@@ -81,7 +81,7 @@ class Recorder:
             self.frames.append(Frame(at, words, len(self.entries), violations, dict(statuses)))
 
     def finish(self, exercise: str, *, title: str, question: str, ending: str, printed: str) -> Recording:
-        """Return what was recorded, with at least one frame."""
+        """Return the finished `Recording`, which has at least one frame."""
         # A playback can break off in the middle of a step, which then has entries but no frame yet.
         if not self.frames or len(self.entries) > self.frames[-1].entries:
             at = self.entries[-1].at if self.entries else 0

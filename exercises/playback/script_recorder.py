@@ -31,7 +31,9 @@ _OPERATOR_CALLS = ("retry_dead", "redrive", "cancel")
 
 
 class ScriptRecorder:
-    """Records one script. `now` is the time at which its clock starts.
+    """Converts a check's calls to one queue into events and frames for the board.
+
+    `now` is the time at which the script's clock starts.
 
     Attributes:
         recorder: the events so far, and a frame for each step.
@@ -66,7 +68,7 @@ class ScriptRecorder:
         self.recorder.watch.see(event)
 
     def _record_refusal(self, method: str, args: list[Any], reply: Reply) -> None:
-        """Record an error if it's the one with which the exercise's queue refuses this call."""
+        """Record a rejection if a call raised the exercise's error for a stale token or a wrong state."""
         if method in _WORKER_CALLS and has_raised(reply, self._interface.token_error):
             job_id, token, *_ = args
             self._writer.refused(self._now, method, job_id, token, reply["message"])
@@ -75,7 +77,10 @@ class ScriptRecorder:
             self._writer.refused(self._now, method, job_id, None, reply["message"])
 
     def _record_result(self, method: str, args: list[Any], result: Any) -> None:
-        """Record a call that returned. A result of the wrong type is left out: the check reports it."""
+        """Record the events for a call that returned a value.
+
+        A result of the wrong type is ignored, because the check reports it.
+        """
         match method, args:
             case "submit", _ if isinstance(result, str):
                 self._submitted(result, *args)

@@ -1,4 +1,4 @@
-"""The process in which an answer runs.
+"""Runs a learner's code, the *answer*, in a separate process.
 
 answer_process.py  the grader's side: starts it, sends it calls, and applies the limits
 command_writer.py, reply_reader.py, output_reader.py   its three pipes
@@ -6,7 +6,7 @@ browser_answer.py  takes its place in a browser, which has no processes; watchdo
 child.py           the answer's side: takes the commands, and guards against the answer's tricks
 loaded_answer.py   executes the answer's file, and calls its methods
 answer_lines.py    finds the line that a call returned from, or raised in
-closed_folder.py   recognises attempts to open the solution
+closed_folder.py   recognizes attempts to open the solution
 stand_ins.py       makes a leftover `display(...)` or `breakpoint()` harmless
 interpreter.py     the command and environment of that process
 process_tree.py    finds and ends all processes that an answer has started

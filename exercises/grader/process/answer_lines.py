@@ -1,4 +1,4 @@
-"""Finds the lines of the answer that a report points to: where a call returned or raised, and what it ran.
+"""Finds the lines of the learner's code at which a call returned or raised, and the lines that it ran.
 
 This runs in the answer's process, for `loaded_answer.py`. The grader turns a `Place` into the text of a line;
 see `source_line` in judging/replies.py.
@@ -29,12 +29,14 @@ class _Return(NamedTuple):
 
 
 class ReturnWatcher:
-    """Finds out which `return` gave the result of one call. `on_event` is the profile hook during that call.
+    """Finds the `return` statement that produced the result of one call.
+
+    `on_event` is the profile hook during that call.
 
     Args:
         path: The answer's file. Returns in other files are ignored.
         method: The name of the method that is called; empty for a constructor or a function.
-        givens: The objects that the check has made.
+        givens: The objects that the check has created.
 
     Attributes:
         clock_moved_at: Where the answer has moved a clock that is among the `givens`, if it has.
@@ -49,7 +51,10 @@ class ReturnWatcher:
         self._left_by_error: CodeType | None = None  # a function in which a `with` has swallowed an error
 
     def on_event(self, frame: FrameType, event: str, value: object) -> None:
-        """Keep the latest return: the outermost function returns last, and gives the final value."""
+        """Record the latest return from the answer's code, as a `sys.setprofile` hook.
+
+        The outermost function returns last, so its return gives the final value.
+        """
         if event != "return":
             return
         code = frame.f_code
@@ -71,7 +76,10 @@ class ReturnWatcher:
             self.clock_moved_at = (caller.f_lineno, caller.f_code.co_name)
 
     def place(self) -> Place | None:
-        """Return the place of that return; None if nothing in the answer's file has returned."""
+        """Return the location of the `return` statement that produced the call's result.
+
+        Return None if nothing in the answer's file has returned.
+        """
         if self._latest is None:
             return None
         if self._latest.code is self._left_by_error:  # the lines before the return may never have run
@@ -80,19 +88,20 @@ class ReturnWatcher:
 
 
 class LineWatcher:
-    """Notes which of the answer's lines run during one command. `on_event` is the trace function.
+    """Records which of the answer's lines run during one command.
 
-    With `most_steps`, it ends a call that runs more lines than that, so an endless loop has a reply too.
+    `on_event` is the trace function. It ends a call once that has run `max_steps` lines, so that even an
+    endless loop gets a reply. With 0, there is no limit.
     """
 
-    def __init__(self, path: str, most_steps: int) -> None:
+    def __init__(self, path: str, max_steps: int) -> None:
         self.lines: set[int] = set()
         self._path = path
-        self._most_steps = most_steps
+        self._most_steps = max_steps
         self._steps = 0
 
     def on_event(self, frame: FrameType, event: str, _: object) -> Any:
-        """Note a line, and go on tracing the frame if it's the answer's."""
+        """Record a line that runs in the answer's file, as a `sys.settrace` hook."""
         if frame.f_code.co_filename != self._path:
             return None
         if event == "line":
@@ -114,7 +123,7 @@ def _place_of_return(returned: _Return) -> Place:
 
 
 def place_of_error(error: BaseException, path: str) -> Place | None:
-    """Return the innermost line of the answer's file that an error passed through; None if there is none."""
+    """Return the innermost line of the answer's file in an error's traceback, or None."""
     if isinstance(error, SyntaxError) and error.filename == path:
         return (error.lineno or 1, "")
     place = None
@@ -131,7 +140,7 @@ def place_of_error(error: BaseException, path: str) -> Place | None:
 
 
 def top_line_of_error(error: BaseException, path: str) -> int:
-    """Return the outermost line of the answer's file that an error passed through; 0 if there is none."""
+    """Return the number of the outermost line of the answer's file in an error's traceback, or 0."""
     traceback = error.__traceback__
     while traceback is not None:
         if traceback.tb_frame.f_code.co_filename == path:

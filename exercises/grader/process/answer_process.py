@@ -1,7 +1,8 @@
 """Runs an answer in a process of its own, with limits, and ends it with all processes that it started.
 
-This is the grader's side; `child.py` is the answer's, `replies.py` has the format. There are three pipes, and
-each has a thread here, so an answer that stops reading or floods a pipe can't block the grader:
+An *answer* is a learner's file. This is the grader's side, `child.py` is the answer's side, and `replies.py`
+has the format. There are three pipes, and each has a thread here, so an answer that stops reading or floods a
+pipe can't block the grader:
 
     stdin   commands, one at a time, each with a number                   command_writer.py
     stdout  replies, and the stack dump of an answer that takes too long  reply_reader.py
@@ -51,7 +52,10 @@ Serve = Callable[[dict[str, Any]], dict[str, Any]]  # responds to a request that
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """The time, memory and output limits of an answer. Seconds are counted by a `Stopwatch`, not wall time."""
+    """The time, memory and output limits for a learner's code.
+
+    The seconds are counted by a `Stopwatch`, so they aren't wall time.
+    """
 
     call_seconds: float = 1.0
     total_seconds: float = 4.0
@@ -60,7 +64,7 @@ class Limits:
 
 
 class Stopped(Exception):  # noqa: N818  a verdict, not a fault
-    """The answer was ended, or ended itself, before it replied."""
+    """The process that runs the learner's code was killed, or exited, before it replied."""
 
     def __init__(self, reason: str, frames: Iterable[Frame] = ()) -> None:
         super().__init__(reason)
@@ -73,7 +77,7 @@ class NoAnswer(Stopped):
 
     @classmethod
     def within(cls, seconds: float, frames: Iterable[Frame]) -> Self:
-        """Return the error for a call that has used up these seconds."""
+        """Build the error for a call that didn't return within `seconds`."""
         return cls(f"Your code didn't return within {seconds:.1f} s and was stopped.", frames)
 
 
@@ -86,7 +90,9 @@ class OutOfMemory(Stopped):
 
 
 class AnswerProcess:
-    """A child process that runs one learner's answer. This class knows nothing about the exercise.
+    """A child process that runs one learner's answer.
+
+    This class knows nothing about the exercise.
 
     Args:
         closed_folder: The folder that the answer must not open, because it has the solution.
@@ -99,16 +105,16 @@ class AnswerProcess:
 
     def __init__(self, closed_folder: Path, limits: Limits, working_folder: Path) -> None:
         self.used_seconds = 0.0  # by all commands so far
-        self._command_number = 0  # the process reports that it has started under this number
+        self._command_number = 0  # the process's first reply, which says that it has started, has number 0
         self._exit_code: int | None = None  # None until `close`
         self._output_start: bytes | None = None  # the separator that `begin_output` had printed
         self._max_memory_bytes = limits.memory_megabytes * 1_000_000
-        self._imported_modules = {"jobqueue"}  # those of the kit that the process is known to have
+        self._imported_modules = {"jobqueue"}  # the kit's modules that the process has imported
 
         self._tree_mark = secrets.token_hex(16)  # identifies the answer's processes; see `process_tree.py`
         self._process = spawn(working_folder, self._tree_mark)
         stdin, stdout, stderr = pipes_of(self._process)
-        nonce = secrets.token_hex(16)  # tells what the grader's code writes from what the answer writes
+        nonce = secrets.token_hex(16)  # distinguishes the grader's messages from the answer's output
         self._commands = CommandWriter(stdin)
         self._replies = ReplyReader(stdout, nonce, self._kill)
         self._output = OutputReader(stderr, nonce, limits.output_kilobytes * 1_000, self._kill)
@@ -136,7 +142,9 @@ class AnswerProcess:
         serve: Serve | None = None,
         net_seconds: float | None = None,
     ) -> dict[str, Any]:
-        """Send one command and return its reply. If this raises, the process has ended.
+        """Send one command to the process, and return its reply.
+
+        If this raises, the process has ended.
 
         Args:
             command: The command to send; `loaded_answer.py` lists them.
@@ -154,23 +162,26 @@ class AnswerProcess:
         self._output.begin_command()
         self._replies.begin_command()
         self._commands.send({**command, "number": self._command_number})
-        watch = Stopwatch(self._process.pid, seconds, net_seconds)
+        stopwatch = Stopwatch(self._process.pid, seconds, net_seconds)
         try:
-            reply = self._await_reply(watch)
+            reply = self._await_reply(stopwatch)
             while reply["kind"] == "asks":
-                self._respond(reply, serve, watch)
-                reply = self._await_reply(watch)
+                self._respond(reply, serve, stopwatch)
+                reply = self._await_reply(stopwatch)
             if reply["kind"] == "too large":
                 raise Stopped(TOO_LARGE)  # noqa: TRY301
         except Stopped:
             self.close()
             raise
         finally:
-            self.used_seconds += watch.counted
+            self.used_seconds += stopwatch.counted
         return reply
 
     def _import_for(self, command: dict[str, Any]) -> None:
-        """Have the process import the kit's module for a command, which mustn't cost the answer's time."""
+        """Make the process import the kit module that a command needs.
+
+        The import doesn't count toward the answer's time limit.
+        """
         module = kit_module_needed_by(command)
         if module is None or module in self._imported_modules:
             return
@@ -179,21 +190,27 @@ class AnswerProcess:
         self.ask({"do": "import", "module": module}, START_SECONDS)  # if it raises, so will the command
         self.used_seconds = used_seconds
 
-    def _respond(self, request: dict[str, Any], serve: Serve | None, watch: Stopwatch) -> None:
-        """Respond to a request of the answer. The grader's time for that counts as the answer's."""
+    def _respond(self, request: dict[str, Any], serve: Serve | None, stopwatch: Stopwatch) -> None:
+        """Respond to a call that the learner's code makes to one of the grader's objects.
+
+        The time that the grader needs for that counts toward the answer's time limit.
+        """
         if serve is None:
             raise Stopped(MISUSED_PIPE)
         before = time.thread_time()
         self._commands.send(serve(request))
-        watch.counted += time.thread_time() - before
-        watch.restart_sample()
+        stopwatch.counted += time.thread_time() - before
+        stopwatch.restart_sample()
 
     def begin_output(self) -> None:
         """Make `printed` return only what the answer prints from now on."""
         self._output_start = self._print_separator()
 
     def printed(self) -> str:
-        """Return the start of what the answer has printed since `begin_output`, also if it was stopped."""
+        """Return the first part of the output that the learner's code has printed since `begin_output`.
+
+        This also works after the process was stopped.
+        """
         if self.ended:
             return "" if self._output_start is None else self._output.after(self._output_start)
         end = self._print_separator()
@@ -202,13 +219,16 @@ class AnswerProcess:
         return self._output.between(self._output_start, end, PIPE_SECONDS)
 
     def _print_separator(self) -> bytes | None:
-        """Have the process print a new separator, and return it; None if the answer has closed its output."""
+        """Make the process print a new output separator, and return the separator.
+
+        Return None if the answer has closed its output.
+        """
         separator = self._output.separator(self._command_number)
         reply = self.ask({"do": "print", "text": separator.decode()}, PIPE_SECONDS)
         return separator if reply["kind"] == "value" else None
 
     def close(self) -> int:
-        """End the process and every process it started; return its exit code."""
+        """Kill the process and its descendants, and return its exit code."""
         if self._exit_code is not None:
             return self._exit_code
         self._kill()
@@ -230,49 +250,58 @@ class AnswerProcess:
     def _kill(self) -> None:
         kill_with_descendants(self._process, self._tree_mark)
 
-    def _await_reply(self, watch: Stopwatch) -> dict[str, Any]:
-        """Wait for the reply to the current command. If there will be none, close the process and raise."""
+    def _await_reply(self, stopwatch: Stopwatch) -> dict[str, Any]:
+        """Wait for the reply to the current command.
+
+        If the process ends or breaks a limit first, close it and raise `Stopped`.
+        """
         try:
             while True:
-                reply = self._replies.next_reply(timeout=watch.seconds_to_next_sample(WATCHDOG_SHARE))
+                reply = self._replies.next_reply(timeout=stopwatch.seconds_to_next_sample(WATCHDOG_SHARE))
                 if reply is None and has_ended(self._process):
-                    return self._reply_left_in_pipe(watch)
-                watch.count(waited=reply is None)
+                    return self._reply_left_in_pipe(stopwatch)
+                stopwatch.count(waited=reply is None)
                 self._enforce_memory_limit(reply)
                 if reply is None:
-                    self._enforce_time_limit(watch)
+                    self._enforce_time_limit(stopwatch)
                 elif reply["number"] == self._command_number:
                     return reply
         except EOFError:
             exit_code = self.close()
             if self._replies.dump.is_requested and exit_code == -signal.SIGSEGV:
                 # The dump reads frames while they change, which can crash Python. The answer was only slow.
-                raise self._too_late(watch) from None
+                raise self._too_late(stopwatch) from None
             raise Stopped(self._why_it_ended(exit_code)) from None
 
-    def _reply_left_in_pipe(self, watch: Stopwatch) -> dict[str, Any]:
+    def _reply_left_in_pipe(self, stopwatch: Stopwatch) -> dict[str, Any]:
         """Return the reply that a process sent just before it ended. Raise `EOFError` if it sent none."""
         self._kill()  # else a fork of the answer could keep the pipe open
-        watch.count(waited=False)
+        stopwatch.count(waited=False)
         while reply := self._replies.next_reply(timeout=PIPE_SECONDS):
             if reply["number"] == self._command_number:
                 return reply
         raise EOFError
 
-    def _enforce_time_limit(self, watch: Stopwatch) -> None:
-        """Near the time limit, request a stack dump for the report. At the limit, close and raise."""
-        is_over = watch.left <= 0 or watch.starved
-        if is_over or watch.counted >= WATCHDOG_SHARE * watch.seconds:
+    def _enforce_time_limit(self, stopwatch: Stopwatch) -> None:
+        """Close the process and raise `Stopped` if the command has reached its time limit.
+
+        Shortly before the limit, request a stack dump for the report.
+        """
+        is_over = stopwatch.left <= 0 or stopwatch.starved
+        if is_over or stopwatch.counted >= WATCHDOG_SHARE * stopwatch.seconds:
             self._request_dump()
         if not is_over:
             return
         self._close_after_dump(ENDING_SECONDS)
-        if watch.left > 0:
+        if stopwatch.left > 0:
             raise Starved("The machine was too busy to run your code.", self._replies.dump.frames)
-        raise self._too_late(watch)
+        raise self._too_late(stopwatch)
 
     def _enforce_memory_limit(self, reply: dict[str, Any] | None) -> None:
-        """Close and raise if the process holds too much memory. `reply` is None while its command runs."""
+        """Close the process and raise `OutOfMemory` if it uses too much memory.
+
+        `reply` is None while the command is still running.
+        """
         if SYSTEM_LIMITS_MEMORY or (usage.memory_bytes(self._process.pid) or 0) <= self._max_memory_bytes:
             return
         if reply is None:
@@ -286,7 +315,10 @@ class AnswerProcess:
         self.close()
 
     def _request_dump(self) -> None:
-        """Ask the process to dump its stack, once in a command. That works in an endless loop too."""
+        """Ask the process to dump its stack, at most once per command.
+
+        This works even during an endless loop.
+        """
         # The signal would end a Python that is still starting.
         if self._is_starting or self._replies.dump.is_requested:
             return
@@ -301,10 +333,10 @@ class AnswerProcess:
     def _is_starting(self) -> bool:
         return self._command_number == 0
 
-    def _too_late(self, watch: Stopwatch) -> NoAnswer:
+    def _too_late(self, stopwatch: Stopwatch) -> NoAnswer:
         if self._is_starting:
             return NoAnswer("Python itself didn't start in time.")
-        return NoAnswer.within(watch.seconds, self._replies.dump.frames)
+        return NoAnswer.within(stopwatch.seconds, self._replies.dump.frames)
 
     def _why_it_ended(self, exit_code: int) -> str:
         if self._output.is_flooded or self._replies.is_flooded:

@@ -4,8 +4,9 @@ The answer runs in the grader's own Python. It gets the same commands and gives 
 the diagnosis and the report don't differ. It has time limits (`watchdog.py`), but no memory limit and none of
 the guards of `child.py`: a result from here is for the learner, and a teacher grades the file again.
 
-An answer needs changes to this Python, such as patched locks and seeded random values. Several can be loaded at
-once, so only one is *in charge* and has its changes in place. The next command to another one swaps them.
+An answer needs patches to this interpreter, such as patched locks and seeded random values. Several answers can
+be loaded at the same time, but only one is *active* and has its patches applied. A command to another answer
+makes that one active.
 """
 
 import builtins
@@ -46,16 +47,18 @@ TOTAL_SLOWDOWN = 8  # for the sum of the calls that return, which must leave roo
 
 @dataclass(slots=True)
 class Page:
-    """What the page around this Python offers. The defaults are a notebook's.
+    """The capabilities and callbacks of the web page that runs this Python interpreter.
+
+    The defaults are for a notebook.
 
     Attributes:
         can_race: Whether the race finder can run here; see races/stacks.py.
-        no_races: What a check says if it can't.
+        no_races: The message that a check shows if the race finder can't run.
         call_slowdown: How many seconds count as one in a call's limit.
         slowdown_after_a_stop: What that becomes once a call is stopped. One endless loop can stop ten checks.
         between_commands: Lets the page go on during a check. It can use other answers meanwhile.
-        on_answer_runs: Called several times a second while an answer is in charge, unless that hangs in C.
-        on_answer_leaves: Called when no answer is in charge any longer.
+        on_answer_runs: Called several times a second while an answer is active, unless it hangs in C code.
+        on_answer_leaves: Called when the active answer is deactivated.
     """
 
     can_race: bool = False
@@ -74,16 +77,19 @@ PAGE = Page()
 
 
 def start_answer(closed_folder: Path, limits: Limits, working_folder: Path) -> "AnswerProcess | BrowserAnswer":
-    """Start an `AnswerProcess`, or in a browser its substitute."""
+    """Start an `AnswerProcess` for a learner's code, or a `BrowserAnswer` in a browser."""
     if IN_BROWSER:
         return BrowserAnswer(working_folder)
     return AnswerProcess(closed_folder, limits, working_folder)
 
 
 class BrowserAnswer:
-    """An answer in this Python, with the interface of `AnswerProcess`. Its first command must be a load."""
+    """Runs a learner's code in this interpreter, with the interface of `AnswerProcess`.
 
-    _in_charge: ClassVar["BrowserAnswer | None"] = None
+    The first command must be "load".
+    """
+
+    _active: ClassVar["BrowserAnswer | None"] = None
 
     def __init__(self, working_folder: Path) -> None:
         self.used_seconds = 0.0
@@ -93,17 +99,20 @@ class BrowserAnswer:
         self._serve: Serve | None = None
         self._passed_breakpoint = False
         self._watchdog = Watchdog(())
-        self._load: dict[str, Any] | None = None  # the last such command
-        self._undo = ExitStack()  # what that has changed in this Python
-        self._restore = ExitStack()  # what the answer had changed itself when it stepped aside
+        self._load: dict[str, Any] | None = None  # the latest "load" command
+        self._undo = ExitStack()  # undoes the patches that were applied for that command
+        self._restore = ExitStack()  # restores the answer's own state when it becomes active again
         self._take_charge()
         self._answer = LoadedAnswer(RemoteProxies(self._ask_back))
 
     @classmethod
     def step_aside(cls) -> None:
-        """Leave this Python as it was without an answer. The one in charge stays loaded."""
-        if cls._in_charge is not None:
-            cls._in_charge._leave()  # noqa: SLF001  of this class
+        """Undo the active answer's patches to this interpreter.
+
+        The answer stays loaded.
+        """
+        if cls._active is not None:
+            cls._active._leave()  # noqa: SLF001  of this class
 
     def ask(
         self,
@@ -112,9 +121,9 @@ class BrowserAnswer:
         serve: Serve | None = None,
         net_seconds: float | None = None,  # noqa: ARG002  `seconds` is wall time already
     ) -> dict[str, Any]:
-        """Carry out one command, and return its reply; see `AnswerProcess.ask`."""
+        """Execute one command, and return its reply, as `AnswerProcess.ask` does."""
         PAGE.between_commands()
-        if BrowserAnswer._in_charge is not self:
+        if BrowserAnswer._active is not self:
             self._take_charge()
         if command["do"] == "load":
             self._prepare(command)
@@ -145,18 +154,18 @@ class BrowserAnswer:
         self._output.truncate()
 
     def printed(self) -> str:
-        """Return the start of what the answer has printed since `begin_output`."""
+        """Return the first part of the output that the learner's code has printed since `begin_output`."""
         return self._output.getvalue()[:SHOWN_BYTES]
 
     def close(self) -> None:
-        """Leave this Python as it was."""
+        """Mark this answer as ended, and undo its patches to the interpreter."""
         self.ended = True
-        if BrowserAnswer._in_charge is self:
+        if BrowserAnswer._active is self:
             self._leave()
 
     def _take_charge(self) -> None:
         BrowserAnswer.step_aside()
-        BrowserAnswer._in_charge = self
+        BrowserAnswer._active = self
         self._former_folder = Path.cwd()
         os.chdir(self._folder)
         gc.freeze()  # each load collects garbage, and would go through all of the notebook's objects
@@ -172,11 +181,14 @@ class BrowserAnswer:
         self._undo.close()
         os.chdir(self._former_folder)
         gc.unfreeze()
-        BrowserAnswer._in_charge = None
+        BrowserAnswer._active = None
         PAGE.on_answer_leaves()
 
     def _prepare(self, load: dict[str, Any]) -> None:
-        """Make this Python look like an answer's own process, until the next load or until it leaves."""
+        """Patch this interpreter so that it behaves like the answer's own process.
+
+        The patches last until the next "load" command, or until the answer is deactivated.
+        """
         self._load = load
         self._undo.close()
         self._undo.callback(sys.setrecursionlimit, sys.getrecursionlimit())
@@ -196,8 +208,8 @@ class BrowserAnswer:
             (vars(sys), "path", list(sys.path)),
         ]
         self._undo.enter_context(replaced(replacements))
-        dog = watchdog(load["path"], str(self._folder), at_each_tick=PAGE.on_answer_runs)
-        self._watchdog = self._undo.enter_context(dog)
+        watchdog_context = watchdog(load["path"], str(self._folder), at_each_tick=PAGE.on_answer_runs)
+        self._watchdog = self._undo.enter_context(watchdog_context)
         PAGE.on_answer_runs()
 
     def _forget_helpers(self) -> None:
@@ -215,7 +227,7 @@ class BrowserAnswer:
 
 
 class _Output(io.StringIO):
-    """Keeps only as much as a report can show."""
+    """A text buffer that keeps only as much output as a report can show."""
 
     def write(self, text: str) -> int:
         if self.tell() < SHOWN_BYTES:
@@ -224,7 +236,10 @@ class _Output(io.StringIO):
 
 
 def _as_sent(message: dict[str, Any]) -> dict[str, Any]:
-    """Return a message as a pipe would deliver it, so that the answer and the check share no object."""
+    """Copy a message by converting it to JSON and back, as a pipe would.
+
+    That way, the answer and the check share no object.
+    """
     return dict(json.loads(json.dumps(message)))
 
 
@@ -234,7 +249,10 @@ def _no_input(_prompt: object = "") -> NoReturn:
 
 @contextmanager
 def _with_threads() -> Iterator[None]:
-    """Put the race finder's locks and clocks in place. Even without a race, a lock taken twice then raises."""
+    """Install the race finder's locks and clocks during the `with` block.
+
+    Even outside a race test, acquiring a lock twice then raises instead of hanging.
+    """
     from exercises.grader.races import patched_locks, patched_primitives  # noqa: PLC0415  few exercises need it
 
     def sleep(seconds: float) -> None:

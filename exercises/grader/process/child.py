@@ -1,4 +1,4 @@
-"""The answer's own process: takes the grader's commands from a pipe, and guards against the answer's tricks.
+"""The child process that runs a learner's code, executes the grader's commands and guards against cheating.
 
 The *answer* is a learner's file. The grader (`answer_process.py`) starts this module as `python -m
 exercises.grader.process.child`. It writes one JSON command per line to the standard input, and reads the
@@ -53,9 +53,9 @@ WATCHED_EVENTS = FILE_EVENTS | PROGRAM_EVENTS | CODE_EVENTS
 
 
 class GuardedAnswer(LoadedAnswer):
-    """An answer that can't open the exercises' files, use the kit's queue, or change Python for good.
+    """A loaded answer that can't open the exercise's files, use the kit's queue, or leave builtins changed.
 
-    Creating one changes this process until it ends.
+    Creating an instance changes this process until it ends.
     """
 
     def __init__(self, closed_folder: str, proxies: RemoteProxies) -> None:
@@ -69,7 +69,7 @@ class GuardedAnswer(LoadedAnswer):
         jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]
 
     def carry_out(self, command: dict[str, Any]) -> dict[str, Any]:
-        """Execute a command. The reply also says whether the answer passed over a breakpoint."""
+        """Execute a command, and add to the reply whether a breakpoint in the answer was skipped."""
         self._passed_breakpoint = False
         reply = super().carry_out(command)
         return reply | {"at_breakpoint": self._passed_breakpoint}
@@ -92,7 +92,7 @@ class GuardedAnswer(LoadedAnswer):
         super()._load(command)
 
     def _prepare(self, command: dict[str, Any]) -> None:
-        """Pass over breakpoints. If race tests will run, give the answer the race finder's patched locks."""
+        """Disable breakpoints, and install the race finder's patched locks if race tests will run."""
         source = "\n".join([command["source"], *command.get("helpers", {}).values()])
         for namespace, name, stand_in in stand_ins(source, self._pass_over_breakpoint):
             namespace[name] = stand_in
@@ -106,7 +106,7 @@ class GuardedAnswer(LoadedAnswer):
             self._race_control.has_untraced_code = self._has_foreign_code
 
     def _crash_test(self, order: dict[str, Any]) -> Any:
-        """Allow the kit's queue during the test, which delivers the job through one."""
+        """Run the crash test with `JobQueue` temporarily allowed, because the test delivers jobs through it."""
         jobqueue.JobQueue.__init__ = QUEUE_INIT  # type: ignore[method-assign]
         try:
             return super()._crash_test(order)
@@ -114,7 +114,10 @@ class GuardedAnswer(LoadedAnswer):
             jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]
 
     def _audit(self, event: str, args: tuple[Any, ...]) -> None:
-        """Handle one of Python's audit events. It comes before the action, so an exception prevents that."""
+        """Block forbidden file access, and detect untraceable code, from one of Python's audit events.
+
+        An audit event comes before its action, so an exception prevents the action.
+        """
         if event not in CODE_EVENTS:
             if self._closed_folder.is_touched_by(event, args):
                 self._refuse()
@@ -133,13 +136,16 @@ class GuardedAnswer(LoadedAnswer):
         return path.endswith(".py") and path != self._path and not path.startswith(KNOWN_ROOTS)
 
     def _refuse(self, *_: Any, **__: Any) -> None:
-        """Refuse a peek. The reply reports it, even if the answer catches the error."""
+        """Raise `PermissionError` for an attempt to open the exercise's files or to use the kit's queue.
+
+        The reply reports the attempt, even if the answer catches the error.
+        """
         self.peeked = True
         raise PermissionError("your code isn't allowed to open the exercise's own files or use jobkit's queue")
 
 
 def main() -> None:
-    """Serve commands until the grader ends this process or is gone itself."""
+    """Execute the grader's commands until the grader kills this process, or exits."""
     own_process = getpid()
     channel = Channel()
     settings = channel.opening  # from `AnswerProcess.__init__`
@@ -150,7 +156,7 @@ def main() -> None:
     answer = GuardedAnswer(settings["closed_folder"], RemoteProxies(channel.ask_back))
 
     def on_grader_gone() -> None:
-        """Clean up in place of a grader that has ended."""
+        """Kill the answer's processes, delete its folder and exit, because the grader has exited."""
         try:
             # The mark identifies the processes that the answer has started.
             end_process_tree(settings["mark"], own_process)
@@ -173,7 +179,7 @@ def serve(channel: Channel, answer: GuardedAnswer, own_process: int) -> None:
     command = channel.next_command()
     reply = answer.carry_out(command)
     if getpid() != own_process:
-        _exit(0)  # the answer forked: only one of the two may speak for it
+        _exit(0)  # the answer forked, and only the original process may reply
     channel.reply({"number": command["number"], **reply})
 
 

@@ -1,7 +1,7 @@
-"""Recognises an answer's attempts to get into the exercise's own folder, which has the solution.
+"""Recognizes an answer's attempts to access the exercise's own folder, which has the solution.
 
-`child.py` shows it Python's audit events (see `sys.addaudithook`). This stops accidents and lazy tricks; it is
-no sandbox. It uses `os.path`, because importing pathlib would slow down each start of the answer's process.
+`child.py` passes Python's audit events to it (see `sys.addaudithook`). This stops accidents and simple tricks,
+but isn't a sandbox. It uses `os.path`, because importing pathlib would slow down each start of the process.
 """
 
 # ruff: noqa: PTH117, PTH119, PTH206
@@ -20,7 +20,11 @@ class ClosedFolder:
         self._name = os.path.basename(self._path)
 
     def is_touched_by(self, event: str, args: tuple[object, ...]) -> bool:
-        """Return whether an audit event opens a file in the folder, or starts a program with its name."""
+        """Return whether an audit event accesses this folder.
+
+        That means opening a file in the folder, or starting a program whose arguments contain the folder's
+        name.
+        """
         if event in PROGRAM_EVENTS:
             return self._name in repr(args)
         if event in FILE_EVENTS and isinstance(args[0], str | bytes):  # it can be a file descriptor too

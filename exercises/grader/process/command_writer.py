@@ -16,7 +16,7 @@ PROCESS_IS_GONE = (OSError, ValueError)  # these are ignored here: waiting for t
 
 
 class CommandWriter:
-    """The grader's end of a process's stdin."""
+    """Writes commands to the stdin of the process that runs a learner's code."""
 
     def __init__(self, pipe: IO[bytes]) -> None:
         self._pipe = pipe
@@ -34,7 +34,7 @@ class CommandWriter:
             os.write(self._pipe.fileno(), line)
 
     def stop(self) -> None:
-        """Let the thread end."""
+        """Tell the writer thread to exit."""
         self._long_lines.put(None)
 
     def _write_long_lines(self) -> None:

@@ -59,7 +59,10 @@ def has_editor_debugger() -> bool:
 
 
 def has_ended(process: subprocess.Popen[bytes]) -> bool:
-    """Whether the process has ended. It is not reaped yet, so its group can still be signalled."""
+    """Return whether the process has exited.
+
+    Where `os.waitid` exists, the process isn't reaped, so its group can still be signaled.
+    """
     if not hasattr(os, "waitid"):  # Windows, and macOS before Python 3.13
         return process.poll() is not None
     try:
@@ -69,7 +72,10 @@ def has_ended(process: subprocess.Popen[bytes]) -> bool:
 
 
 def stands_still(process: subprocess.Popen[bytes]) -> bool:
-    """Return whether a signal has suspended the process since the last call; False without `os.waitid`."""
+    """Return whether a signal has suspended the process since the last call.
+
+    The result is always False on systems without `os.waitid`.
+    """
     if not hasattr(os, "waitid"):
         return False
     try:
@@ -86,7 +92,10 @@ def pipes_of(process: subprocess.Popen[bytes]) -> tuple[IO[bytes], IO[bytes], IO
 
 
 def kill_with_descendants(process: subprocess.Popen[bytes], mark: str) -> None:
-    """Kill a process from `spawn` and all that it started. This is safe to call after they have exited."""
+    """Kill a process that `spawn` started, and all its descendants.
+
+    This is safe to call after they have exited.
+    """
     if process.returncode is not None:  # it's reaped, so its pid may belong to another process by now
         end_process_tree(mark, None)
     elif sys.platform == "win32":
@@ -108,7 +117,7 @@ def _signal_group(process: subprocess.Popen[bytes], number: int) -> None:
 
 
 def signal_name(number: int) -> str:
-    """Name a signal; the real-time ones have no name.
+    """Return a signal's name, or "signal N" for a real-time signal, which has no name.
 
     >>> signal_name(11), signal_name(40)
     ('SIGSEGV', 'signal 40')

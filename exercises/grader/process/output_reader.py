@@ -29,9 +29,9 @@ class OutputReader:
         kill: Ends the process. Called if it prints more than `FLOOD_MEGABYTES` during one command.
     """
 
-    def __init__(self, pipe: IO[bytes], nonce: str, most_bytes: int, kill: Callable[[], None]) -> None:
+    def __init__(self, pipe: IO[bytes], nonce: str, max_bytes: int, kill: Callable[[], None]) -> None:
         self._separator_start = f"[{nonce} ".encode()
-        self._most_bytes = most_bytes
+        self._most_bytes = max_bytes
         self._kill = kill
         self._output = bytearray()
         self._has_grown = threading.Condition()  # also guards `_output`
@@ -41,15 +41,21 @@ class OutputReader:
         self.thread.start()
 
     def begin_command(self) -> None:
-        """Start counting towards `FLOOD_MEGABYTES` afresh."""
+        """Reset the count of bytes that were printed during the current command."""
         self._bytes_in_command = 0
 
     def separator(self, number: int) -> bytes:
-        """Return a separator for the process to print. Each needs another number."""
+        """Build a marker that the process prints to divide its output.
+
+        Each marker needs a different `number`.
+        """
         return self._separator_start + f"{number}]".encode()
 
     def between(self, start: bytes, end: bytes, timeout: float) -> str:
-        """Return the first `SHOWN_BYTES` between the last two separators, once `end` has arrived."""
+        """Wait for the separator `end`, and return the output that follows the separator `start`.
+
+        The result stops at the next separator, and is cut to `SHOWN_BYTES`.
+        """
         with self._has_grown:
             self._has_grown.wait_for(lambda: end in self._output, timeout)
             _, _, after_start = bytes(self._output).rpartition(start)
@@ -57,7 +63,10 @@ class OutputReader:
         return printed[:SHOWN_BYTES].decode("utf-8", "replace")
 
     def after(self, start: bytes) -> str:
-        """Return the first `SHOWN_BYTES` after a separator. It's for a process that has ended."""
+        """Return the output that follows the separator `start`, without waiting for more.
+
+        The result is cut to `SHOWN_BYTES`. Use this for a process that has ended.
+        """
         with self._has_grown:
             _, _, printed = bytes(self._output).partition(start)
         printed, _, _ = printed.partition(self._separator_start)
@@ -78,7 +87,7 @@ class OutputReader:
                 self._kill()
 
     def _cut(self) -> None:
-        """Keep only what `between` can still ask for: the start of the output after the last two separators."""
+        """Discard buffered output, except the first bytes after each of the last two separators."""
         head = LONGEST_SEPARATOR_BYTES + SHOWN_BYTES
         tail = LONGEST_SEPARATOR_BYTES  # the next separator may have arrived only in part
         kept = bytearray()

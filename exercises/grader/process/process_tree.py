@@ -30,7 +30,7 @@ def limit_resources(memory_bytes: int, cpu_seconds: int) -> None:
 
 
 def adopt_orphans() -> None:
-    """Let descendants whose parents ended become this process's own children, so that they stay findable."""
+    """Make this process the parent of its orphaned descendants, so that they can still be found."""
     try:
         import ctypes  # noqa: PLC0415  slow to load, and only Linux needs it
 
@@ -40,7 +40,9 @@ def adopt_orphans() -> None:
 
 
 def end_process_tree(mark: str, root: int | None) -> None:
-    """Kill all processes that the answer started. Spare `root`, the calling process and the caller's parent.
+    """Kill all processes that the learner's code started.
+
+    `root`, the calling process and the caller's parent aren't killed.
 
     Args:
         mark: The unique value of the environment variable `MARK` in the answer's processes.

@@ -25,7 +25,10 @@ LONGEST_MESSAGE = 500
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """One call that the answer made, and how it ended: `value` if nothing was raised, else `error`."""
+    """The record of one call from the learner's code to an object in the grader's process.
+
+    It has the call's `value`, or its `error` if the call raised.
+    """
 
     at: int  # the time of the call on the queue's clock, in milliseconds
     method: str
@@ -62,10 +65,10 @@ class RemoteObjects:
         self._exchanges: list[_Exchange] = []  # for `difference`
 
     def difference(self, make: Callable[..., tuple[Any, ...]]) -> tuple[Asked, ...] | None:
-        """Replay the recorded calls on another factory's objects; return the calls up to the first difference.
+        """Replay the recorded calls on another factory's objects, and compare the results.
 
-        Return None if all results are the same. The answer then can't tell the two factories apart, so it
-        needn't be run again.
+        Return the calls up to the first different result, or None if all results are the same. With None, the
+        answer can't tell the two factories apart, so it needn't be run again.
         """
         other = RemoteObjects(make, self._methods)
         for exchange in self._exchanges:
@@ -92,9 +95,9 @@ class RemoteObjects:
             if number is None:
                 return {"do": "answer", "remote": self._make_objects(args, options)}
             return {"do": "answer", "value": self._call(number, request["name"], args, options)}
-        except Exception as refusal:  # whatever a call raises is for the answer to catch
-            message = str(refusal)[:LONGEST_MESSAGE]
-            return {"do": "answer", "error": type(refusal).__name__, "message": message}
+        except Exception as error:  # whatever a call raises is for the answer to catch
+            message = str(error)[:LONGEST_MESSAGE]
+            return {"do": "answer", "error": type(error).__name__, "message": message}
 
     def _make_objects(self, args: list[Any], options: dict[str, Any]) -> list[tuple[int, tuple[str, ...]]]:
         """Call the factory, and return the number and the callable methods of each new object."""

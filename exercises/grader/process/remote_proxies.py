@@ -44,10 +44,10 @@ class RemoteProxies:
 
     def __init__(self, ask: Ask) -> None:
         self._ask = ask
-        self._lock = allocate_lock()  # an answer may call from several threads; replies must not change places
+        self._lock = allocate_lock()  # keeps responses in order if an answer calls from several threads
 
     def maker(self, name: str) -> Callable[..., tuple[Proxy, ...]]:
-        """Return a function that makes remote objects and returns their proxies."""
+        """Return a function that creates objects in the grader's process and returns their proxies."""
 
         def make(*args: Any, **options: Any) -> tuple[Proxy, ...]:
             proxies: tuple[Proxy, ...] = self._call(None, name, args, options)
@@ -56,7 +56,7 @@ class RemoteProxies:
         return make
 
     def _call(self, number: int | None, name: str, args: tuple[Any, ...], options: dict[str, Any]) -> Any:
-        """Call a method of the remote object with this number; for None, call the factory."""
+        """Call a method of the remote object with this number, or call the factory if `number` is None."""
         with self._lock:
             response = self._ask({"kind": "asks", "name": name, "value": pack([number, args, options])})
         if "error" in response:
@@ -69,7 +69,7 @@ class RemoteProxies:
 
 
 def _rebuild_error(name: str, message: str) -> BaseException:
-    """Rebuild an error of the kit or of Python from its name."""
+    """Create a jobqueue or built-in exception from its class name and message."""
     error_class = getattr(jobqueue, name, getattr(builtins, name, RuntimeError))
     error: BaseException = error_class(message)
     return error

@@ -31,7 +31,10 @@ def remove_tree(folder: str) -> None:
 
 
 def _remove_empty_folders(folders: list[str]) -> None:
-    """Remove folders that should be empty by now, in reverse order. If there are many, use threads first."""
+    """Remove the emptied folders, in reverse order.
+
+    If there are many, try to remove them in parallel first.
+    """
     if len(folders) > MANY_FOLDERS:  # some file systems take milliseconds for each, but do several at a time
         from concurrent.futures import ThreadPoolExecutor  # noqa: PLC0415  slow to load, seldom needed
 
@@ -68,7 +71,7 @@ def _delete_files(folder: str) -> list[str]:
 
 
 def _attempt(function: Callable[..., object], *args: object) -> bool:
-    """Call a function of `os`, and return whether the system allowed it."""
+    """Call a function of `os`, and return False if it raises `OSError`."""
     try:
         function(*args)
     except OSError:

@@ -27,7 +27,10 @@ DUMP_ENDINGS = (b"_run_module_as_main", b"  ...")
 
 @dataclass(frozen=True, slots=True)
 class Frame:
-    """Where the answer was when it did not reply: a file (non-ASCII letters escaped), line and function."""
+    """One frame of the stack of a learner's code that didn't reply in time.
+
+    Non-ASCII letters in `path` are escaped.
+    """
 
     path: str
     line: int

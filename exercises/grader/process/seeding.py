@@ -1,4 +1,4 @@
-"""Makes an answer's random values follow from the run's seed, so that one seed gives one grade."""
+"""Seeds the random values in a learner's code, so that the same seed always gives the same grade."""
 
 import os
 import random
@@ -11,7 +11,9 @@ _SEED = random.Random.seed
 
 
 def seed_randomness(seed: str) -> None:
-    """Seed `random`, and replace the system's entropy, which `secrets`, `uuid4` and a new `Random()` draw on.
+    """Seed `random`, and replace the system's entropy source with a seeded one.
+
+    That also covers `secrets`, `uuid4` and a new `Random()`.
 
     This runs in the answer's process, and lasts as long as that process.
     """
@@ -35,17 +37,17 @@ def seeded(seed: str) -> Iterator[None]:
 
 
 def bookmark() -> Callable[[], None]:
-    """Return a function that makes the seeded values go on from where they are now."""
-    of_the_system = _SOURCE.getstate()
-    of_the_module = random.getstate()
+    """Save the state of the seeded random generators, and return a function that restores it."""
+    entropy_state = _SOURCE.getstate()
+    module_state = random.getstate()
 
     def go_on() -> None:
-        _SOURCE.setstate(of_the_system)
-        random.setstate(of_the_module)
+        _SOURCE.setstate(entropy_state)
+        random.setstate(module_state)
 
     return go_on
 
 
 def _seed(self: random.Random, a: Any = None, version: int = 2) -> None:
-    """Stand in for `Random.seed`: without a seed, draw one from ours and not from the system."""
+    """Seed a generator as `Random.seed` does, but take a missing seed from the seeded entropy source."""
     _SEED(self, _SOURCE.getrandbits(128) if a is None else a, version)

@@ -1,4 +1,4 @@
-"""Stand-ins for what is left in an answer after debugging: `display(...)`, `breakpoint()` and `set_trace()`.
+"""Replaces the debugging calls that a learner may leave in: `display()`, `breakpoint()` and `set_trace()`.
 
 Like `print`, these cost no points. IPython itself isn't imported: it may be missing, and it loads too slowly.
 """
@@ -18,7 +18,10 @@ REAL_SETTRACE = sys.settrace  # bound before an exercise with threads replaces i
 
 
 def stand_ins(source: str, at_breakpoint: Callable[..., None]) -> list[Replacement]:
-    """Return the replacements that this source needs. Each kind of breakpoint then calls `at_breakpoint`."""
+    """Return the patches that make `display` calls and breakpoints in `source` harmless.
+
+    Once they are applied, every kind of breakpoint calls `at_breakpoint`.
+    """
     replacements: list[Replacement] = [
         (vars(sys), "breakpointhook", at_breakpoint),
         (vars(builtins), "display", getattr(builtins, "display", _display)),
@@ -37,7 +40,7 @@ def stand_ins(source: str, at_breakpoint: Callable[..., None]) -> list[Replaceme
 
 @contextmanager
 def replaced(replacements: Iterable[Replacement]) -> Iterator[None]:
-    """Make replacements for the time of a `with` block."""
+    """Apply the replacements during the `with` block, and restore the original values afterward."""
     with ExitStack() as undo:
         for namespace, name, stand_in in replacements:
             undo.callback(restore, namespace, name, namespace.get(name))
@@ -46,7 +49,7 @@ def replaced(replacements: Iterable[Replacement]) -> Iterator[None]:
 
 
 def restore(namespace: dict[str, Any], name: str, value: object) -> None:
-    """Put back a name's earlier value. None means that the name wasn't there."""
+    """Set a name in a namespace back to `value`, or remove the name if `value` is None."""
     if value is None:
         namespace.pop(name, None)
     else:
@@ -54,7 +57,7 @@ def restore(namespace: dict[str, Any], name: str, value: object) -> None:
 
 
 def _modules(at_breakpoint: Callable[..., None]) -> dict[str, ModuleType]:
-    """Return stand-ins for the modules that a notebook's `display` and other debuggers come from."""
+    """Build fake modules for IPython's `display` and for third-party debuggers."""
     names = ("IPython", "IPython.core", "IPython.display", *_DEBUGGERS)
     modules = {name: ModuleType(name) for name in names}
     for name, module in modules.items():

@@ -1,4 +1,4 @@
-"""Times one call of an answer: how long it computes, and how long it sleeps or blocks.
+"""Measures the time that one call to a learner's code spends computing, sleeping or blocked.
 
 Time spent waiting for a free processor isn't counted, so a busy machine doesn't make an answer fail.
 `answer_process.py` makes a `Stopwatch` for each command, and calls `count` after each short wait for the reply.
@@ -54,14 +54,21 @@ class Stopwatch:
         return time.monotonic() >= self._wall_deadline
 
     def seconds_to_next_sample(self, warning_share: float) -> float:
-        """Return a slice, or less if the count is about to reach `warning_share` of the limit, or the limit."""
+        """Return how long to wait before the next sample.
+
+        That is one sampling interval, or less if the counted time is about to reach `warning_share` of the
+        limit, or the limit itself.
+        """
         until_warning = self.seconds * warning_share - self.counted
         until_deadline = until_warning if until_warning > 0 else self.left
         slice_seconds = DETECTOR_SLICE_SECONDS if self._clock is None else SLICE_SECONDS
         return min(slice_seconds, max(until_deadline, SHORTEST_SLICE_SECONDS))
 
     def count(self, *, waited: bool) -> None:
-        """Add the time used since the last sample. `waited` means that no reply came in that whole interval."""
+        """Add the time that the process has used since the last sample to `counted`.
+
+        `waited` means that no reply came in that whole interval.
+        """
         wall_now = time.monotonic()
         cpu_now = self._cpu_seconds()
         passed = wall_now - self._wall_at_sample
@@ -73,7 +80,7 @@ class Stopwatch:
         if not waited:
             self._sleep_detector.reset()
         elif self._clock is None:
-            # Detecting a sleep can take longer than the limit. The other calls mustn't pay for that.
+            # Detecting a sleep can take longer than the limit. The excess must not count for other calls.
             self.counted += min(self._sleep_detector.add_slice(passed, used), max(self.left, 0.0))
         elif used < passed * IDLE_SHARE and not _wants_to_compute(self._pid):
             # Little CPU time means either sleeping or waiting for a processor. Only the second is runnable.
@@ -85,7 +92,7 @@ class Stopwatch:
         self._cpu_at_sample = self._cpu_seconds()
 
     def _cpu_seconds(self) -> float | None:
-        """Return the process's CPU time in seconds; None if it has ended or the system doesn't report it."""
+        """Return the process's CPU time in seconds, or None if it has ended or the system doesn't report it."""
         if self._clock is None:
             return None if self._pid is None else usage.cpu_seconds(self._pid)
         try:
@@ -95,17 +102,18 @@ class Stopwatch:
 
 
 class _SleepDetector:
-    """Tells a sleeping process from one that waits for a processor, where psutil calls both "running".
+    """Detects whether a process is sleeping, or only waiting for a processor.
 
-    That is so on Windows and macOS. A process is *quiet* for as long as it hardly computes. It was asleep if
-    a processor stood idle meanwhile, or if it stays quieter than a busy machine would make it.
+    On Windows and macOS, psutil reports both as "running". A process is *quiet* for as long as it hardly
+    computes. It was asleep if a processor was idle meanwhile, or if it stays quieter than a busy machine would
+    make it.
     """
 
     def __init__(self) -> None:
         self.reset()
 
     def reset(self) -> None:
-        """Forget all slices so far."""
+        """Discard all measurements so far."""
         self._idle_at_sample: float | None = None
         self._end_quiet_time()
 
@@ -114,7 +122,10 @@ class _SleepDetector:
         self._cpu_seconds = 0.0  # used in that time
 
     def add_slice(self, passed: float, used: float) -> float:
-        """Take a slice's wall and CPU seconds. Return the seconds of sleep that it reveals, usually 0."""
+        """Record one sampling interval, and return the seconds of newly detected sleep, which is usually 0.
+
+        `passed` is the interval's wall time, and `used` is its CPU time.
+        """
         # The first slice has no earlier reading, because nearly all commands end before one is needed.
         idle_now = usage.idle_seconds()
         idle = 0.0 if idle_now is None or self._idle_at_sample is None else idle_now - self._idle_at_sample
@@ -138,7 +149,10 @@ class _SleepDetector:
 
 
 def _wants_to_compute(pid: int | None) -> bool:
-    """Return whether any thread of the process is running or runnable; False if /proc doesn't say."""
+    """Return whether any thread of the process is running or runnable, according to /proc.
+
+    Return False if /proc can't be read.
+    """
     try:
         stats = [path.read_text() for path in Path(f"/proc/{pid}/task").glob("*/stat")]
         # A thread's state comes after its name, which is in brackets and can contain some.
@@ -149,7 +163,7 @@ def _wants_to_compute(pid: int | None) -> bool:
 
 
 def _processor_clock(pid: int) -> int | None:
-    """Return the id of the clock that counts a process's CPU time over all its threads; None if there is none.
+    """Return the id of the clock that counts the CPU time of all threads of a process, or None.
 
     Source: clock_getcpuclockid(3); Linux derives the clock id from the pid in this way.
     """

@@ -1,4 +1,6 @@
-"""Reads what a process uses on Windows and macOS, with psutil. Linux's kernel tells the grader directly.
+"""Reads a process's CPU time and memory use with psutil, on Windows and macOS.
+
+On Linux, the grader gets them directly from the kernel.
 
 Each function returns None if the process has ended, or if psutil isn't installed.
 """
@@ -21,7 +23,7 @@ def cpu_seconds(pid: int) -> float | None:
 
 
 def memory_bytes(pid: int) -> int | None:
-    """Return the memory that a process holds."""
+    """Return how many bytes of memory a process uses."""
     if psutil := _import_psutil():
         with suppress(psutil.Error, OSError):
             memory = _find_process(pid).memory_info()
@@ -31,7 +33,7 @@ def memory_bytes(pid: int) -> int | None:
 
 
 def idle_seconds() -> float | None:
-    """Return how long the processors that this process and its children can use have been idle, in sum."""
+    """Return the total idle time of the processors that this process and its children can use."""
     psutil = _import_psutil()
     if psutil is None:
         return None

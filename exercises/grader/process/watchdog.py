@@ -31,10 +31,11 @@ _TOOL_IDS = range(6)  # all that `sys.monitoring` has
 
 
 class AwakeClock:
-    """A clock in seconds that can leave out the time in which the tab was frozen, or the machine slept.
+    """A clock in seconds that can leave out the time in which the tab was frozen or the machine slept.
 
-    The watchdog reads it at each tick, so that time shows as a gap between two readings. But so does a slow
-    call of C. Only a page that can end this Python should set `longest_gap`, the most that one gap counts for.
+    The watchdog reads the clock at each tick, so such time shows as a gap between two readings. One gap counts
+    for at most `longest_gap`. A slow call to C code causes a gap too, so only a page that can terminate this
+    interpreter should set that limit.
     """
 
     def __init__(self) -> None:
@@ -54,11 +55,13 @@ awake_seconds = AwakeClock()
 
 
 class TooSlow(BaseException):
-    """Raised in an answer whose time is over."""
+    """Raised inside the learner's code when it exceeds its time limit."""
 
 
 class Watchdog:
-    """Limits the time of the modules whose `__file__` begins with one of `paths`. `watchdog` makes one.
+    """Interrupts code that runs too long in the modules whose `__file__` begins with one of `paths`.
+
+    Create it with `watchdog`.
 
     Attributes:
         frames: Where the answer was interrupted during the last `limit`, innermost first; else empty.
@@ -83,7 +86,7 @@ class Watchdog:
             self._undo.close()
 
     def on_tick(self, _signal: int, frame: FrameType | None) -> None:
-        """Interrupt the answer if it's running, and its time is over."""
+        """Raise `TooSlow` if the learner's code is running and has exceeded its time limit."""
         self._at_each_tick()
         now = awake_seconds()
         if self._deadline is None or now < self._deadline:
@@ -102,7 +105,7 @@ class Watchdog:
         raise TooSlow("your code took too long, and was stopped")
 
     def _interrupt_each_line(self) -> None:
-        """Keep raising, so that a bare `except` inside the loop doesn't save it."""
+        """Raise `TooSlow` at every further line, so that a bare `except` can't keep a loop running."""
         if sys.version_info >= (3, 12):
             tool = next(tool for tool in _TOOL_IDS if sys.monitoring.get_tool(tool) is None)
             line_event = sys.monitoring.events.LINE
@@ -122,7 +125,7 @@ class Watchdog:
 
 @contextmanager
 def watchdog(*paths: str, at_each_tick: Callable[[], None] = lambda: None) -> Iterator[Watchdog]:
-    """Yield a `Watchdog` for these files and folders, which works during the `with` block."""
+    """Yield a `Watchdog` that monitors the code in these files and folders during the `with` block."""
     dog = Watchdog(paths, at_each_tick)
     with _ticks(dog.on_tick):
         yield dog

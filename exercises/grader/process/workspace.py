@@ -32,7 +32,7 @@ class Host:
     process: "AnswerProcess | BrowserAnswer | None" = None
 
     def end(self) -> None:
-        """End the process; the next caller starts another one."""
+        """Close the answer's process, so that the next caller starts a new one."""
         if self.process is not None:
             self.process.close()
             self.process = None

@@ -2,9 +2,9 @@
 
 race_test.py           `RaceTest`: the calls of several threads, and their results
 service.py             takes the grader's commands in the answer's process
-module_state.py        does the answer's file have to be executed again for each run?
+module_state.py        decides whether the answer's file has to be executed again for each run
 search.py              tries schedules, and reports each new outcome
-planner.py             which schedules: no switch, one, two, then random ones
+planner.py             chooses the schedules: no switch, one, two, then random ones
 schedules.py           what a schedule is; schedule_ids.py names one for a replay
 play.py                runs one race test under one schedule
 scheduled_run.py       counts each thread's steps, and switches at the planned ones

@@ -14,7 +14,10 @@ COMPREHENSIONS = frozenset(("<listcomp>", "<setcomp>", "<dictcomp>"))
 
 
 class Reassigned(NamedTuple):
-    """The names that a program may bind again. All others keep their first value."""
+    """The attribute and global names that a program may reassign.
+
+    All other names keep their first value.
+    """
 
     attributes: set[str]  # set or deleted outside `__init__`, on whatever object
     global_names: set[str]  # set or deleted by a function
@@ -23,7 +26,9 @@ class Reassigned(NamedTuple):
 
 
 def find_reassigned(codes: Sequence[CodeType]) -> Reassigned:
-    """Return the names that these code objects assign to. Nested code has to be among them.
+    """Return the attribute and global names that these code objects assign to.
+
+    Nested code objects must be included in `codes`.
 
     >>> program = compile("def poll(self): self.count = self.limit", "answer.py", "exec")
     >>> find_reassigned(list(with_nested_code(program)))

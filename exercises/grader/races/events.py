@@ -5,9 +5,10 @@ JSON lists, where `two_column_trace.py` and `judging/race_failures.py` read them
 """
 
 from enum import StrEnum
-from typing import NamedTuple, TypedDict
+from typing import Literal, NamedTuple, TypedDict
 
-Wait = TypedDict("Wait", {"thread": str, "line": int, "for": str, "holder": str, "since": int})
+WaitReason = Literal["a lock", "a notify", "time"]
+Wait = TypedDict("Wait", {"thread": str, "line": int, "for": WaitReason, "holder": str, "since": int})
 """What a blocked thread waits for. It's a dict because checks find it in `Seen.end`.
 
 `thread` waits in `line`. The value of `for` is "a lock", "a notify" or "time". The thread `holder` has taken
@@ -16,7 +17,7 @@ the lock in the line `since`. An unknown line is 0, and an unknown holder is "".
 
 
 class EventKind(StrEnum):
-    """What a thread does."""
+    """The kinds of action that are recorded for a thread."""
 
     CALLS = "calls"
     RETURNS = "returns"
@@ -29,7 +30,10 @@ class EventKind(StrEnum):
 
 
 class Event(NamedTuple):
-    """One thing that a thread does. Each field with a default is set only for the kinds named beside it."""
+    """One recorded action of a thread.
+
+    Each field with a default is set only for the kinds named beside it.
+    """
 
     kind: EventKind
     thread: str
@@ -40,7 +44,7 @@ class Event(NamedTuple):
 
 
 def describe_wait(wait: Wait) -> str:
-    """Return the words that follow "A waits".
+    """Describe where a thread waits and for what, as text that can follow "A waits".
 
     >>> describe_wait({"thread": "A", "line": 12, "for": "a lock", "holder": "B", "since": 30})
     'in line 12 for a lock that B took in line 30'

@@ -15,7 +15,7 @@ from exercises.grader.races.bytecode import Reassigned
 from exercises.grader.races.patched_locks import Lock
 
 ANSWER_MODULE = "answer"  # the name under which process/loaded_answer.py executes the file
-# `Lock` is among them because `RaceRunner.run` first opens every lock.
+# `Lock` is among them because `RaceRunner.run` first releases every lock.
 STATELESS_TYPES = (
     int, str, bytes, float, type(None), frozenset, Lock, FunctionType, BuiltinFunctionType, ModuleType,
     property, staticmethod, classmethod, MemberDescriptorType, type, Enum,
@@ -53,13 +53,16 @@ def _answers_classes(module_globals: Mapping[str, object]) -> list[type]:
 
 
 def _class_attributes(cls: type) -> set[str]:
-    """Return the attributes that all objects of a class share, so no slots and no dataclass fields."""
+    """Return the names of the attributes that all instances share, without slots and dataclass fields."""
     names = {name for name, value in vars(cls).items() if not isinstance(value, MemberDescriptorType)}
     return names - set(getattr(cls, "__dataclass_fields__", ()))
 
 
 def _has_class_variable(cls: type) -> bool:
-    """Return whether a class has a shared value for `setattr` to replace. Methods and properties are none."""
+    """Return whether a class has a class variable that `setattr` could replace.
+
+    Methods and properties don't count.
+    """
     values = [vars(cls)[name] for name in _class_attributes(cls) if not name.startswith("__")]
     return any(not hasattr(value, "__get__") for value in values)
 
@@ -75,7 +78,7 @@ def _holds_mutable_value(namespace: Mapping[str, object]) -> bool:
 
 
 def _default_arguments(value: object) -> tuple[object, ...]:
-    """Return the default arguments of a function or method of the answer; () for any other value."""
+    """Return the default arguments of a function or method in the learner's code, or () for other values."""
     function = value.__func__ if isinstance(value, staticmethod | classmethod) else value
     if not isinstance(function, FunctionType) or function.__module__ != ANSWER_MODULE:
         return ()

@@ -35,7 +35,7 @@ class WaitsForItself(WaitsForEver):
 
 
 class ScheduledThread(Protocol):
-    """What the locks need from `scheduler.Thread`."""
+    """The part of `scheduler.Thread`'s interface that the patched locks use."""
 
     name: str
     is_muted: bool  # whether its steps are ignored for now
@@ -45,7 +45,10 @@ class ScheduledThread(Protocol):
         """Return the line of the answer's code that the thread is executing."""
 
     def wait(self, lock: "Lock | None", seconds: float) -> bool:
-        """Let others run until the lock is released or `seconds` have passed. Return False on a timeout."""
+        """Let other threads run until the lock is released or `seconds` pass.
+
+        Return False on a timeout.
+        """
 
     def on_acquired(self, lock: "Lock") -> None:
         """Called after this thread has acquired the lock."""
@@ -80,7 +83,7 @@ class Control:
     forced_timeouts: dict[str, int] = field(default_factory=dict)
 
     def begin_run(self, forced_timeouts: dict[str, int]) -> None:
-        """Reset the fields that describe one run."""
+        """Reset the per-run state before a new run of a race test."""
         self.skipped_seconds = 0.0
         self.own_threads_started = False
         self.has_timed_wait = False
@@ -92,7 +95,7 @@ class Control:
 
 
 CONTROL = Control()
-LOCKS: "weakref.WeakSet[Lock]" = weakref.WeakSet()  # all patched locks; each run starts by opening them
+LOCKS: "weakref.WeakSet[Lock]" = weakref.WeakSet()  # all patched locks; each run starts by releasing them
 
 
 class Lock:
@@ -114,7 +117,7 @@ class Lock:
         self.taken_in_line = 0
 
     def acquire(self, blocking: bool = True, timeout: float = NO_LIMIT) -> bool:  # noqa: FBT001, FBT002  as threading has it
-        """Take the lock, as `threading.Lock.acquire` does."""
+        """Acquire the lock, as `threading.Lock.acquire` does."""
         if self.is_reentrant and self._owner_id == get_ident():
             self._depth += 1
             return True
@@ -167,7 +170,10 @@ class Lock:
         return self._real_lock.acquire(timeout=seconds)
 
     def _raise_endless_wait(self) -> NoReturn:
-        """Raise instead of waiting forever, and say whether the call that holds the lock is still running."""
+        """Raise `WaitsForEver` instead of blocking on a lock that can never be released.
+
+        If the call that holds the lock is still running, the error is `WaitsForItself`.
+        """
         where_taken = f" in line {self.taken_in_line}" if self.taken_in_line else ""
         frame = _calling_frame()
         where_asked = f" in line {frame.f_lineno}" if frame else ""
@@ -178,7 +184,7 @@ class Lock:
         raise WaitsForItself(f"it tries to acquire a lock{where_asked} that it already acquired{where_taken}")
 
     def release(self) -> None:
-        """Give the lock back, as `threading.Lock.release` does."""
+        """Release the lock, as `threading.Lock.release` does."""
         if not self._real_lock.locked() or (self.is_reentrant and self._owner_id != get_ident()):
             raise RuntimeError("release of a lock that is not held")
         self._depth -= 1
@@ -197,7 +203,10 @@ class Lock:
         return self._real_lock.locked()
 
     def force_open(self) -> None:
-        """Open the lock for a new run, unless a thread outside the race finder, such as Jupyter's, holds it."""
+        """Release the lock before a new run, whichever thread of the race finder holds it.
+
+        A lock that another thread holds, such as one of Jupyter's, is left alone.
+        """
         if not self._real_lock.locked():
             return
         for thread in threading.enumerate():
@@ -239,7 +248,10 @@ class RLock(Lock):
 
 
 class Waiter(Lock):
-    """The lock that a Condition makes for each waiting thread. An endless wait for it means a missed notify."""
+    """The lock that a `Condition` creates for each waiting thread.
+
+    An endless wait for this lock means that a notify was missed.
+    """
 
     is_condition_waiter = True
 

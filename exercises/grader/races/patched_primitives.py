@@ -29,14 +29,17 @@ _BYSTANDERS: set[int | None] = set()
 
 
 def install() -> None:
-    """Apply all patches for the rest of this process."""
+    """Replace Python's locks, sleep and clocks for the rest of this process."""
     for patch in PATCHES:
         setattr(patch.owner, patch.name, patch.replacement)
 
 
 @contextmanager
 def patched() -> Iterator[None]:
-    """Apply all patches during the `with` block. A lock that is made there stays a patched one."""
+    """Replace Python's locks, sleep and clocks during the `with` block.
+
+    A lock that is created inside the block remains a patched lock afterward.
+    """
     originals = [getattr(patch.owner, patch.name, None) for patch in PATCHES]
     _BYSTANDERS.update({thread.ident for thread in threading.enumerate()} - {threading.get_ident()})
     install()
@@ -56,7 +59,10 @@ class SimpleQueue(queue.Queue[Any]):
 
 
 def sleep(seconds: float) -> None:
-    """Sleep. Under a scheduler this takes no time: the clock moves on once no other thread can run."""
+    """Sleep as `time.sleep` does, but without really waiting in a scheduled thread.
+
+    For such a thread, the clock jumps forward once no other thread can run.
+    """
     thread = CONTROL.current_thread()
     if thread is None:
         _REAL_SLEEP(seconds)
@@ -77,14 +83,14 @@ def _ignore_settrace(_: object) -> None:
 
 
 def _timeout_clock() -> float:
-    """Return the monotonic time, with the seconds that sleeps and timeouts have skipped."""
+    """Return the monotonic time plus the seconds that simulated sleeps and timeouts have skipped."""
     return _REAL_MONOTONIC() + CONTROL.skipped_seconds
 
 
 def _coarse(real_clock: Callable[[], float]) -> Callable[[], float]:
-    """Return a clock that includes the skipped seconds, and on which two readings can be equal.
+    """Return a low-resolution version of a clock, which also includes simulated sleep time.
 
-    So an answer that uses the time as a unique token fails on every system, and not only on Windows.
+    Two readings can be equal, so code that uses the time as a unique token fails everywhere, as on Windows.
     """
     return lambda: (real_clock() + CONTROL.skipped_seconds) // TICK_SECONDS * TICK_SECONDS
 
@@ -94,7 +100,7 @@ def _in_nanos(clock: Callable[[], float]) -> Callable[[], int]:
 
 
 class Patch(NamedTuple):
-    """An attribute of a module or class, and what takes its place."""
+    """An attribute of a module or class, and its replacement."""
 
     owner: ModuleType | type
     name: str

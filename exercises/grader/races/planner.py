@@ -12,7 +12,7 @@ touch shared data, so each line of that critical section is still tried. But one
 steps, as with `asdict(job)`, and each run repeats them all. To try every step would square the line's cost, so
 a long line gets only a sample, until some switch in its section lets another thread get through.
 
-`search.py` iterates over `Planner.outcomes`.
+A *step* is a point at which a thread can be interrupted. `search.py` iterates over `Planner.outcomes`.
 """
 
 import random
@@ -30,7 +30,7 @@ Item = TypeVar("Item")
 
 
 class Section(NamedTuple):
-    """A critical section of a thread, as it's numbered in the run of the schedule `seen_in`."""
+    """One critical section of a thread, identified by its number in the run of the schedule `seen_in`."""
 
     seen_in: Schedule
     thread: str
@@ -38,7 +38,9 @@ class Section(NamedTuple):
 
 
 class Planner:
-    """Chooses and runs the schedules of one race test. `tried` counts those that the caller has moved past.
+    """Chooses and runs the thread schedules of one race test.
+
+    `tried` counts a schedule once the caller asks for the next outcome.
 
     Args:
         threads: The threads' names, one letter each.
@@ -53,7 +55,7 @@ class Planner:
         self.tried = Tried()
         self._earlier_runs: dict[Schedule, Outcome] = {}  # those with at most one switch
         self._futile_sections: set[Section] = set()
-        self._open_sections: set[Section] = set()  # those that don't keep the other threads out
+        self._open_sections: set[Section] = set()  # sections that don't block the other threads
         # Each thread starts once: "ABC", "BCA", "CAB". Only random schedules have other orders.
         self._serial_schedules = [Schedule(threads[first:] + threads[:first]) for first in range(len(threads))]
 
@@ -97,7 +99,10 @@ class Planner:
                 self.tried.one += 1
 
     def _sample_of_each_line(self, serial: Schedule, switches: list[Step]) -> set[Step]:
-        """Return a few of the switches in each line of each critical section, with its first and its last."""
+        """Return a sample of the switches for each source line of each critical section.
+
+        The sample includes each line's first and last switch.
+        """
         step_lines = self._earlier_runs[serial].step_lines
         by_line = defaultdict(list)
         for switch in switches:
@@ -110,7 +115,7 @@ class Planner:
         return sample
 
     def _single_switches(self, serial: Schedule, *, within_line: bool) -> list[Step]:
-        """Return the steps of a run without switches at which a switch is worth trying."""
+        """Return the steps at which a single thread switch is worth trying, based on a run without switches."""
         outcome = self._earlier_runs[serial]
         switches = []
         for thread in serial.order[:-1]:  # the last thread has nobody left to switch to
@@ -154,7 +159,10 @@ class Planner:
                         yield Schedule(serial.order, (first, second))
 
     def _is_second_switch_pointless(self, schedule: Schedule) -> bool:
-        """Return whether the run with only the first switch shows that the second can't change anything."""
+        """Return whether a schedule's second thread switch is known to have no effect.
+
+        That is judged from the earlier run that had only the first switch.
+        """
         first_only = schedule.without(index=1)
         second = schedule.switches[1]
         if first_only not in self._earlier_runs:
@@ -171,17 +179,21 @@ class Planner:
         if not steps:
             return
 
-        chance = random.Random(self._bounds.seed)  # noqa: S311  a search, no secret
+        rng = random.Random(self._bounds.seed)  # noqa: S311  a search, no secret
         for _ in range(self._bounds.drawn):
-            order = "".join(chance.sample(self._threads, len(self._threads)))
-            count = min(chance.randint(2, MOST_RANDOM_SWITCHES), len(steps))
-            schedule = Schedule(order, tuple(sorted(chance.sample(steps, count))))
+            order = "".join(rng.sample(self._threads, len(self._threads)))
+            count = min(rng.randint(2, MOST_RANDOM_SWITCHES), len(steps))
+            schedule = Schedule(order, tuple(sorted(rng.sample(steps, count))))
             if not self._equals_serial_run(schedule):
                 yield self._run(schedule)
                 self.tried.drawn += 1
 
     def _equals_serial_run(self, schedule: Schedule) -> bool:
-        """Return whether the first of two threads has only futile switches, and so runs as if it were alone."""
+        """Return whether a two-thread schedule would behave like one without switches.
+
+        That is the case if each switch of the first thread is futile, because the other thread blocks
+        immediately.
+        """
         starter, *others = list(schedule.order)
         if len(others) != 1:
             return False
@@ -202,12 +214,15 @@ class Planner:
         return Section(seen_in, step.thread, sections[step.number - 1])
 
     def _remember_if_futile(self, section: Section, outcome: Outcome) -> None:
+        """Remember a critical section in which a thread switch only made all other threads block."""
         if outcome.last_switch_was_futile and section.number != NO_SECTION:
             self._futile_sections.add(section)
 
 
 def outer_sections(sections: Sequence[int]) -> set[int]:
-    """Return the critical sections that lead straight into another, given the section of each step.
+    """Return the critical sections that are directly followed by another one, as with nested locks.
+
+    `sections` has the section number of each step.
 
     A deadlock of two locks needs a switch in one of them, between taking one lock and the other.
 
@@ -222,7 +237,7 @@ def outer_sections(sections: Sequence[int]) -> set[int]:
 
 
 def _steps_of(outcome: Outcome, thread: str, *, within_line: bool) -> list[Step]:
-    """Return a thread's steps that are within a line, or else those that start a line."""
+    """Return a thread's steps that start a source line, or with `within_line`, all its other steps."""
     steps = []
     previous_line = None
     for number, line in enumerate(outcome.step_lines[thread], start=1):
@@ -233,12 +248,12 @@ def _steps_of(outcome: Outcome, thread: str, *, within_line: bool) -> list[Step]
     return steps
 
 
-def _evenly_spaced(items: Sequence[Item], most: int) -> list[Item]:
-    """Return at most `most` of the items.
+def _evenly_spaced(items: Sequence[Item], limit: int) -> list[Item]:
+    """Return at most `limit` evenly spaced items.
 
     >>> _evenly_spaced("abcdef", 3)
     ['a', 'c', 'e']
     """
-    if len(items) <= most:
+    if len(items) <= limit:
         return list(items)
-    return [items[number * len(items) // most] for number in range(most)]
+    return [items[number * len(items) // limit] for number in range(limit)]

@@ -102,7 +102,10 @@ class RaceRunner:
         return "".join(name for name in self.calls if name not in {BEFORE, AFTER})
 
     def warm_up(self, order: str) -> None:
-        """Make one run and discard it: Python 3.12 and the answer may do one-time set-up in the first."""
+        """Run the race test once and discard the result.
+
+        Python 3.12 and the learner's code may do one-time setup in the first run.
+        """
         self.run(Schedule(order), all_steps=True)
 
     def run(
@@ -166,7 +169,10 @@ class RaceRunner:
 
 
 class _Unconverted(NamedTuple):
-    """An immutable return value. Converting is slow while threads are traced, so it waits for the run's end."""
+    """An immutable return value that is converted to a reply only after the run.
+
+    Converting is slow while threads are traced.
+    """
 
     value: object
 
@@ -214,7 +220,9 @@ class _Caller:
         return _convert_muted(self._runner.value_reply, value)
 
     def _resolve(self, arg: object) -> object:
-        """Return a plain argument as it is. For a packed `race_test.Take`, return the field that it names.
+        """Return a call's argument, replacing a reference to an earlier call's result with its value.
+
+        Such a reference is a packed `race_test.Take`.
 
         Raises:
             LookupError: The earlier call's result has no such field.
@@ -228,7 +236,10 @@ class _Caller:
         return value
 
     def record(self, event: Event) -> None:
-        """Keep an event if events are wanted. Each instruction reports its line, so repeats are dropped."""
+        """Record an event, if recording is on and `MAX_EVENTS` isn't reached.
+
+        Each instruction reports its line, so consecutive duplicates are dropped.
+        """
         if not self._records_events or len(self.events) >= MOST_EVENTS:
             return
         if not self.events or self.events[-1] != event:
@@ -248,7 +259,10 @@ class _Caller:
 
 
 def _convert_muted(convert: Callable[[Any], Reply], value: object) -> Reply:
-    """Return `convert(value)`. That can run the answer's properties or `__str__`, which must add no steps."""
+    """Return `convert(value)`, without counting the conversion as steps of the calling thread.
+
+    Converting can run the learner's properties or `__str__`.
+    """
     thread = CONTROL.current_thread()
     if thread is None:
         return convert(value)
@@ -267,7 +281,10 @@ class _NullStream(io.TextIOBase):
 
 @contextmanager
 def _printing(*, shown: bool) -> Iterator[None]:
-    """Discard the answer's prints unless `shown`. Restore `sys.stdout` in any case: the answer may set it."""
+    """Discard printed output during the `with` block, unless `shown` is true.
+
+    `sys.stdout` is restored in either case, because the learner's code may replace it.
+    """
     original = sys.stdout
     if not shown:
         sys.stdout = _NullStream()

@@ -45,7 +45,9 @@ TRACED_LIBRARY_CODE = tuple(code_defined_in(copy, dataclasses, collections, _col
 
 
 class Points:
-    """The switch points of an answer's code. Creating this also prepares the tracer for that code.
+    """Finds the instructions in a learner's code before which a thread switch can matter.
+
+    Creating an instance also prepares the tracer for that code.
 
     Args:
         outermost: The modules or functions that will run. The code nested in them is included.
@@ -65,7 +67,7 @@ class Points:
         TRACING.prepare(self._traced_code.values())
 
     def of(self, code: CodeType) -> Instructions | None:
-        """Return the switch points and lines of a code object; None if it isn't traced."""
+        """Return the switch points and line numbers of a code object, or None if it isn't traced."""
         key = id(code)
         if key not in self._traced_code:
             return None
@@ -112,7 +114,7 @@ class Points:
         return instruction.opname not in LOCAL_NAMES and not _name_has(instruction, LOCAL_NAME_PARTS)
 
     def _find_lines(self, code: CodeType) -> list[int]:
-        """Return the line of each instruction; 0 for one that has no line in the answer."""
+        """Return the source line of each instruction, with 0 for one that has no line in the learner's file."""
         if code.co_filename not in self.paths:
             return [0] * _length(code)
         lines = [code.co_firstlineno] * _length(code)

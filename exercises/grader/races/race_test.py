@@ -27,7 +27,10 @@ THREADS = "ABCDEF"
 
 @dataclass(frozen=True, slots=True)
 class Take:
-    """An argument taken from an earlier call's result, by field. If it is missing, the call is skipped."""
+    """A call argument that is taken from a field of an earlier call's result.
+
+    If that field is missing, the call is skipped.
+    """
 
     thread: str
     number: int  # the earlier call's index among that thread's calls
@@ -65,7 +68,9 @@ class Call:
 
 @dataclass(frozen=True, slots=True)
 class Got:
-    """How one call ended. That is its `kind`.
+    """The result of one call in a race test.
+
+    Its `kind` is one of these:
 
     "value"        it returned `value`
     "raised"       it raised `error` with `message`; `ancestors` names the error's class and base classes
@@ -101,7 +106,7 @@ class Got:
         )
 
     def field(self, name: str) -> Any:
-        """Return a field of the record that the call returned; None if there is no such field."""
+        """Return a field of the record that the call returned, or None if there is no such field."""
         return self.value.fields.get(name) if isinstance(self.value, Record) else None
 
 
@@ -134,13 +139,13 @@ class RaceTest:
     options: Mapping[str, Any] = field(default_factory=dict)  # the constructor's keyword arguments
 
     def __post_init__(self) -> None:
-        """Require single-letter thread names, since a schedule's id is made of them."""
+        """Require single-letter thread names, because a schedule's id is built from them."""
         if not all(len(name) == 1 and name in THREADS for name in self.threads):
             raise ValueError(f"threads are named by one of the letters {THREADS}")
 
     @property
     def all(self) -> dict[str, tuple[Call, ...]]:
-        """All calls by thread name: the setup calls, the concurrent threads, then the final calls."""
+        """All calls by thread name, in the order of setup calls, concurrent threads and final calls."""
         return {BEFORE: self.before, **self.threads, AFTER: self.after}
 
     @property
@@ -160,7 +165,7 @@ class RaceTest:
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """The outcome of one run of a race test: its schedule, and each call's result."""
+    """The schedule and the call results of one run of a race test."""
 
     order: str  # in which the threads start, such as "BA"
     switches: tuple[tuple[str, int], ...]  # where they were interrupted; see `schedules.Step`

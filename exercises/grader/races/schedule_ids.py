@@ -20,7 +20,9 @@ ID = re.compile(rf"(?P<order>[A-Z]+)(?P<switches>(?:-{LOCATION.pattern})*)")
 
 @dataclass(frozen=True, slots=True)
 class Location:
-    """A thread's step in terms of the source: which visit to which line, and how many steps into that visit.
+    """The position of a thread's step in the source code.
+
+    It consists of the line, which visit to that line it is, and how many steps into the visit.
 
     >>> str(Location("A", 93)), str(Location("A", 93, visit=2, part=1))
     ('A93', 'A93x2.1')
@@ -38,7 +40,7 @@ class Location:
 
 
 class ParsedId(NamedTuple):
-    """The order of the threads, and the location of each switch."""
+    """A parsed schedule id, with the order of the threads and the location of each switch."""
 
     order: str
     locations: list[Location]
@@ -88,7 +90,7 @@ def find_schedule(runner: RaceRunner, order: str, switches: Sequence[Location]) 
 
 
 def _locations_of_steps(thread: str, step_lines: Sequence[int]) -> list[Location]:
-    """Return the location of each step of a thread, given the line of each.
+    """Return the source location of each of a thread's steps, given their line numbers.
 
     >>> [str(location) for location in _locations_of_steps("A", [7, 7, 8, 7])]
     ['A7', 'A7.1', 'A8', 'A7x2']

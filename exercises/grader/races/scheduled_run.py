@@ -40,7 +40,7 @@ STUCK_CHECKS = 6  # how often the progress is checked within `STUCK_SECONDS`
 
 @dataclass(slots=True)
 class _Tracking:
-    """What a run counts for one thread.
+    """The planned switches and the progress counters of one thread during a run.
 
     Tracing each instruction is slow. So it can stop one step past the last planned switch, which is enough to
     show whether the thread could continue there. `progress` is counted to the end.
@@ -55,7 +55,9 @@ class _Tracking:
 
 
 class ScheduledRun:
-    """One execution of several threads under one schedule. It's the tracer's `Listener` meanwhile.
+    """One execution of several threads under one schedule.
+
+    It's the tracer's `TraceListener` while it runs.
 
     Args:
         bodies: Each thread's function, by name, in the order in which the threads get the turn.
@@ -143,11 +145,14 @@ class ScheduledRun:
 
     @property
     def wants_instructions(self) -> bool:
-        """Whether the running thread's instructions still need to be reported."""
+        """Whether the tracer should keep reporting each instruction of the running thread."""
         return self._tracking[self.scheduler.active].is_traced
 
     def instructions_of(self, code: CodeType) -> Instructions | None:
-        """Return a code object's switch points and lines; None if it isn't traced, or the thread is muted."""
+        """Return a code object's switch points and line numbers.
+
+        Return None if the code isn't traced, or the running thread's steps are being ignored.
+        """
         return None if self.scheduler.active.is_muted else self._points.of(code)
 
     def on_instruction(self, instructions: Instructions, index: int) -> None:

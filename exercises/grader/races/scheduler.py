@@ -1,4 +1,4 @@
-"""Runs several real threads so that only one of them is ever awake.
+"""Runs several real threads so that only one of them executes at a time.
 
 That thread "has the turn". The others sleep on their own `wakeup` lock. The thread with the turn also does the
 scheduler's work, so the state here needs no lock. It passes the turn on in three cases:
@@ -34,7 +34,7 @@ class Abort(BaseException):
 
 
 class Undecided(Exception):  # noqa: N818  a verdict, not a fault
-    """The run gives no verdict: a thread seems to loop forever, or is outside the scheduler's control."""
+    """The run can't be judged, because a thread seems to loop forever or is outside the scheduler's control."""
 
     def __init__(self, why: str, *, is_endless_loop: bool = False) -> None:
         super().__init__(why)
@@ -130,7 +130,7 @@ class Thread:
 
 
 class Scheduler:
-    """Passes the turn between the threads of one run.
+    """Runs the threads of one race test one at a time, and switches between them.
 
     Args:
         bodies: Each thread's function, by name, in the order in which the threads get the turn.
@@ -154,7 +154,7 @@ class Scheduler:
         self._all_done.acquire()
 
     def start(self) -> None:
-        """Start all threads, and give the first one the turn."""
+        """Start all threads, and let the first one run."""
         for thread in self.threads:
             start_new_thread(self.run_thread, (thread,))
         self.active.wakeup.release()
@@ -164,7 +164,7 @@ class Scheduler:
         return self._all_done.acquire(timeout=seconds)
 
     def run_thread(self, thread: Thread) -> None:
-        """Wait for the thread's first turn, run its function, and then pass the turn on."""
+        """Wait until a thread is first scheduled, run its function, and then wake the next thread."""
         thread.wakeup.acquire()
         CONTROL.threads[get_ident()] = thread
         try:
@@ -189,7 +189,10 @@ class Scheduler:
         self._pass_turn(thread, other)
 
     def wait(self, thread: Thread, lock: Lock | None, seconds: float) -> bool:
-        """Block a thread and run others until the lock is released or `seconds` pass; False on a timeout."""
+        """Block a thread, and run the others until the lock is released or `seconds` pass.
+
+        Return False on a timeout.
+        """
         if self.failure is not None:
             raise Abort
         self.any_has_waited = True
@@ -209,7 +212,7 @@ class Scheduler:
         return not thread.has_timed_out
 
     def _finish(self, thread: Thread) -> None:
-        """Mark a thread as done, and give the next one the turn or end the run."""
+        """Mark a thread as done, and wake the next thread or end the run."""
         thread.is_done = True
         thread.is_blocked = False
         unfinished = [other for other in self.threads if not other.is_done]
@@ -227,7 +230,7 @@ class Scheduler:
         other.wakeup.release()
 
     def _pass_turn(self, thread: Thread, other: Thread) -> None:
-        """Give `other` the turn, and sleep until `thread` gets it back."""
+        """Wake `other`, and block `thread` until it's scheduled again."""
         self.active = other
         other.wakeup.release()
         thread.wakeup.acquire()
@@ -235,7 +238,10 @@ class Scheduler:
             raise Abort
 
     def next_runnable(self, thread: Thread) -> Thread | None:
-        """Return the next runnable thread in round-robin order, with `thread` itself last; None if none is."""
+        """Return the next runnable thread in round-robin order, or None.
+
+        `thread` itself is considered last.
+        """
         after = self.threads.index(thread) + 1
         for other in self.threads[after:] + self.threads[:after]:
             if not other.is_done and not other.is_blocked:
@@ -243,7 +249,10 @@ class Scheduler:
         return None
 
     def _skip_to_next_timeout(self) -> Thread | None:
-        """Advance the clock to the earliest timeout, and return the thread that wakes; None if none has one."""
+        """Advance the clock to the earliest timeout, and return the thread that wakes up.
+
+        Return None if no blocked thread has a timeout.
+        """
         timeouts = {
             thread: thread.wakes_at
             for thread in self.threads
@@ -268,7 +277,7 @@ class Scheduler:
             self.failure = failure
 
     def record(self, event: Event) -> None:
-        """Pass an event to `on_event`. What threads do while they unwind is left out."""
+        """Pass an event to `on_event`, unless the run has already failed."""
         if self.on_event is not None and self.failure is None:
             self.on_event(event)
 

@@ -25,7 +25,10 @@ class Step(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Schedule:
-    """The order in which threads run, one letter each, and the steps before which the next takes over."""
+    """A plan for one run, with the order of the threads and the steps at which to switch.
+
+    `order` has one letter for each thread. The next thread takes over just before each step in `switches`.
+    """
 
     order: str
     switches: tuple[Step, ...] = ()
@@ -37,7 +40,7 @@ class Schedule:
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """The limits of a search.
+    """The limits on how many thread schedules a search tries.
 
     Attributes:
         one: The most schedules with one switch. It applies to each order of the threads, once for switches at

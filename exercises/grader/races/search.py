@@ -25,7 +25,7 @@ MOST_ENDLESS_LOOPS = 3  # the search ends after this many runs in which a thread
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """The result of one batch of schedules."""
+    """The result of searching one batch of thread schedules."""
 
     outcomes: list[Outcome]  # only the new ones
     tried: dict[str, int]  # how many schedules of each kind the whole search has tried; see `Tried`
@@ -47,7 +47,10 @@ class Exploration:
         runner.warm_up(runner.threads)  # a first run can do one-time set-up, so it's discarded
 
     def more(self, seconds: float) -> Progress:
-        """Try more schedules, until `seconds` pass, `MOST_NEW` new outcomes are found or none is left."""
+        """Try more thread schedules, and return the new outcomes.
+
+        Stop once `seconds` have passed, `MAX_BATCH_OUTCOMES` new outcomes are found, or no schedule is left.
+        """
         deadline = perf_counter() + seconds
         new: list[Outcome] = []
         while not self._is_done and len(new) < MOST_NEW and perf_counter() < deadline:
@@ -70,17 +73,26 @@ class Exploration:
         )
 
     def _run(self, schedule: Schedule) -> Outcome:
-        """Run a schedule. With at most one switch, record every step: the planner picks switches from them."""
+        """Run the race test under one schedule.
+
+        With at most one switch, record every step, because the planner picks later switches from those steps.
+        """
         return self._runner.run(schedule, all_steps=_has_at_most_one_switch(schedule))
 
     def _with_timeout_variant(self, outcome: Outcome) -> Iterator[Outcome]:
-        """Yield an outcome. A wait with a timeout can end in two ways, so also yield a run that times out."""
+        """Yield an outcome, and then possibly a rerun of its schedule in which lock waits time out.
+
+        A wait with a timeout can end in two ways, so both are tried for a finished run with at most one switch.
+        """
         yield outcome
         if outcome.has_timed_wait and outcome.end is None and _has_at_most_one_switch(outcome.schedule):
             yield self._runner.run(outcome.schedule, impatient=True)
 
     def _should_give_up(self, outcome: Outcome) -> bool:
-        """Return whether to end the search. Undecided runs are slow, and may leave threads that never end."""
+        """Return whether to end the search early because of runs that can't be judged.
+
+        Such runs are slow, and may leave threads that never end.
+        """
         if outcome.end is None or outcome.end["kind"] != "undecided":
             return False
         is_endless_loop = outcome.end["loop"]

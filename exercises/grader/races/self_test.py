@@ -55,7 +55,10 @@ class _Recorder:
 
 @cache
 def blind_spots() -> list[str]:
-    """Return the kinds of access before which the race finder can't switch threads; none on a known Python."""
+    """Return the kinds of shared access before which the race finder can't switch threads.
+
+    The list is empty on a known Python version.
+    """
     source = "\n    ".join([*_FIRST_LINES, *_ACCESSES.values()])
     code = compile(source, "<self-test>", "exec")
     names: dict[str, Any] = {}

@@ -37,7 +37,9 @@ _latest_points: dict[int, Points] = {}
 
 
 class RaceService:
-    """The race-test commands for one loaded answer. Each public method is a command.
+    """Executes the grader's race-test commands for one loaded answer.
+
+    Each public method is a command.
 
     `judging/race_search.py` sends the method's name, and reads the reply. `begin` comes first. Then `more`
     searches, or `retell` and `find` replay one schedule. `replies.py` lists the keys of replies.
@@ -118,7 +120,10 @@ class RaceService:
         }
 
     def find(self, schedule_id: str) -> Reply:
-        """Replay the schedule with this id. If it doesn't fit the answer, reply with the part that doesn't."""
+        """Replay the thread schedule with this id, and return a reply with its outcome and events.
+
+        If the id doesn't match the learner's code, the reply has the part of the id that doesn't.
+        """
         parsed = read_id(schedule_id)
         if self._runner is None or parsed is None or sorted(parsed.order) != sorted(self._runner.threads):
             return {"kind": "lost", "place": schedule_id}
@@ -151,7 +156,10 @@ def _points_of(code: CodeType) -> Points:
 
 
 def _constructor_argument(arg: object, module_globals: Mapping[str, Any]) -> object:
-    """Return a plain argument as it is. A dict has the fields of a `race_test.Library`: create that object."""
+    """Return a constructor argument, creating the object first if `arg` describes one.
+
+    Such an `arg` is a dict with the fields of a `race_test.Library`.
+    """
     if not isinstance(arg, dict):
         return arg
     module_name, _, class_name = arg["name"].rpartition(".")
@@ -162,7 +170,7 @@ def _constructor_argument(arg: object, module_globals: Mapping[str, Any]) -> obj
 
 
 def _outcome_reply(outcome: Outcome) -> Reply:
-    """Return an outcome in the form that `race_test.Seen.read` reads."""
+    """Convert an outcome to the JSON form that `race_test.Seen.read` parses."""
     return {
         "order": outcome.schedule.order,
         "switches": [list(step) for step in outcome.schedule.switches],
@@ -174,7 +182,7 @@ def _outcome_reply(outcome: Outcome) -> Reply:
 
 
 def _is_immutable(value: Any) -> bool:
-    """Return whether a value can never change: it's plain, or a frozen dataclass of plain fields."""
+    """Return whether a value is a str, int, bool or None, or a frozen dataclass of such fields."""
     cls = type(value)
     if cls in PLAIN_TYPES:
         return True

@@ -1,7 +1,7 @@
-"""Threads for Python in a browser (Pyodide), which has none: stacks that take turns.
+"""Emulates threads with suspendable call stacks, for Python in a browser (Pyodide), which has no threads.
 
 Only one of the scheduler's threads is ever awake, so it needs no parallelism, only a stack for each. A browser
-with JSPI (JavaScript Promise Integration) can put a stack aside until a promise is resolved. The names here
+with JSPI (JavaScript Promise Integration) can suspend a stack until a promise is resolved. The names here
 are those of `_thread` and `threading`. This module can be imported only under Pyodide.
 """
 
@@ -28,7 +28,7 @@ _call_on_a_new_stack = import_module("pyodide.code").run_js(
 
 @dataclass(eq=False)
 class _Stack:
-    """What `threading.current_thread` returns on a new stack."""
+    """The stand-in for a thread object, which `threading.current_thread` returns on a new call stack."""
 
     ident: int
     name: str
@@ -52,12 +52,12 @@ STAND_INS: list[Replacement] = [
     (vars(threading), "local", _threading_local.local),
     (vars(_threading_local), "current_thread", _THREAD.get),
 ]
-"""What an answer needs to tell the stacks apart."""
+"""The patches to `threading` that make each stack look like a separate thread."""
 
 
 def wait_for(promise: object) -> None:
-    """Put this stack aside until a promise is resolved."""
-    gc.disable()  # a collection crashes Pyodide while a stack is aside
+    """Suspend the current call stack until a JavaScript promise is resolved."""
+    gc.disable()  # a collection crashes Pyodide while a stack is suspended
     _awaited.append(promise)
     try:
         _run_sync(promise)
@@ -68,14 +68,14 @@ def wait_for(promise: object) -> None:
 
 
 class _Lock:
-    """A lock for which at most one stack waits."""
+    """A lock for emulated threads, which supports at most one waiter."""
 
     def __init__(self) -> None:
         self._is_taken = False
         self._released: Any = None  # a promise and its `resolve`, while a stack waits
 
     def acquire(self, timeout: float = -1) -> bool:  # noqa: ARG002  a stack that is stuck never lets a timer fire
-        """Let other stacks run until the lock is free, and take it."""
+        """Let other emulated threads run until the lock is free, and then acquire it."""
         if self._is_taken:
             self._released = _Promise.withResolvers()
             wait_for(self._released.promise)
@@ -84,7 +84,10 @@ class _Lock:
         return True
 
     def release(self) -> None:
-        """Free the lock. Its waiter goes on once this stack waits or ends."""
+        """Release the lock.
+
+        The waiting thread continues once the current one blocks or ends.
+        """
         self._is_taken = False
         if self._released is not None:
             self._released.resolve()
@@ -94,7 +97,7 @@ allocate_lock = _Lock
 
 
 def start_new_thread(function: Callable[..., None], args: tuple[object, ...]) -> None:
-    """Call a function on a stack of its own."""
+    """Start an emulated thread by calling a function on a new call stack."""
 
     def run() -> None:
         ident = next(_idents)

@@ -24,7 +24,9 @@ MONITORING_TOOL_ID = 4  # one of the numbers that sys.monitoring leaves to anybo
 
 
 class Instructions(NamedTuple):
-    """What is known about each instruction of a code object. The index is its offset / `INSTRUCTION_BYTES`.
+    """The source line of each instruction in a code object, and whether it's a switch point.
+
+    An instruction's index is its offset divided by `INSTRUCTION_BYTES`.
 
     Line 0 means "the line that ran last". It is used for the standard library's code, and for the cleanup that
     the compiler adds, which differs between Pythons.
@@ -35,30 +37,42 @@ class Instructions(NamedTuple):
 
 
 class Listener(Protocol):
-    """What a tracer reports to. Its methods are called in the traced thread."""
+    """The receiver of a tracer's events.
+
+    Its methods are called in the traced thread.
+    """
 
     @property
     def wants_instructions(self) -> bool:
-        """Whether the running thread's instructions still need to be reported. Its progress always is."""
+        """Whether the tracer should keep reporting each instruction of the running thread.
+
+        The thread's progress is reported in either case.
+        """
 
     def instructions_of(self, code: CodeType) -> Instructions | None:
-        """Return what is known about the instructions of `code`; None to leave it untraced."""
+        """Return the switch points and line numbers of `code`, or None to leave it untraced."""
 
     def on_instruction(self, instructions: Instructions, index: int) -> None:
         """Called before the thread runs the instruction at this index."""
 
     def on_progress(self, amount: int, line: int) -> None:
-        """Called as the thread runs. A large total of `amount` reveals an endless loop."""
+        """Called as the thread runs, with the `amount` of work done since the last call.
+
+        A large total indicates an endless loop.
+        """
 
 
 class SettraceTracer:
-    """The tracer for Python 3.11: `sys.settrace` in each thread, per line, and per instruction while needed."""
+    """The tracer for Python 3.11, which uses `sys.settrace` in each thread.
+
+    It traces every line, and every instruction for as long as the listener wants that.
+    """
 
     def prepare(self, codes: Iterable[CodeType]) -> None:
-        """Do nothing: `sys.settrace` needs no setup for each code object."""
+        """Do nothing, because `sys.settrace` needs no setup for each code object."""
 
     def begin(self, listener: Listener) -> None:
-        """Report to `listener` from now on."""
+        """Start sending trace events to `listener`."""
         self._listener = listener
 
     def enter_thread(self) -> None:
@@ -70,7 +84,7 @@ class SettraceTracer:
         settrace(None)
 
     def end(self) -> None:
-        """Do nothing: each thread has already stopped its own tracing."""
+        """Do nothing, because each thread has already stopped its own tracing."""
 
     def _on_call(self, frame: FrameType, _event: str, _arg: object) -> Callable[..., Any] | None:
         """Return the trace function for a new frame, or None to leave the frame untraced."""
@@ -97,7 +111,7 @@ def _trace_function(listener: Listener, instructions: Instructions) -> Callable[
 
 
 class MonitoringTracer:
-    """The tracer for Python 3.12 and newer: `sys.monitoring` reports each watched instruction in any thread."""
+    """The tracer for Python 3.12 and newer, which uses `sys.monitoring` for all threads."""
 
     def __init__(self) -> None:
         self._listener: Listener | None = None  # None between runs
@@ -116,17 +130,17 @@ class MonitoringTracer:
                 self._monitoring.set_local_events(MONITORING_TOOL_ID, code, self._event)
 
     def begin(self, listener: Listener) -> None:
-        """Report to `listener` until `end` is called."""
+        """Send trace events to `listener` until `end` is called."""
         self._listener = listener
 
     def enter_thread(self) -> None:
-        """Do nothing: `sys.monitoring` already covers every thread."""
+        """Do nothing, because `sys.monitoring` already covers every thread."""
 
     def leave_thread(self) -> None:
-        """Do nothing: `sys.monitoring` isn't turned off for single threads."""
+        """Do nothing, because `sys.monitoring` isn't turned off for single threads."""
 
     def end(self) -> None:
-        """Stop reporting."""
+        """Stop sending trace events to the listener."""
         self._listener = None
 
     def _on_instruction(self, code: CodeType, offset: int) -> None:

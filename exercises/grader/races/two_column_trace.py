@@ -29,7 +29,7 @@ FEWEST_LEFT_OUT = 3
 def race_rows(
     test: RaceTest, seen: Seen, events: Sequence[Event], source: Sequence[str]
 ) -> tuple[RaceRow, ...]:
-    """Return the rows of a run's trace: the setup calls, the threads' turns, and the final calls."""
+    """Build the rows of a run's trace, from the setup calls through the threads to the final calls."""
     columns = {thread: _Column(test, seen, source) for thread in test.threads}
     rows = [*_rows_without_column(test, seen, BEFORE), RaceRow(RowKind.HEADING)]
     concurrent_events = [event for event in events if event.thread in columns]
@@ -41,7 +41,7 @@ def race_rows(
 
 
 def printed(rows: Sequence[RaceRow], test: RaceTest) -> tuple[str, ...]:
-    """Return a line of text for each row."""
+    """Format each row of a trace as a line of text, with one column for each thread."""
     return tuple(_printed_row(row, sorted(test.threads)) for row in rows)
 
 
@@ -75,7 +75,10 @@ def _has_finished(seen: Seen, thread: str) -> bool:
 
 
 def _rows_without_column(test: RaceTest, seen: Seen, phase: str) -> Iterator[RaceRow]:
-    """Yield a row with the result of each call of `BEFORE` or `AFTER`. These calls show no source lines."""
+    """Yield a row with the result of each setup call (`BEFORE`) or final call (`AFTER`).
+
+    These calls show no source lines.
+    """
     prefix = "then: " if phase == AFTER else ""
     for index, (call, got) in enumerate(zip(test.all[phase], seen.of(phase), strict=False)):
         if got.kind == "passed over":
@@ -86,7 +89,10 @@ def _rows_without_column(test: RaceTest, seen: Seen, phase: str) -> Iterator[Rac
 
 
 class _Column:
-    """Turns the events of one thread into rows. It remembers the thread's line between its turns."""
+    """Converts the events of one thread into trace rows.
+
+    It remembers the thread's current line while other threads run.
+    """
 
     def __init__(self, test: RaceTest, seen: Seen, source: Sequence[str]) -> None:
         self._test = test
@@ -97,7 +103,7 @@ class _Column:
         self._open_with_lines: set[int] = set()  # of the `with` blocks that the thread is in
 
     def rows_of_turn(self, events: Sequence[Event]) -> Iterator[RaceRow]:
-        """Yield the rows for events of this thread that follow each other without another thread between."""
+        """Yield the trace rows for consecutive events of this thread."""
         rows: list[RaceRow] = []  # since the last divider
         for event in events:
             if event.kind == EventKind.CALLS:
@@ -126,7 +132,10 @@ class _Column:
         return event.kind == EventKind.IS_INTERRUPTED and not event.is_within_line and event.line == self._line
 
     def _move_to(self, line: int) -> None:
-        """Set the current line and its text. Python reports a `with` line again at the end of its block."""
+        """Set the thread's current line and its text.
+
+        Python reports a `with` line again at the end of its block, so the text then begins with "end of".
+        """
         if line == self._line:
             return
         text = self._source[line - 1].strip() if 1 <= line <= len(self._source) else ""

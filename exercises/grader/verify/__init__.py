@@ -1,4 +1,4 @@
-"""`jobkit verify` grades the grader: does each exercise tell right answers from wrong ones?
+"""`jobkit verify` tests whether each exercise's checks tell right answers from wrong ones.
 
 verify.py           tests an exercise with its right answers and its starter, and calls the next three
 verify_files.py     are its files complete, and do their texts agree?

@@ -22,11 +22,11 @@ from exercises.grader.process.workspace import Host, host
 from exercises.grader.verify.cache import GradingCache
 
 MOST_HOSTS = 3
-PATIENCE = 8  # times as long as a learner's answer may take: a busy machine is nobody's fault
+PATIENCE = 8  # multiplies a learner's time limit, because the machine may be busy
 MORE_PATIENCE = 4  # multiplies that limit, and each call's, when a stopped or undecided answer is run again
 # A reused process is replaced after this long, before it reaches the system's limit on its processor time.
 SECONDS_OF_A_PROCESS = 15.0
-SEED = 1  # what is found about a mutant must be the same tomorrow
+SEED = 1  # fixed, so that a mutant's results are reproducible
 UNSETTLED = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}  # a rerun may end differently, so these aren't cached
 
 Input = TypeVar("Input")
@@ -36,14 +36,17 @@ Run = Callable[[Exercise], tuple[CheckResult, ...]]  # grades one answer, with t
 
 @dataclass(frozen=True, slots=True)
 class Text:
-    """The source of one of the kit's own answers. If `only` names checks, the others are assumed to pass."""
+    """The source of one of the kit's own answers, and the checks to run on it.
+
+    If `only` names checks, the others are assumed to pass.
+    """
 
     source: str
     only: frozenset[str] = frozenset()
 
     @property
     def cache_key(self) -> str:
-        """The name under which this answer's results are cached; it includes the checks in `only`."""
+        """The key under which this answer's results are cached, which includes the checks in `only`."""
         return " ".join(["checks", *sorted(self.only)])
 
 
@@ -82,7 +85,10 @@ def graded(exercise: Exercise, texts: Sequence[str | Text], hosts: int | None = 
 
 
 def refuted(exercise: Exercise, texts: Sequence[str]) -> list[bool]:
-    """Return, for each answer's source, whether any check fails or stops it. Cached results are reused."""
+    """Return, for each answer's source, whether any check fails or is stopped.
+
+    Cached results are reused.
+    """
     cache = GradingCache(exercise)
     known = {text: cache.get("refuted", text) for text in texts}
     missing = [text for text, found in known.items() if not isinstance(found, bool)]
@@ -160,21 +166,21 @@ class GradingPool:
     def grade(self, texts: Iterable[Text]) -> Iterator[tuple[CheckResult, ...]]:
         """Grade the answers in parallel, and yield each answer's check results in input order."""
 
-        def grade_on(text: Text, at: Host) -> tuple[CheckResult, ...]:
+        def grade_on(text: Text, answer_host: Host) -> tuple[CheckResult, ...]:
             def run(exercise: Exercise) -> tuple[CheckResult, ...]:
                 source = text.source.encode()
-                return runner.run(exercise, source, self._path, copies=False, at=at, seed=SEED).checks
+                return runner.run(exercise, source, self._path, copies=False, at=answer_host, seed=SEED).checks
 
             return self._run_with_retries(partial(_run_only, text.only, run) if text.only else run)
 
         return self._on_free_hosts(grade_on, texts)
 
     def refuted(self, texts: Iterable[str]) -> Iterator[bool | None]:
-        """Yield, for each answer, whether any check fails or stops it; None if that is inconclusive."""
+        """Yield, for each answer, whether any check fails or is stopped, or None if that is inconclusive."""
 
-        def refute_on(text: str, at: Host) -> bool | None:
+        def refute_on(text: str, answer_host: Host) -> bool | None:
             checks = self._run_with_retries(
-                lambda exercise: runner.up_to_a_failure(exercise, text, self._path, at)
+                lambda exercise: runner.up_to_a_failure(exercise, text, self._path, answer_host)
             )
             if _has_verdict(checks, runner.REFUTING):
                 return True
@@ -192,16 +198,16 @@ class GradingPool:
         return checks
 
     def _on_free_hosts(self, work: Callable[[Input, Host], Output], texts: Iterable[Input]) -> Iterator[Output]:
-        """Call `work` on each text in parallel, lending it a host that no other thread is using."""
+        """Call `work` on each text in parallel, each time with a `Host` that no other thread is using."""
 
         def on_a_host(text: Input) -> Output:
-            at = self._hosts.get()
+            answer_host = self._hosts.get()
             try:
-                return work(text, at)
+                return work(text, answer_host)
             finally:
-                if at.process is not None and at.process.used_seconds > SECONDS_OF_A_PROCESS:
-                    at.end()
-                self._hosts.put(at)
+                if answer_host.process is not None and answer_host.process.used_seconds > SECONDS_OF_A_PROCESS:
+                    answer_host.end()
+                self._hosts.put(answer_host)
 
         return self._threads.map(on_a_host, texts)
 
@@ -224,5 +230,5 @@ def grading_pool(exercise: Exercise, hosts: int | None = None) -> Iterator[Gradi
 
 
 def shown_path(exercise: Exercise) -> Path:
-    """Return the path that reports show for an answer to this exercise: answers/<exercise id>.py."""
+    """Return answers/<exercise id>.py, the path that reports show for an answer to this exercise."""
     return Path("answers") / f"{exercise.id}.py"

@@ -46,7 +46,7 @@ def mechanical_mutants(source: str) -> list[Mechanical]:
 
 
 def order_slips(source: str) -> list[Mechanical]:
-    r"""Return one mutant for each slip that the source allows in a heap or a sorted list, in source order.
+    r"""Return mutants that break the ordering of a heap or a sorted list, in source order.
 
     A missing `heapify` is a dropped call, which `mechanical_mutants` makes.
 
@@ -74,7 +74,7 @@ def _mutants(source: str, rules: Rules) -> list[Mechanical]:
 
 
 def _mutant(source: str, rules: Rules, node_index: int, change_index: int) -> Mechanical:
-    """Make one change to one node, in a syntax tree of its own, and describe it."""
+    """Return the mutant that results from applying one change to one node of a fresh syntax tree."""
     tree = parse(source)
     parents = _parents(tree)
     node = _node_at(tree, node_index)
@@ -142,7 +142,7 @@ def _changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
 
 
 def _condition_changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
-    """Yield the mutations of a node with conditions: each one negated, and a `break` in a loop's `if`."""
+    """Yield the mutations that negate one of a node's conditions, or add `break` to an `if` in a loop."""
     match node:
         case ast.BoolOp():
             yield from (_negation(node.values, index) for index in range(len(node.values)))
@@ -157,7 +157,7 @@ def _condition_changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
 
 
 def _slips(node: ast.AST, _: Parents) -> Iterator[Change]:
-    """Yield a function for each way in which this node can lose the order of a heap or a sorted list."""
+    """Yield a function for each mutation of this node that breaks the ordering of a heap or a sorted list."""
     match node:
         case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name), args=[items, item]) if (
             name in INSERTING
@@ -175,7 +175,7 @@ def _call_method(call: ast.Call, owner: ast.expr, method: str, argument: ast.exp
 
 
 def _replace(statement: ast.stmt, parents: Parents, replacement: list[ast.stmt]) -> None:
-    """Put other statements in the place of this one, in whichever block of its parent it is."""
+    """Replace a statement in its parent's block with a list of other statements."""
     for _, block in ast.iter_fields(parents[statement]):
         if isinstance(block, list) and statement in block:
             index = block.index(statement)
@@ -224,7 +224,7 @@ def _enclosing_statement(node: ast.AST, parents: Parents) -> ast.stmt:
 
 
 def _scope_name(node: ast.AST, parents: Parents) -> str:
-    """Return the class and function around a node, like "Queue.poll"; "module" if there is none."""
+    """Return the dotted name of the scope around a node, such as "Queue.poll", or else "module"."""
     names = []
     while node in parents:
         if isinstance(node, ast.FunctionDef | ast.ClassDef):

@@ -1,4 +1,4 @@
-"""Starts a teacher's own exercise: a copy of `template/`, a small exercise that passes `jobkit verify`."""
+"""Creates a teacher's own exercise by copying `template/`, a small exercise that passes `jobkit verify`."""
 
 import re
 from pathlib import Path
@@ -14,7 +14,7 @@ LAST_OWN = 99
 
 
 def new_exercise(name: str, root: Path) -> Exercise:
-    """Write a new exercise into a folder of exercises.
+    """Create a new exercise from the template, in the folder `root`.
 
     Args:
         name: Its topic, like `rate_limit`; or with a number, like `ex60_rate_limit`.
@@ -45,7 +45,7 @@ def _folder_name(name: str, existing: list[str]) -> str:
     if not re.match(r"ex\d", wanted):
         # Each existing name starts with a number of two digits, as in "ex03_tokens".
         free = set(range(FIRST_OWN, LAST_OWN + 1)) - {int(taken[2:4]) for taken in existing}
-        # If no number is free, the last one is tried, and refused below as taken.
+        # If no number is free, the last one is tried, and rejected below as taken.
         wanted = f"ex{min(free, default=LAST_OWN)}_{wanted}"
     if not FOLDER_NAME.fullmatch(wanted):
         raise ExerciseError(

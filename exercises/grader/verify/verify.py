@@ -1,9 +1,9 @@
-"""Grades the grader: tests every exercise with right answers, wrong ones and the starter.
+"""Tests an exercise's checks with right answers, wrong answers and the starter.
 
-The learner's trust rests on this. A check that lets a misconception pass, or a hint that names the wrong one,
-is worse than none.
+Learners have to be able to trust the checks. A check that lets a misconception pass, or a hint that names the
+wrong misconception, is worse than none.
 
-`verify` runs each function in `PARTS`, which yields a sentence for each problem. Some words:
+`verify` runs each function in `PARTS`, which yields a sentence for each problem. The terms are:
 
     alternative    a right answer that is designed differently from solution.py
     misconception  a known mistake, from mutants.toml. Each of its forms is a set of edits to solution.py
@@ -37,7 +37,7 @@ Tell = Callable[[str], None]
 def verify(
     exercise: Exercise, tell: Tell = lambda _: None, *, write: bool = False, quick: bool = False
 ) -> list[str]:
-    """Test one exercise, and return a sentence for each problem with it; an empty list if it is sound.
+    """Test one exercise, and return a message for each problem that is found.
 
     Args:
         exercise: The exercise.
@@ -63,7 +63,10 @@ def verify(
 
 
 def skipped(exercise: Exercise) -> str:
-    """Return why an exercise can't be verified on this machine; empty if it can, or if `CI` is set."""
+    """Return why an exercise can't be verified on this machine.
+
+    Return "" if it can, or if `CI` is set.
+    """
     return "" if os.environ.get("CI") or not exercise.server else postgres_server.missing()
 
 
@@ -83,7 +86,7 @@ def _right_answer_problems(exercise: Exercise) -> Iterator[str]:
 
 
 def _equivalent_problems(exercise: Exercise) -> Iterator[str]:
-    """Yield a message for each mutant that is listed as equivalent but is no longer generated."""
+    """Yield a message for each entry in the list of equivalent mutants that matches no generated mutant."""
     if not exercise.equivalents:
         return
     if exercise.kind == "tests":  # there the queue is changed, and the solution has to notice
@@ -114,7 +117,7 @@ def _mutants_of(exercise: Exercise) -> list[Mechanical]:
 def unnoticed(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each mechanical mutant that no check fails, unless it's listed as equivalent.
 
-    This is no part of `verify`: `make check-long` looks at it.
+    A listed mutant is reported if a check does fail it. `make check-long` runs this, and `verify` doesn't.
     """
     if exercise.kind == "tests":
         yield from verify_flaws.unnoticed(exercise)
@@ -122,10 +125,10 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
     mutants = _mutants_of(exercise)
     killed = refuted(exercise, [mutant.text for mutant in mutants])
     for mutant, is_killed in zip(mutants, killed, strict=True):
-        listed = mutant.change in exercise.equivalents
-        if is_killed and listed:
+        is_listed = mutant.change in exercise.equivalents
+        if is_killed and is_listed:
             yield f"{mutant.change!r} is listed as equivalent, but a check fails it"
-        elif not is_killed and not listed:
+        elif not is_killed and not is_listed:
             yield (
                 f"no check fails {mutant.change!r}: add a check, or list the mutant as equivalent and give "
                 "the reason"

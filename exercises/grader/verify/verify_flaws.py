@@ -1,4 +1,6 @@
-"""Verifies an exercise in which the learner writes tests: its flaws are valid, and its solution catches them.
+"""Verifies an exercise in which the learner writes tests for a queue.
+
+Its flaws must be valid, and its solution must catch them.
 
 A flaw is a deliberate bug in the queue under test. A hidden flaw can have variants, which share one
 point. `Subjects` holds the correct and the flawed queues, and `Trials` runs tests on them. verify.py calls
@@ -43,9 +45,9 @@ PATIENCE_SECONDS = 60.0
 
 
 class _Findings(NamedTuple):
-    """What an experiment with a file of tests has found."""
+    """The result of running a file of tests against flawed queues or mutants."""
 
-    names: list[str]  # of the flaws or mutants that it asked about
+    names: list[str]  # the flaws or mutants that the experiment returned
     problems: list[str]  # why the tests couldn't be run
 
 
@@ -79,24 +81,27 @@ def flaws(exercise: Exercise) -> Iterator[str]:
 
 
 def _catching_problems(exercise: Exercise, queues: Subjects, usable: list[Flaw]) -> Iterator[str]:
-    """Yield a message for each flaw that a correct answer misses, or whose variants grade unequally."""
+    """Yield a message for each deliberate bug that a correct answer's tests miss.
+
+    Also report a bug if tests with a known mistake catch only some of its variants.
+    """
     for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
         caught, problems = _caught(exercise, path.read_text(encoding="utf-8"), usable)
         yield from problems
         yield from (f"{path.name} does not catch {flaw.id}" for flaw in usable if flaw.id not in caught)
 
-    drawn: list[Flaw] = []  # the flaws that have variants
+    with_variants: list[Flaw] = []  # the flaws that have variants
     for variants in queues.hidden():
         if len(variants) > 1:
-            drawn += [flaw for flaw in variants if flaw in usable]
+            with_variants += [flaw for flaw in variants if flaw in usable]
 
     # Tests with a known mistake must catch all variants of a flaw or none. A teacher's copy can draw just one.
     solution = exercise.text("solution.py")
     for misconception in exercise.misconceptions:
         for form in misconception.forms:
-            caught, problems = _caught(exercise, form.applied_to(solution), drawn)
+            caught, problems = _caught(exercise, form.applied_to(solution), with_variants)
             yield from problems
-            for flaw in drawn:
+            for flaw in with_variants:
                 first = flaw.variant_of or flaw.id
                 if (flaw.id in caught) != (first in caught):
                     yield f"{misconception.id} shows at only one of {first} and {flaw.id}"
@@ -144,7 +149,7 @@ def _is_noticed(trials: Trials, mutant: Mechanical) -> bool:
 
 
 def _text_problems(exercise: Exercise, queues: Subjects) -> Iterator[str]:
-    """Yield a message for each mismatch between the flaws, their families and the task's text."""
+    """Yield a message for each mismatch between the deliberate bugs, their groups and task.md."""
     task = exercise.text("task.md")
     methods = set(chain.from_iterable(queues.methods.values()))  # all that a learner's test can call
     yield from (f"task.md does not mention {name}" for name in sorted(methods) if name not in task)

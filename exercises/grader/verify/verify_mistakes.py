@@ -1,4 +1,4 @@
-"""Verifies an exercise's known mistakes: each fails its check, is diagnosed rightly, and is recorded rightly.
+"""Verifies that each known mistake of an exercise fails its check, and is diagnosed and recorded correctly.
 
 Each variant (`Form`) of each mistake is built into the solution, and graded like a learner's answer. Both
 `mistake_problems` and `verdicts_problems` do that; the second gets its results from `cache.py`.
@@ -32,7 +32,7 @@ WHOLE_ONE_IN = 8  # even in a quick run, every eighth wrong answer takes all che
 
 
 class _Graded(NamedTuple):
-    """One variant of a mistake, and what grading it has shown."""
+    """One variant of a known mistake, with its grading result."""
 
     mistake: Misconception
     form: Form
@@ -44,12 +44,15 @@ class _Graded(NamedTuple):
 
     @property
     def failures(self) -> dict[str, str]:
-        """How each failed check failed, by the check's name."""
+        """The label that says how each failed check failed, by the check's name."""
         return {check.name: check.how for check in self.result.checks if check.verdict is Verdict.FAIL}
 
 
 def mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
-    """Yield a message for each mistake that survives its check, is misdiagnosed, or fails like another."""
+    """Yield a message for each known mistake that the checks don't catch or don't identify.
+
+    That covers a mistake that passes its check, is misdiagnosed, or fails in the same way as another mistake.
+    """
     solution = exercise.text("solution.py")
     unusable = set()  # their edits don't apply, so the rest goes on without them
     for mistake, form in _all_forms(exercise):
@@ -110,7 +113,7 @@ def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[st
 
 
 def wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
-    """Yield a note if the reports in a teacher's verdicts.toml differ from today's.
+    """Yield a note if the report texts in a teacher's verdicts.toml differ from the current ones.
 
     Call this only for an exercise in which `verify` has found no problem.
     """
@@ -176,7 +179,9 @@ def found_verdicts(exercise: Exercise, *, quick: bool = False, ignore_chance: bo
 
 
 def _differs_only_by_chance(variant: _Graded) -> bool:
-    """Return whether a variant fails its key check by a gap, as recorded, and differs only in other races.
+    """Return whether a variant's failures differ from the recorded ones only because schedules are sampled.
+
+    That is the case if it fails its `killed_by` check by a gap, as recorded, and differs only in other races.
 
     A *gap* is a race that needs several thread switches. Only a sample of such schedules is tried, and the
     sample depends on a Python's bytecode.
@@ -191,7 +196,10 @@ def _differs_only_by_chance(variant: _Graded) -> bool:
 
 
 def _depends_on_schedules(check: CheckResult) -> bool:
-    """Return whether a check has searched for a race, or was skipped and so can be waiting for one that has."""
+    """Return whether a check's result can depend on which thread schedules were tried.
+
+    That holds if the check searched for a race, or was skipped and so may depend on a check that did.
+    """
     if check.verdict is Verdict.PASS:
         return bool(check.note)  # it says how much was searched
     if check.verdict is Verdict.FAIL:
@@ -220,7 +228,10 @@ def _grade_variants(exercise: Exercise, *, quick: bool) -> list[_Graded]:
 
 
 def _as_observed(mistakes: Sequence[Misconception], variants: Sequence[_Graded]) -> list[Misconception]:
-    """Return the mistakes with the failures just observed. verdicts.toml may be out of date, or missing."""
+    """Return copies of the known mistakes with the failures that grading has just found.
+
+    The failures in verdicts.toml may be out of date, or missing.
+    """
     observed = []
     for mistake in mistakes:
         own_variants = [variant for variant in variants if variant.mistake is mistake]
