@@ -10,12 +10,12 @@ The queue
     health.py        the health check, and the thread that sweeps the queue
 Watching it
     snapshots.py     one set of queries for all viewers
-    recent.py        what has happened between snapshots; feed.py words it
+    recent.py        what has happened between snapshots; feed.py describes it
     sightings.py     when each worker was last seen; untaken.py finds job types without a worker
     dead_letters.py  all dead letters, in groups; causes.py decides which errors belong together
 Routes, which routes.py collects
     access.py        who can open them
-    pages.py         those that show; stream.py refreshes them
+    pages.py         the read-only pages; stream.py refreshes them
     actions.py       those that submit, cancel, redrive and pause; bulk_redrive.py for many dead letters
     forms.py, navigation.py   what several of them need
 Data for the templates

@@ -20,7 +20,7 @@ _WITHOUT_SIGN_IN = frozenset({"live.sign_in", "live.enter"})
 
 @live.before_request
 def _require_operator() -> BaseResponse | None:
-    """Let operators in, and send everybody else to the sign-in page."""
+    """Allow an operator's request, and redirect everybody else to the sign-in page."""
     access = service().access
     if not access.admits(request.remote_addr):
         abort(403, "No tokens are configured, so you can only open these pages on the server's own machine.")
@@ -32,7 +32,7 @@ def _require_operator() -> BaseResponse | None:
 
 
 def grant() -> Grant | None:
-    """Return the grant of the operator who makes the current request; None if no operator is signed in."""
+    """Return the permissions of the operator who makes this request, or None if no operator is signed in."""
     access = service().access
     if not access.is_configured:
         return Grant("operator on this machine", Role.OPERATOR)
@@ -41,14 +41,14 @@ def grant() -> Grant | None:
 
 
 def operator() -> Grant:
-    """Return the current operator's grant, in a route that only signed-in operators can reach."""
+    """Return the current operator's permissions, in a route that only signed-in operators can reach."""
     found = grant()
     assert found is not None, "_require_operator admits nobody else"  # noqa: S101 - for the type checker
     return found
 
 
 def _is_operator_of_all_tenants(found: Grant) -> bool:
-    # The pages show every tenant beside every other, so a token for some of them is for the API only.
+    # The pages show all tenants together, so a token limited to some tenants is only for the API.
     return found.role is Role.OPERATOR and found.tenants is None
 
 
@@ -60,7 +60,7 @@ def sign_in() -> str:
 
 @live.post("/sign-in")
 def enter() -> BaseResponse | tuple[str, int]:
-    """Sign in: check the submitted token, and store it in a session cookie."""
+    """Sign in by checking the submitted token and storing it in a session cookie."""
     token = request.form.get("token", "").strip()
     found = service().access.find(token)
     if found is None or not _is_operator_of_all_tenants(found):
@@ -78,7 +78,10 @@ def enter() -> BaseResponse | tuple[str, int]:
 
 
 def _uses_tls() -> bool:
-    """Return whether the browser uses TLS, which can end at a proxy. A forged header harms only its sender."""
+    """Return whether the browser uses TLS, either to this server or to a proxy in front of it.
+
+    The headers can be forged, but a forged header harms only its sender.
+    """
     headers = (request.headers.get(name, "") for name in ("Origin", "X-Forwarded-Proto"))
     return request.is_secure or any(value.startswith("https") for value in headers)
 
@@ -90,7 +93,7 @@ def _layout() -> dict[str, object]:
 
 @live.post("/sign-out")
 def leave() -> BaseResponse:
-    """Sign out: delete the cookie that holds the token."""
+    """Sign out by deleting the cookie that holds the token."""
     response = redirect(url_for("live.overview"), 303)
     response.delete_cookie(COOKIE, path=url_for("live.overview"), httponly=True, samesite="Strict")
     return response

@@ -1,11 +1,11 @@
 """An operator's actions on one job or type: submit, cancel, redrive, pause and resume.
 
-Each ends in a redirect, to a page that shows the result as a notice. The queue's refusal of an action becomes
-such a notice too. A `StoreError` is re-raised first, because it's an outage and not a refusal: `access.py`
+Each ends in a redirect, to a page that shows the result as a notice. If the queue rejects an action, that
+becomes a notice too. A `StoreError` is re-raised first, because it's an outage and not a rejection: `access.py`
 turns it into a 503.
 """
 
-from typing import Any
+from typing import Any, Literal
 
 from flask import render_template, request, url_for
 from werkzeug.wrappers import Response
@@ -22,13 +22,16 @@ from webui.live.navigation import job_or_404, page_url, redirect_with_notice
 
 @live.post("/jobs")
 def submit() -> Response | tuple[str, int]:
-    """Submit a job from the form. If it is refused, show the form again with the error and the input."""
+    """Submit a job from the form.
+
+    If the job is rejected, show the form again with the error and the input.
+    """
     try:
         submitted = _submit_from_form()
     except StoreError:
         raise
-    except (JobQueueError, TypeError, ValueError) as refusal:
-        return render_template("live/submit.html", draft=request.form, wrong=error_sentence(refusal)), 422
+    except (JobQueueError, TypeError, ValueError) as error:
+        return render_template("live/submit.html", draft=request.form, wrong=error_sentence(error)), 422
     outcome = "was already submitted with this request key" if submitted.replayed else "was submitted"
     return redirect_with_notice(url_for("live.job", job_id=submitted.job_id), f"{submitted.job_id} {outcome}.")
 
@@ -65,17 +68,17 @@ def cancel(job_id: str) -> Response:
         service().queue.cancel(job.id)
     except StoreError:
         raise
-    except JobQueueError as refusal:
-        return redirect_with_notice(url, error_sentence(refusal), is_refusal=True)
+    except JobQueueError as error:
+        return redirect_with_notice(url, error_sentence(error), is_refusal=True)
     return redirect_with_notice(url, f"{job.id} was cancelled.")
 
 
 def _return_url(default: str) -> str:
     """Return the URL of the job list that the form was sent from, with its filters, or else `default`."""
-    place = request.values.get("back", "")
-    if place == "jobs":
+    origin = request.values.get("back", "")
+    if origin == "jobs":
         return page_url("live.jobs", **filters_of(request.values), **place_of(request.values))
-    return url_for("live.dead") if place == "dead" else default
+    return url_for("live.dead") if origin == "dead" else default
 
 
 @live.post("/jobs/<job_id>/redrive")
@@ -98,32 +101,35 @@ def redrive(job_id: str) -> Response:
         )
     except StoreError:
         raise
-    except (JobQueueError, TypeError, ValueError) as refusal:
+    except (JobQueueError, TypeError, ValueError) as error:
         typed = _typed_fields()
-        text = error_sentence(refusal)
+        text = error_sentence(error)
         if missed := _redrives_since(job.id, version):
             text = f"Your redrive wasn't applied. {_describe(missed)} What you typed is still in the form."
             version = missed[-1].redrive_generation
-        if version is not None:  # the refilled form is only as new as this notice, whenever it's loaded
+        if version is not None:  # the refilled form must carry this version, even if it's loaded later
             typed["version"] = str(version)
         return redirect_with_notice(url, text, is_refusal=True, typed=typed)
     return redirect_with_notice(url, f"{job.id} was redriven, with a new set of attempts.")
 
 
 def _form_version() -> int | None:
-    """Return the job's `redrive_generation` when the form was made; None if the form doesn't say."""
+    """Return the `redrive_generation` that the job had when the submitted form was rendered.
+
+    Return None if the form doesn't include it.
+    """
     return next(iter(versions_field()), None)
 
 
 def _redrives_since(job_id: str, version: int | None) -> list[Redrive]:
-    """Return the redrives that a form of this version doesn't know of."""
+    """Return the job's redrives whose `redrive_generation` is greater than `version`."""
     if version is None:
         return []
     return [redrive for redrive in service().queue.redrives(job_id) if redrive.redrive_generation > version]
 
 
 def _describe(missed: list[Redrive]) -> str:
-    """Say what has happened to a job since its form was made."""
+    """Describe the redrives of a job since the operator opened its page, and the job's current state."""
     last = missed[-1]
     job = job_or_404(last.job_id)
     times = "" if len(missed) == 1 else f" {len(missed)} times, most recently"
@@ -150,17 +156,20 @@ def _typed_fields() -> dict[str, str]:
 
 
 def _corrected_payload(typed: str, old: str) -> str | None:
-    """Return the payload typed for a redrive; None if it is empty, or the old one apart from line endings."""
+    """Return the new payload that the operator typed for a redrive.
+
+    Return None if it's empty, or equal to the old payload apart from line endings.
+    """
     new = with_plain_line_breaks(typed)
     is_unchanged = new == with_plain_line_breaks(old)
     return None if is_unchanged or not new else new
 
 
 @live.post("/types/<any(pause, resume):verb>")
-def set_paused(verb: str) -> Response:
-    """Stop or start handing out jobs of a type.
+def set_paused(verb: Literal["pause", "resume"]) -> Response:
+    """Pause or resume the delivery of jobs of one type.
 
-    The type is in the query: it may hold slashes and dots, which a proxy or a browser tidies in a path, and
+    The type is in the query: it may hold slashes and dots, which a proxy or a browser normalizes in a path, and
     line breaks, which a browser changes in a form.
     """
     url = url_for("live.overview")
@@ -168,7 +177,7 @@ def set_paused(verb: str) -> Response:
     change = service().queue.pause if verb == "pause" else service().queue.resume
     try:
         change(job_type)
-    except ValueError as refusal:
-        return redirect_with_notice(url, error_sentence(refusal), is_refusal=True)
+    except ValueError as error:
+        return redirect_with_notice(url, error_sentence(error), is_refusal=True)
     outcome = "is paused, so workers won't get its jobs" if verb == "pause" else "is resumed"
     return redirect_with_notice(url, f"Type {job_type} {outcome}.")

@@ -1,8 +1,9 @@
 """Redrives many dead letters from the live pages, in two requests.
 
 `confirm` turns the operator's choice into a list of ids, and shows what would happen. Its page posts exactly
-those ids to `redrive_many`, so a job that has died in between isn't redriven unseen. It posts their
-versions too, so neither is a job that somebody has redriven in between, and that has died again.
+those ids to `redrive_many`, so a job that has died in between isn't redriven unseen. The page also posts each
+job's version, so a job that somebody has redriven in between, and that has died again, is skipped too. A
+*round* is one such bulk redrive, whose jobs can be spread over time.
 """
 
 import re
@@ -51,12 +52,15 @@ _SKIP_MESSAGES = {
         "failed permanently. Redrive each from its own page: correct its payload, or keep it unchanged.",
     ),
 }
-"""For each reason why the queue skips a job, the words that follow the number of such jobs."""
+"""For each reason why the queue skips a job, the text that follows the number of such jobs."""
 
 
 @live.post("/dead/confirm")
 def confirm() -> str:
-    """Show which dead letters can be redriven, how many, and why the others can't; nothing has changed yet."""
+    """Show a confirmation page that says which dead letters can be redriven, and why the others can't.
+
+    This request changes nothing.
+    """
     # The filters come in the URL, not in hidden fields: a browser would change the line breaks in a name.
     listed = dead_filters_of(request.values)
     cause = request.form.get("whole")  # from a group's button
@@ -109,10 +113,10 @@ def redrive_many() -> Response:
             first_run_at_millis=first_start,
             expected_redrive_generations=dict(zip(ids, versions, strict=False)),
         )
-    except StoreError:  # an outage, not a refusal: `access.py` turns it into a 503
+    except StoreError:  # an outage, not a rejection: `access.py` turns it into a 503
         raise
-    except (JobQueueError, TypeError, ValueError) as refusal:
-        return redirect_with_notice(url, error_sentence(refusal), is_refusal=True)
+    except (JobQueueError, TypeError, ValueError) as error:
+        return redirect_with_notice(url, error_sentence(error), is_refusal=True)
 
     # A deadline that hadn't passed at the confirmation can still lie before the job's start.
     skipped = _count_skipped("late" if row.reason == "deadline" else row.reason for row in rows)
@@ -128,7 +132,10 @@ def redrive_many() -> Response:
 
 
 def _first_start(ids: list[str], spread_millis: int) -> int | None:
-    """Return when a round begins: after the earlier rounds, whose rates would otherwise add up. None is now."""
+    """Return the time at which the first job of a bulk redrive should start, or None for now.
+
+    A redrive that is spread over time starts after earlier ones, because their rates would otherwise add up.
+    """
     if not spread_millis or request.form.get("now") == "yes":
         return None
     starts = _earlier_starts(service().queue._views(ids))  # noqa: SLF001
@@ -136,7 +143,7 @@ def _first_start(ids: list[str], spread_millis: int) -> int | None:
 
 
 def _earlier_starts(jobs: Iterable[JobView]) -> list[int]:
-    """Return the last two starts of an earlier round with one of these jobs' types, latest first.
+    """Return the last two start times from an earlier bulk redrive of these job types, latest first.
 
     A redrive of another type probably calls another service, so it doesn't delay these jobs.
     """
@@ -146,18 +153,18 @@ def _earlier_starts(jobs: Iterable[JobView]) -> list[int]:
 
 
 def _matching(numbers: list[int]) -> tuple[list[Redrivable], bool]:
-    """Return the newest of these dead letters, oldest first, and whether that is all of them.
+    """Select the newest dead letters for one bulk redrive, given their job numbers.
 
-    Only those that can be redriven count towards `MOST_REDRIVEN`. The others stay dead, so they would hide the
-    older ones each time.
+    Return them oldest first, and whether all were selected. Only jobs that can be redriven count toward the
+    limit. The others stay dead, so they would hide the older jobs each time.
     """
     rows: list[Redrivable] = []
-    room = MOST_REDRIVEN
+    remaining = MOST_REDRIVEN
     for row in _newest_first(numbers):
         if row.reason is None:
-            if room == 0:
+            if remaining == 0:
                 return rows[::-1], False
-            room -= 1
+            remaining -= 1
         rows.append(row)
     return rows[::-1], True
 
@@ -177,7 +184,10 @@ def _checked_ids(given: list[str]) -> list[str]:
 
 
 def _count_skipped(reasons: Iterable[str | None]) -> dict[str, int]:
-    """Count the skipped jobs by reason, keyed by the reason's message. None means not skipped."""
+    """Count the skipped jobs by reason, keyed by the reason's message.
+
+    A reason of None means that the job wasn't skipped.
+    """
     counts = Counter(reason for reason in reasons if reason is not None)
     by_message = {}
     for reason, count in sorted(counts.items()):

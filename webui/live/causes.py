@@ -61,7 +61,7 @@ def _masked(match: re.Match[str]) -> str:
 
 
 def _is_status(match: re.Match[str]) -> bool:
-    """Return whether a number that could be an HTTP status stands where one does."""
+    """Guess from the surrounding text whether a matched number is an HTTP status code."""
     error = match.string
     start, end = match.span()
     phrase = _PHRASES[match[0]]

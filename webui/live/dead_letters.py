@@ -22,43 +22,49 @@ from webui.live.served_queue import ServedQueue
 
 READ_AT_ONCE = 2000
 MOST_FILTERS = 8
-"""For how many filters the groups are kept."""
+"""How many filters have their groups cached."""
 
 
 class Cause(NamedTuple):
-    """Why jobs died: their `dead_reason`, and the pattern of their last error."""
+    """The reason why jobs died, made up of their `dead_reason` and the pattern of their last error."""
 
     reason: str
     pattern: str
 
     @property
     def key(self) -> str:
-        """Its name in a URL, the same in every process."""
+        """A short hash that identifies this cause in a URL, and is the same in every process."""
         return sha256(f"{self.reason} {self.pattern}".encode()).hexdigest()[:16]
 
 
 @dataclass(slots=True)
 class Group:
-    """Some dead letters: their job numbers in ascending order, and how many are of each type."""
+    """A group of dead letters, with their job numbers in ascending order and their counts by type."""
 
     cause: Cause | None = None  # None for all causes together
     numbers: list[int] = field(default_factory=list)
     types: Counter[str] = field(default_factory=Counter)
 
     def below(self, before: int | None, most: int) -> list[int]:
-        """Return the highest `most` numbers below `before`, in ascending order."""
+        """Return the highest job numbers below `before`, at most `most` of them, in ascending order."""
         end = len(self.numbers) if before is None else bisect_left(self.numbers, before)
         return self.numbers[max(0, end - most) : end]
 
 
 class Matches(NamedTuple):
-    """The dead letters that match: all together, and by the key of their cause, largest group first."""
+    """The dead letters that match a filter, both as one group and grouped by cause.
+
+    `by_cause` is keyed by `Cause.key`, and has the largest group first.
+    """
 
     together: Group
     by_cause: Mapping[str, Group]
 
     def of(self, key: str | None) -> Group:
-        """Return the group of one cause, which can be empty; for None, all dead letters that match."""
+        """Return the group for the cause with this key, which can be empty.
+
+        If `key` is None, return all matching dead letters.
+        """
         return self.together if key is None else self.by_cause.get(key, Group())
 
 
@@ -70,7 +76,10 @@ class DeadLetters:
         self._selection = lru_cache(MOST_FILTERS)(_Selection)
 
     def matching(self, filters: Mapping[str, str], stats: Stats | None = None) -> Matches:
-        """Return the dead letters that match `type`, `tenant` and `q`: now, or at least as of `stats`."""
+        """Return the dead letters that match the filters `type`, `tenant` and `q`, grouped by cause.
+
+        With `stats`, a cached result is reused if it's at least as recent as those statistics.
+        """
         selection = self._selection(filters.get("type"), filters.get("tenant"), filters.get("q"))
         state = None if stats is None else _state_of(stats)
         with selection.lock:  # a second viewer waits for the first one's result
@@ -81,13 +90,13 @@ class DeadLetters:
 
 
 def _state_of(stats: Stats) -> tuple[int, ...]:
-    """Return figures of which one changes whenever a job dies, or a dead letter is redriven or deleted."""
+    """Return a tuple that changes whenever a job dies, or a dead letter is redriven or deleted."""
     ages = stats.dead_ages_millis
     return len(ages), stats.redrives, stats.at - ages[-1] if ages else 0
 
 
 class _Selection:
-    """What is known about the dead letters of one filter."""
+    """The cached dead letters that match one filter."""
 
     def __init__(self, type_: str | None, tenant: str | None, text: str | None) -> None:
         self.lock = threading.Lock()
@@ -99,7 +108,10 @@ class _Selection:
         self._kinds: dict[int, tuple[Cause, str]] = {}  # the cause and type of each that matches
 
     def update(self, queue: ServedQueue) -> None:
-        """Catch up with the queue. If the store fails halfway, nothing has changed here."""
+        """Update the cached dead letters from the queue.
+
+        If the store fails halfway, the cache is unchanged.
+        """
         versions = dict(queue._versions(self._search))  # noqa: SLF001 - it isn't public
         if versions == self._versions:
             return

@@ -1,6 +1,6 @@
 """The overview's list of latest events, such as "12 done, 1 failed" or "bo took over J3 from anna".
 
-`recent.py` finds out what has happened, and this module words it. Nobody looks at the queue while no page is
+`recent.py` finds out what has happened, and this module describes it. The queue isn't watched while no page is
 open, so a count can cover hours. Its line then says so.
 """
 
@@ -13,11 +13,11 @@ from webui.live.instants import span
 from webui.live.trend import GAP_MILLIS
 
 MOST_LINES = 30
-SHOWN_ERROR = 80  # characters
+SHOWN_ERROR = 80
 
 
 class Tally(NamedTuple):
-    """Successful and failed attempts that have no line of their own."""
+    """The counts of successful and failed attempts that the feed doesn't list individually."""
 
     done: int
     failed: int
@@ -25,7 +25,10 @@ class Tally(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """One event, which links to `job_id` if that is set. A line that only counts attempts has a `tally`."""
+    """One event in the feed, which links to `job_id` if that is set.
+
+    A line that only counts attempts has a `tally`.
+    """
 
     at: int
     css_class: str
@@ -41,7 +44,11 @@ class Feed:
         self.lines: list[Line] = []
 
     def count_attempts(self, at: int, done: int, failed: int, since: int) -> None:
-        """Add attempts to the newest line if that is a tally, or else start a new tally."""
+        """Add counts of successful and failed attempts to the feed.
+
+        They are merged into the newest line if that line only counts attempts too, unless the last update was
+        long ago.
+        """
         if done <= 0 and failed <= 0:
             return
         period = _period(since, at)
@@ -66,18 +73,21 @@ class Feed:
     def add_dead_letters(self, at: int, count: int, since: int) -> None:
         """Add a line for new dead letters, if there are any. The template links a "dead" line to their page."""
         if count > 0:
-            what = "job became a dead letter" if count == 1 else "jobs became dead letters"
-            self._add(Line(at, "dead", f"{count:,} {what}{_period(since, at)}"))
+            phrase = "job became a dead letter" if count == 1 else "jobs became dead letters"
+            self._add(Line(at, "dead", f"{count:,} {phrase}{_period(since, at)}"))
 
     def add_takeover(self, at: int, job: JobView, successor: str) -> None:
-        """Add a line for a job that the worker `successor` has leased after its lease expired."""
+        """Add a line for a job that the worker `successor` has leased after another worker's lease expired."""
         self._add(Line(at, "run", f"{successor} took over {job.id} from {job.worker_id}", job.id))
 
     def _add(self, line: Line) -> None:
-        """Insert a line by its time: a job's history can date it before lines that are already there."""
+        """Insert a line in order of time.
+
+        A time from a job's history can be earlier than lines that are already in the feed.
+        """
         self.lines = sorted([line, *self.lines], key=attrgetter("at"), reverse=True)[:MOST_LINES]
 
 
 def _period(since: int, at: int) -> str:
-    """Return the words for a count between two snapshots; "" if they are so close that it happened just now."""
+    """Return a phrase such as " in the 2 min since the last update", or "" if the gap is short."""
     return f" in the {span(at - since)} since the last update" if at - since > GAP_MILLIS else ""

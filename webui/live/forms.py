@@ -1,4 +1,4 @@
-"""Reads what an operator has typed into the live pages' forms, and words the errors for them."""
+"""Reads what an operator has typed into the live pages' forms, and rewrites errors for those pages."""
 
 import re
 from collections.abc import Mapping
@@ -13,8 +13,8 @@ from webui.api.problems import NAMES
 from webui.live.job_path import with_dates
 
 FILTERS = ("status", "type", "tenant", "q")
-_LONGEST_FILTER = 200  # characters
-_LONGEST_NUMBER = 17  # characters
+_LONGEST_FILTER = 200
+_LONGEST_NUMBER = 17
 _MOST_SECONDS = 10_000_000
 
 # The library's advice is for programmers, but an operator has a form.
@@ -24,12 +24,12 @@ _ADVICE_FOR_OPERATORS = {
 }
 
 
-def filters_of(given: Mapping[str, str]) -> dict[str, str]:
+def filters_of(params: Mapping[str, str]) -> dict[str, str]:
     """Return the job filters in a URL query or a form. An unknown status is ignored.
 
     A type or tenant isn't stripped: leading and trailing whitespace is part of a name.
     """
-    filters = {name: given.get(name, "") for name in FILTERS}
+    filters = {name: params.get(name, "") for name in FILTERS}
     filters = {name: text[:_LONGEST_FILTER] for name, text in filters.items() if text.strip()}
     try:
         for name, text in filters.items():
@@ -44,25 +44,33 @@ def filters_of(given: Mapping[str, str]) -> dict[str, str]:
     return filters
 
 
-def dead_filters_of(given: Mapping[str, str]) -> dict[str, str]:
-    """Return the filters of the dead letters' page, which implies the status, and can name a `cause`."""
-    filters = filters_of(given)
+def dead_filters_of(params: Mapping[str, str]) -> dict[str, str]:
+    """Return the filters for the dead letters' page from a URL query or a form.
+
+    They have no `status`, which the page implies, and can have a `cause`.
+    """
+    filters = filters_of(params)
     filters.pop("status", None)
-    if cause := given.get("cause"):
+    if cause := params.get("cause"):
         filters["cause"] = cause[:_LONGEST_FILTER]
     return filters
 
 
-def place_of(given: Mapping[str, str]) -> dict[str, str]:
-    """Return which page of a list a URL query names: it begins `after` a job, and can `skip` some causes."""
-    place = {name: given[name] for name in ("after", "skip") if given.get(name)}
-    if number_of(place.get("after", "J1")) is None or not re.fullmatch(r"[0-9]{1,9}", place.get("skip", "0")):
+def place_of(params: Mapping[str, str]) -> dict[str, str]:
+    """Return the pagination parameters in a URL query, or abort with 400 if they're invalid.
+
+    `after` is the job after which the page begins, and `skip` is the number of causes to skip.
+    """
+    pagination = {name: params[name] for name in ("after", "skip") if params.get(name)}
+    if number_of(pagination.get("after", "J1")) is None or not re.fullmatch(
+        r"[0-9]{1,9}", pagination.get("skip", "0")
+    ):
         abort(400, "There is no such page of jobs.")
-    return place
+    return pagination
 
 
 def number_field(field: str, default: int) -> int:
-    """Read a form field that holds a whole number; `default` if it is empty."""
+    """Read a form field that holds a whole number, or return `default` if the field is empty."""
     typed = request.form.get(field, "").strip()
     if not typed:
         return default
@@ -72,7 +80,10 @@ def number_field(field: str, default: int) -> int:
 
 
 def versions_field() -> list[int]:
-    """Read the hidden field with the `redrive_generation` that each of the form's jobs had; it can be empty."""
+    """Read the `redrive_generation` that each job had when the submitted form was rendered.
+
+    They come from a hidden field, which can be empty.
+    """
     versions = request.form.get("version", "").split()
     if not all(re.fullmatch(r"[0-9]{1,15}", version) for version in versions):
         abort(400, "The form's version isn't a number, so nothing was done. Reload the page.")
@@ -80,7 +91,7 @@ def versions_field() -> list[int]:
 
 
 def millis_field(field: str) -> int | None:
-    """Read a form field that holds seconds, and return it in milliseconds; None if it is empty."""
+    """Read a form field that holds seconds, and return milliseconds, or None if the field is empty."""
     typed = request.form.get(field, "").strip()
     if not typed:
         return None

@@ -24,8 +24,11 @@ _LOOK_SECONDS = 0.2
 
 
 def fit_to_gunicorn(service: Service) -> None:
-    """Limit a service's open requests, and stop it with the process. Call it in gunicorn's first request."""
-    from gunicorn.workers.base import Worker  # noqa: PLC0415 - only where it's the server
+    """Limit a service's open requests to fit gunicorn's threads, and stop it when gunicorn stops.
+
+    Call this during gunicorn's first request.
+    """
+    from gunicorn.workers.base import Worker  # noqa: PLC0415 - needed only under gunicorn
     from gunicorn.workers.base_async import AsyncWorker  # noqa: PLC0415
 
     callers = [frame.f_locals.get("self") for frame, _ in traceback.walk_stack(inspect.currentframe())]
@@ -46,7 +49,7 @@ def fit_to_gunicorn(service: Service) -> None:
 
 def _stop_with(worker: Any, service: Service) -> None:
     while not service.health.wait(_LOOK_SECONDS):
-        if worker.ppid != os.getppid():  # its master has died; gunicorn stops serving then, but leaves this set
+        if worker.ppid != os.getppid():  # if its master dies, gunicorn stops serving but leaves `alive` set
             worker.alive = False
         if not worker.alive:
             service.health.stop()

@@ -55,7 +55,7 @@ class Health:
         self._wall = wall
         self._monotonic = monotonic
         self._swept_at = monotonic.now()  # the start counts as a sweep
-        self._error: str | None = None  # of the last sweep
+        self._error: str | None = None  # the last sweep's error
         self._stopped = threading.Event()
         self._thread: threading.Thread | None = None
 
@@ -72,7 +72,7 @@ class Health:
             self._error = None
 
     def start(self) -> None:
-        """Sweep in the background from now on."""
+        """Start the background thread that sweeps the queue."""
         self._thread = threading.Thread(target=self._run, name="sweeper", daemon=True)
         self._thread.start()
 
@@ -92,11 +92,11 @@ class Health:
         return self._stopped.wait(seconds)
 
     def problems(self) -> list[Problem]:
-        """Return the queue's current health problems; an empty list if it is healthy."""
-        found = []
+        """Return the queue's current health problems, or an empty list if it's healthy."""
+        problems = []
         since_sweep = self._monotonic.now() - self._swept_at
         if since_sweep >= LONGEST_WITHOUT_SWEEP:
-            found.append(Problem(f"no sweep for {since_sweep // 1000} s", is_outage=True, error=self._error))
+            problems.append(Problem(f"no sweep for {since_sweep // 1000} s", is_outage=True, error=self._error))
 
         # Only a queue in a database has transactions.
         oldest_transaction_millis = getattr(self._queue, "oldest_transaction_millis", lambda: None)
@@ -104,20 +104,20 @@ class Health:
             lag = self._snapshots.current().stats.at - self._wall.now()
             transaction_age = oldest_transaction_millis()
         except JobQueueError as error:
-            return [*found, Problem("the store does not answer", is_outage=True, error=str(error))]
+            return [*problems, Problem("the store does not answer", is_outage=True, error=str(error))]
 
         if lag > LARGEST_LAG_MILLIS:
-            found.append(
+            problems.append(
                 Problem(
                     f"the queue's time is {lag} ms ahead of this machine's: a clock went back, "
                     "or the database server's clock differs"
                 )
             )
         if transaction_age is not None and transaction_age > LONGEST_TRANSACTION_MILLIS:
-            found.append(
+            problems.append(
                 Problem(f"a transaction has been open for {transaction_age // 1000} s, which can slow polls")
             )
-        return found
+        return problems
 
     def complaints(self) -> list[str]:
         """Return each problem as a sentence for an operator, with the store's own error."""

@@ -9,7 +9,7 @@ _TEN_SECONDS = 10_000
 
 
 def utc(millis: int) -> str:
-    """Return an instant in UTC, to the second.
+    """Format milliseconds since 1970 as a date and time in UTC, to the second.
 
     >>> utc(1627824019123)
     '2021-08-01 13:20:19Z'
@@ -21,7 +21,7 @@ def utc(millis: int) -> str:
 
 
 def iso(millis: int) -> str:
-    """Return an instant as ISO 8601 in UTC, to the millisecond; empty if there is no such date.
+    """Format milliseconds since 1970 as ISO 8601 in UTC, or return "" if there is no such date.
 
     >>> iso(1627824019123)
     '2021-08-01T13:20:19.123Z'
@@ -31,7 +31,7 @@ def iso(millis: int) -> str:
 
 
 def span(millis: int) -> str:
-    """Return a duration in its two largest units.
+    """Format a duration in its two largest units.
 
     >>> span(950), span(12_400), span(3_725_000), span(200_000_000)
     ('0.9 s', '12 s', '1 h 2 min', '2 d 7 h')
@@ -51,5 +51,5 @@ def span(millis: int) -> str:
 def _instant(millis: int) -> datetime | None:
     try:
         return _EPOCH + timedelta(milliseconds=millis)
-    except OverflowError:  # the queue counts further than the calendar
+    except OverflowError:  # the queue allows times beyond the range of `datetime`
         return None

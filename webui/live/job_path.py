@@ -31,7 +31,7 @@ def with_dates(text: str) -> str:
 
 
 class StepRow(NamedTuple):
-    """One transition in words: when it happened, what happened, and the state that it leads to."""
+    """One state transition as text, with its time, its verb and the resulting state."""
 
     at: str
     verb: str
@@ -40,14 +40,17 @@ class StepRow(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Life:
-    """A job's path as an SVG diagram, and as a list for narrow screens."""
+    """A job's state transitions as an SVG diagram, and as a list for narrow screens."""
 
     svg: str
     steps: list[StepRow]
 
 
 def life_of(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redrive]) -> Life:
-    """Return the job's path through the state machine; times count from its submit."""
+    """Build the diagram and the list of a job's state transitions.
+
+    Times are counted from the job's submission.
+    """
     steps = [Step(step.verb, step.at - job.submitted_at) for step in steps_of(job, history, redrives)]
     if len(steps) > MOST_STEPS:
         submit = steps[0]
@@ -75,7 +78,10 @@ def steps_of(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redriv
 
 
 def _steps_of_era(job: JobView, attempts: Sequence[Attempt], ended_by: Redrive | None) -> Iterator[Step]:
-    """Yield a job's state transitions between two redrives. If `ended_by` is set, they end in a dead letter."""
+    """Yield a job's state transitions between two redrives.
+
+    `ended_by` is the redrive that ended this period, if any. The transitions then end in a dead letter.
+    """
     died_at = job.failed_at if ended_by is None else None  # known only for the last era
     for number, attempt in enumerate(attempts, 1):
         yield Step("poll", attempt.started_at)
@@ -89,7 +95,7 @@ def _steps_of_era(job: JobView, attempts: Sequence[Attempt], ended_by: Redrive |
         yield Step(MISS, died_at)
     # So has one that was redriven without an attempt in this era.
     if ended_by is not None and not attempts:
-        yield Step(MISS, ended_by.at)  # the true time isn't recorded, so the redrive's stands in
+        yield Step(MISS, ended_by.at)  # the true time isn't recorded, so use the redrive's time
 
 
 def _verb(outcome: Outcome | None, *, was_buried: bool) -> str:

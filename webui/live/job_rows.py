@@ -35,7 +35,7 @@ class JobRow:
         note: more about its state, such as "due in 4.0 s".
         at: the time that the note is about.
         error: the beginning of its last error; "" if it has none.
-        has_succeeded: if so, the page shows the error as a thing of the past.
+        has_succeeded: if so, the page shows the error as resolved.
         version: its `redrive_generation`, which a form sends back.
     """
 
@@ -91,13 +91,19 @@ def job_row(job: JobView, now: int) -> JobRow:
 
 
 def running_note(job: JobView, now: int) -> str:
-    """Say for how long a job has been running, and what is left of its lease, which a hung job renews too."""
+    """Describe how long a job has been running, and how much of its lease is left.
+
+    The lease alone doesn't reveal a hung job, because that job's lease is renewed too.
+    """
     running_for = max(0, now - (job.started_at or 0))
     return f"running for {span(running_for)}, {span((job.lease_until or now) - now)} of lease left"
 
 
 def _note(job: JobView, now: int) -> _Note:
-    """Describe a job's state. Each status has its time set; the `or` is only for the type checker."""
+    """Return a short description of a job's state, with the time that it refers to.
+
+    Each status has its time set, so the `or` is only for the type checker.
+    """
     if job.status is JobStatus.RUNNING:
         until = job.lease_until or now
         return _Note(f"held by {job.worker_id}, {running_note(job, now)}", until)
@@ -116,7 +122,10 @@ def _note(job: JobView, now: int) -> _Note:
 
 @dataclass(frozen=True, slots=True)
 class CauseRow:
-    """A group of dead letters. `obstacle` says what rules out a bulk redrive, if anything."""
+    """The table row for a group of dead letters with the same cause.
+
+    `obstacle` says what prevents a bulk redrive, if anything.
+    """
 
     key: str
     count: int
@@ -127,7 +136,7 @@ class CauseRow:
 
 
 def cause_row(group: Group) -> CauseRow | None:
-    """Return a group's row; None unless it's the group of one cause."""
+    """Return the table row for a group of dead letters, or None if the group has no single cause."""
     if group.cause is None:
         return None
     types = [f"{name} ({count:,})" for name, count in group.types.most_common(_NAMED_TYPES)]

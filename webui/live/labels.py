@@ -1,4 +1,4 @@
-"""Labels, colours and formatted values that several live pages share."""
+"""Labels, colors and formatted values that several live pages share."""
 
 from jobqueue import JobStatus, JobView
 
@@ -21,7 +21,7 @@ STATUS_CLASSES = {
     JobStatus.DEAD: "dead",
     JobStatus.CANCELLED: "wait",
 }
-"""The CSS class that colours each job status. A pending job that isn't due yet gets `SCHEDULED_CLASS`."""
+"""The CSS class that colors each job status. A pending job that isn't due yet gets `SCHEDULED_CLASS`."""
 SCHEDULED_CLASS = "wait"
 
 DEAD_REASONS = {
@@ -32,7 +32,7 @@ DEAD_REASONS = {
 
 
 def cause_of_death(job: JobView) -> str:
-    """Return why a job became a dead letter, such as "out of attempts"; "" for any other job."""
+    """Return why a job became a dead letter, such as "out of attempts", or "" for any other job."""
     return DEAD_REASONS.get(job.dead_reason or "", "")
 
 
@@ -45,6 +45,6 @@ def format_count(number: int) -> str:
     return f"{number:,}" if number <= MOST_COUNTED else f"{MOST_COUNTED:,}+"
 
 
-def truncate(text: str, most: int = LONGEST_TEXT) -> str:
-    """Truncate a text to `most` characters, and append its full length if anything was cut."""
-    return text if len(text) <= most else f"{text[:most]}... ({len(text):,} characters in total)"
+def truncate(text: str, max_chars: int = LONGEST_TEXT) -> str:
+    """Truncate a text to `max_chars` characters, and append its full length if anything was cut."""
+    return text if len(text) <= max_chars else f"{text[:max_chars]}... ({len(text):,} characters in total)"

@@ -25,9 +25,9 @@ def job_or_404(job_id: str) -> JobView:
 
 def page_url(endpoint: str, **values: str | None) -> str:
     """Return an endpoint's URL, with the non-empty `values` as its query."""
-    given = {name: value for name, value in values.items() if value}
+    query = {name: value for name, value in values.items() if value}
     path = url_for(endpoint)
-    return f"{path}?{urlencode(given)}" if given else path
+    return f"{path}?{urlencode(query)}" if query else path
 
 
 def redirect_with_notice(

@@ -14,7 +14,10 @@ MOST_NOTICES = 500
 
 
 class Notice(NamedTuple):
-    """A message about the result of an operator's action. After a refusal, `typed` refills the form."""
+    """A message about the result of an operator's action.
+
+    If the action was rejected, `typed` has the values with which to refill the form.
+    """
 
     text: str
     is_refusal: bool
@@ -38,5 +41,5 @@ class Notices:
         return key
 
     def find(self, key: str) -> Notice | None:
-        """Return the notice with this key; None if it is unknown, or newer notices have pushed it out."""
+        """Return the notice with this key, or None if it's unknown or was dropped to make room."""
         return self._notices.get(key)

@@ -34,7 +34,7 @@ class Tile(NamedTuple):
 
 
 class BandRow(NamedTuple):
-    """A priority band: its open jobs, the age of its oldest ready job, and its share of the hand-outs."""
+    """A priority band's open jobs, the age of its oldest ready job, and its share of deliveries."""
 
     name: str
     open_jobs: str
@@ -44,7 +44,7 @@ class BandRow(NamedTuple):
 
 
 class TenantRow(NamedTuple):
-    """A tenant: its open jobs, and the age of its oldest ready job."""
+    """A tenant's number of open jobs, and the age of its oldest ready job."""
 
     name: str
     open_jobs: str
@@ -126,14 +126,17 @@ def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
 
 
 def longest_running_of(stats: Stats) -> LongestRunning | None:
-    """Return the longest running job of the whole queue; a card or a page of the list may not have it."""
+    """Return the job that has been running longest in the whole queue, or None if none is running.
+
+    That job may not be on a worker's card or on the current page of the list.
+    """
     if stats.longest_running_id is None:
         return None
     return LongestRunning(stats.longest_running_id, span(stats.longest_running_millis))
 
 
 def _tiles(snapshot: Snapshot) -> list[Tile]:
-    """Return a tile for each status.
+    """Return a tile with the number of jobs for each status.
 
     Pending jobs are split into scheduled and ready, unless too many are scheduled to count them all.
     """
@@ -155,10 +158,10 @@ class _Shares(NamedTuple):
 
 
 def _actual_shares(snapshot: Snapshot) -> _Shares:
-    """Return each band's share of the hand-outs: as this process has counted them, or else as an estimate.
+    """Return each priority band's share of the deliveries.
 
-    Workers that open the store themselves count their own hand-outs. Then only the leases that snapshots have
-    seen are known here.
+    This process's own counts are used if it has any. Workers that open the store themselves count their own
+    deliveries, so the shares are then estimated from the leases that snapshots have seen.
     """
     counted = snapshot.stats.actual_share
     sampled = sum(snapshot.leases_by_band.values())
@@ -178,7 +181,10 @@ def _band(stats: Stats, band: str, share: float | None) -> BandRow:
 
 
 def _types(snapshot: Snapshot) -> list[TypeRow]:
-    """Return a row for each job type: first the paused ones, even those without jobs, then by name."""
+    """Return a row for each job type, with the paused types first and otherwise sorted by name.
+
+    A paused type has a row even if it has no jobs.
+    """
     counts = snapshot.stats.by_type
     names = sorted({*counts, *snapshot.paused}, key=lambda name: (name not in snapshot.paused, name))
     return [
@@ -187,7 +193,7 @@ def _types(snapshot: Snapshot) -> list[TypeRow]:
 
 
 def _tenants(stats: Stats) -> list[TenantRow]:
-    """Return a row for each tenant: the longest waiting first, and those without a ready job last."""
+    """Return a row for each tenant, sorted by longest wait, with tenants without a ready job last."""
     waits = stats.oldest_ready_millis_by_tenant
     names = sorted(stats.by_tenant, key=lambda name: (name not in waits, -waits.get(name, 0), name))
     return [TenantRow(name, format_count(stats.by_tenant[name]), _age(waits.get(name))) for name in names]

@@ -48,8 +48,11 @@ def split_name(name: str) -> tuple[str, str]:
     raise _refusal(f"expected MODULE:NAME, such as shop:queue. {_advice_for(name)}")
 
 
-def _advice_for(name: str) -> str:  # noqa: PLR0911 - one for each kind of slip
-    """Return advice for a value of --queue that has the wrong form. It never quotes a URL's password."""
+def _advice_for(name: str) -> str:  # noqa: PLR0911 - one for each kind of mistake
+    """Return advice for a malformed value of --queue.
+
+    The advice never quotes a URL's password.
+    """
     if _STORE.search(name):
         return "To pass a database URL, use --db or JOBKIT_DB"
     if re.search(r"[/\\]", name):
@@ -73,7 +76,7 @@ def _advice_for(name: str) -> str:  # noqa: PLR0911 - one for each kind of slip
 
 
 def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQueue:
-    """Return the queue that --queue names, unless the running command or its flags rule it out.
+    """Import the queue that --queue names, and check that the current command can use it.
 
     Args:
         name: such as "shop:queue".
@@ -109,7 +112,7 @@ def _import_queue(name: str) -> JobQueue:
         with explaining_clashes():
             found = _find(name)
     except HandlersError as error:
-        if isinstance(error.__cause__, StoreError):  # no wrong usage: it exits with 1, as it does for --db
+        if isinstance(error.__cause__, StoreError):  # not a usage error, so exit with 1, as for --db
             raise click.ClickException(f"{name}: {error.__cause__}") from error
         if error.traceback:
             say_lines(error.traceback)
@@ -123,7 +126,10 @@ def _import_queue(name: str) -> JobQueue:
 
 
 def _find(name: str) -> object:
-    """Return the object of this name; of a function, its result."""
+    """Import the object that "MODULE:NAME" names.
+
+    If the object is callable, call it and return its result.
+    """
     module_name, attribute = split_name(name)
     module = import_own(module_name)
     if not hasattr(module, attribute):
@@ -138,9 +144,12 @@ def _find(name: str) -> object:
 
 
 def _refuse_contradictions(name: str, queue: JobQueue, *, is_worker: bool) -> None:
-    """Refuse a flag of `rule_flags.py`, or its variable, whose value isn't the queue's."""
+    """Raise a usage error if a flag such as --max-attempts conflicts with the queue's own option.
+
+    The flags are those of `rule_flags.py`. Their environment variables count too.
+    """
     options = queue._options
-    in_force: dict[str, Any] = {
+    queue_values: dict[str, Any] = {
         "max_attempts": options.policy.max_attempts,
         "backoff": _seconds(options.policy.base_backoff_millis),
         "max_backoff": _seconds(options.policy.max_backoff_millis),
@@ -148,7 +157,7 @@ def _refuse_contradictions(name: str, queue: JobQueue, *, is_worker: bool) -> No
         "order": "strict" if isinstance(options.scheduler, StrictPriority) else "fair",
         "aging": _seconds(options.scheduler.aging_millis),
     }
-    for parameter, value in in_force.items():
+    for parameter, value in queue_values.items():
         given: Any = click.get_current_context().params.get(parameter)
         source = _source_of(parameter)
         if source in {None, ParameterSource.DEFAULT} or given == value:

@@ -24,12 +24,12 @@ from webui.live.snapshots import Snapshot
 
 ON_PAGE = 50
 CAUSES_ON_PAGE = 10
-_LONGEST_PAGE_NUMBER = 9  # digits
+_LONGEST_PAGE_NUMBER = 9
 
 
 @live.get("/")
 def overview() -> str:
-    """Show the queue's overview page: its counts, workers and health."""
+    """Show the queue's overview page, with its counts, workers and health."""
     shared = service()
     return render_template(
         "live/overview.html",
@@ -42,7 +42,10 @@ def overview() -> str:
 
 @live.get("/jobs")
 def jobs() -> str:
-    """Show one page of the jobs that match the filters, which the page's links keep."""
+    """Show one page of the jobs that match the filters.
+
+    The page's links keep those filters.
+    """
     filters = filters_of(request.args)
     after = place_of(request.args).get("after")
     page = service().page(operator(), **filters, after=after, limit=ON_PAGE)
@@ -70,21 +73,21 @@ def jobs() -> str:
 def dead() -> str:
     """Show the causes of all matching dead letters, largest first, and one page of those dead letters."""
     filters = dead_filters_of(request.args)
-    place = place_of(request.args)
+    pagination = place_of(request.args)
     snapshot = service().snapshots.current()
     matches = service().dead_letters.matching(filters, snapshot.stats)
     chosen = matches.of(filters.get("cause"))
 
     groups = [chosen] if "cause" in filters else matches.by_cause.values()
     # Redrives can have emptied the page that the URL names; then the last one is shown.
-    skip = min(int(place.get("skip", 0)), max(0, len(groups) - 1) // CAUSES_ON_PAGE * CAUSES_ON_PAGE)
+    skip = min(int(pagination.get("skip", 0)), max(0, len(groups) - 1) // CAUSES_ON_PAGE * CAUSES_ON_PAGE)
     causes = list(filter(None, map(cause_row, islice(groups, skip, skip + CAUSES_ON_PAGE))))
 
-    numbers = chosen.below(number_of(place.get("after", "")), ON_PAGE)
+    numbers = chosen.below(number_of(pagination.get("after", "")), ON_PAGE)
     views = service().queue._views(map(id_of, numbers))  # noqa: SLF001 - it isn't public
     has_older = numbers and numbers[0] != chosen.numbers[0]
     now = _now(snapshot)
-    link = partial(page_url, "live.dead", **filters, **place)
+    link = partial(page_url, "live.dead", **filters, **pagination)
     return render_template(
         "live/dead.html",
         total=snapshot.stats.by_status.get(JobStatus.DEAD, 0),
@@ -96,16 +99,19 @@ def dead() -> str:
         smaller=link(skip=str(skip + CAUSES_ON_PAGE)) if skip + CAUSES_ON_PAGE < len(groups) else None,
         rows=[job_row(view, now) for view in reversed(views) if view.status is JobStatus.DEAD],
         filters=filters,
-        list_page=place,
+        list_page=pagination,
         here=link(),
         older=link(after=id_of(numbers[0])) if has_older else None,
-        newest=link(after=None) if "after" in place else None,
+        newest=link(after=None) if "after" in pagination else None,
         notice=current_notice(),
     )
 
 
 def _now(snapshot: Snapshot) -> int:
-    """Return the later of two times: a snapshot can be old, and the queue's clock can be ahead of ours."""
+    """Return the later of the snapshot's time and this machine's time.
+
+    A snapshot can be old, and the queue's clock can be ahead of this machine's.
+    """
     return max(snapshot.stats.at, service().wall.now())
 
 
@@ -138,7 +144,7 @@ def job(job_id: str) -> str:
 
 
 def _why_it_waits(view: JobView) -> str:
-    """Explain why a ready job isn't running: the queue's reason, and what is known about the workers."""
+    """Explain why a ready job isn't running, from the queue's reason and the workers' activity."""
     reason = with_dates(service().queue.why_not(view.id))
     if view.type in service().snapshots.current().untaken:
         return f"{reason}, but no worker has taken type {view.type} in the last minute"
@@ -148,7 +154,7 @@ def _why_it_waits(view: JobView) -> str:
 
 
 def _attempts_page_number() -> int | None:
-    """Return the number in the query's `attempts`; None if there is none."""
+    """Return the page number in the query parameter `attempts`, or None if it's missing or invalid."""
     given = request.args.get("attempts", "")
     is_number = given.isascii() and given.isdigit() and len(given) <= _LONGEST_PAGE_NUMBER
     return int(given) if is_number else None
@@ -159,7 +165,7 @@ def payload(job_id: str) -> Response:
     """Send a job's whole payload as a file download."""
     view = job_or_404(job_id)
     response = Response(service().queue.payload(view.id), mimetype="text/plain")
-    # A file and never a page: what a stranger submitted must not run here.
+    # Always a download, so that the browser never runs an untrusted payload as a page of this site.
     response.headers["Content-Disposition"] = f'attachment; filename="{view.id}-payload.txt"'
     response.headers["Content-Security-Policy"] = "default-src 'none'; sandbox"
     return response

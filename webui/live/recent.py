@@ -30,7 +30,10 @@ _Value = TypeVar("_Value")
 
 
 class _State(NamedTuple):
-    """What one snapshot saw. `running` has the running jobs by id."""
+    """The queue's statistics and running jobs in one snapshot.
+
+    `running` is keyed by job id.
+    """
 
     stats: Stats
     running: Mapping[str, JobView]
@@ -49,14 +52,17 @@ class _State(NamedTuple):
 
 
 class _EndedLease(NamedTuple):
-    """A lease that has ended since the last snapshot: the job as it was then, and its attempt."""
+    """A lease that has ended since the last snapshot.
+
+    `job` is the job as that snapshot saw it.
+    """
 
     job: JobView
     attempt: Attempt
 
 
 class Recent:
-    """A queue's recent past: its events, the charts' samples, takeovers, and the bands of its leases."""
+    """Tracks a queue's recent events, chart samples, job takeovers, and leases per priority band."""
 
     def __init__(self, history: History) -> None:
         self._history = history
@@ -101,22 +107,29 @@ class Recent:
             self.samples.popleft()
 
     def _ended_leases(self, previous: _State, current: _State) -> list[_EndedLease]:
-        """Look up the attempts that have ended between two snapshots; of many, only the overdue ones."""
+        """Return the leases that ended between two snapshots, each with its attempt.
+
+        Return none if there was no new failure. If many leases ended, only those past their expiry time are
+        looked up.
+        """
         if current.failures <= previous.failures:  # so a busy queue's many successes cost no query each
             return []
-        gone = [job for job in previous.running.values() if not current.has_lease_of(job)]
-        if len(gone) > MOST_NAMED:
-            gone = [job for job in gone if (job.lease_until or 0) <= current.stats.at]
+        ended_jobs = [job for job in previous.running.values() if not current.has_lease_of(job)]
+        if len(ended_jobs) > MOST_NAMED:
+            ended_jobs = [job for job in ended_jobs if (job.lease_until or 0) <= current.stats.at]
 
         ended = []
-        for job in gone:
+        for job in ended_jobs:
             by_generation = {attempt.generation: attempt for attempt in self._history(job.id)}
             if job.generation in by_generation:
                 ended.append(_EndedLease(job, by_generation[job.generation]))
         return ended
 
     def _add_to_feed(self, previous: _State, current: _State, ended: Sequence[_EndedLease]) -> None:
-        """Give the first few failures a line each, and count all other attempts and the new dead letters."""
+        """Add the events between two snapshots to the feed.
+
+        The first few failures get a line each. All other attempts and the new dead letters are only counted.
+        """
         at = current.stats.at
         failures = [lease for lease in ended if lease.attempt.outcome in {Outcome.FAILED, Outcome.EXPIRED}]
         named = failures[:MOST_NAMED]
@@ -132,7 +145,7 @@ class Recent:
 
 
 class Takeovers:
-    """Follows each job whose lease has expired, until another attempt begins, and adds that to the feed.
+    """Tracks each job whose lease has expired, and adds a line to the feed when a worker takes it over.
 
     Attributes:
         successors: the worker that took a job over, by (worker that lost it, job id).
@@ -145,7 +158,7 @@ class Takeovers:
         self.successors: dict[tuple[str, str], str] = {}
 
     def update(self, expired: Sequence[JobView], current: _State) -> None:
-        """Begin to follow the `expired` jobs, and find out which of all those followed were leased again."""
+        """Start tracking the `expired` jobs, and record which tracked jobs have been leased again."""
         self._lost |= {job.id: job for job in expired}
         # A short job can run between two snapshots, so the newest are looked up even if they aren't running.
         newest = list(self._lost)[-MOST_NAMED:]

@@ -8,7 +8,7 @@ from webui.live.instants import span
 MOST_SCHEDULED = 1000
 """A snapshot fetches the due times of at most this many jobs."""
 
-# The chart in `templates/live/overview.html` is sized and labelled for these two.
+# The chart in `templates/live/overview.html` is sized and labeled for these two.
 CHART_MILLIS = 60_000
 BARS = 12
 
@@ -22,7 +22,7 @@ class Scheduled:
 
 
 def summarize_scheduled(due_times: Sequence[int], now: int) -> Scheduled | None:
-    """Summarize the scheduled jobs, given their due times in ascending order; None if there are none.
+    """Build the chart of scheduled jobs from their ascending due times, or None if there are none.
 
     >>> summarize_scheduled([5_000, 61_000, 99_000], 1_000).summary
     'The next job is due in 4.0 s. 2 jobs are due in more than a minute.'

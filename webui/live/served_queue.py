@@ -1,4 +1,4 @@
-"""What the API and the live pages need of a queue. A `JobQueue` has all of it, whatever its store."""
+"""The methods that the API and the live pages call on a queue. Every `JobQueue` has all of them."""
 
 # ruff: noqa: D102  the docstrings would repeat those of JobQueue
 

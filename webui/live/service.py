@@ -37,7 +37,7 @@ ENOUGH_CHARACTERS = 1024 * 1024
 
 
 class Page(NamedTuple):
-    """Some jobs, newest first.
+    """One page of a list of jobs, newest first.
 
     `cursor` is the `after` of the next page; None if this is the last. If a text search has ended before the
     next page or the oldest job, `unsearched` is the `after` that searches the rest.
@@ -99,8 +99,11 @@ class Service:
         q: str | None = None,
         after: str | None = None,
     ) -> Page:
-        """Return up to `limit` jobs that the grant covers. The filters are those of the queue's `list_jobs`."""
-        # One more than asked for tells whether there is a next page.
+        """Return a page of up to `limit` jobs that the caller's `grant` permits them to see.
+
+        The filters are those of the queue's `list_jobs`.
+        """
+        # Fetch one extra job, to find out whether there is a next page.
         tenants = _tenants_to_query(grant, tenant)
         lists = [
             self.queue.list_jobs(status=status, type=type, tenant=name, q=q, after=after, limit=limit + 1)
@@ -120,13 +123,16 @@ class Service:
         return Page(shown, cursor, unsearched=id_of(end) if is_partial else None)
 
     def _end_of_search(self, search: store.Search) -> int:
-        """Return the number of the oldest job that a text search reads; 0 if it leaves none out."""
+        """Return the number of the oldest job that a text search reads, or 0 if it reads all jobs."""
         rows = self.queue._versions(replace(search, limit=store.SEARCHED_JOBS + 1))  # noqa: SLF001
         return rows[-2][0] if len(rows) > store.SEARCHED_JOBS else 0
 
 
 def _tenants_to_query(grant: Grant, wanted: str | None) -> Sequence[str | None]:
-    """Return the `tenant` filter of each query. `list_jobs` takes only one tenant, or None for all."""
+    """Return the `tenant` argument for each `list_jobs` call that is needed to cover a grant.
+
+    `list_jobs` takes only one tenant, or None for all.
+    """
     if wanted is not None:
         return [wanted] if grant.covers(wanted) else []
     if grant.tenants is not None:
@@ -135,7 +141,10 @@ def _tenants_to_query(grant: Grant, wanted: str | None) -> Sequence[str | None]:
 
 
 def _as_many_as_fit(jobs: list[JobView]) -> list[JobView]:
-    """Return the jobs up to the one with which their results reach `ENOUGH_CHARACTERS` in total."""
+    """Cut off a list of jobs once their results total `PAGE_RESULT_BUDGET_CHARS`.
+
+    The job that reaches this total is included.
+    """
     characters = 0
     for count, job in enumerate(jobs, 1):
         characters += len(job.result or "")

@@ -38,7 +38,7 @@ class Seen:
 
 @dataclass(frozen=True, slots=True)
 class _Sighting:
-    """A `Seen` as it is stored: with the time on the clock, in place of an age."""
+    """The stored form of a `LastSeen`, with a clock time instead of an age."""
 
     at: int
     polls: bool
@@ -46,7 +46,10 @@ class _Sighting:
 
 
 class Sightings:
-    """The latest sign of each worker, and of a worker for each job type. Any thread can call it."""
+    """Records when each worker was last seen, and when each job type last had a worker.
+
+    It's thread-safe.
+    """
 
     def __init__(self, time: TimeSource) -> None:
         self._time = time
@@ -81,7 +84,10 @@ class Sightings:
             }
 
     def note_served_types(self, types: Iterable[str] | None) -> None:
-        """Record that a worker asks for these types, or runs them; None for all."""
+        """Record that a worker polls for or runs these job types.
+
+        None means all types.
+        """
         with self._lock:
             for job_type in [_EVERY_TYPE] if types is None else types:
                 self._type_served_at[job_type] = self._time.now()
@@ -90,7 +96,7 @@ class Sightings:
                 self._type_served_at.popitem(last=False)
 
     def is_served(self, job_type: str) -> bool:
-        """Return whether a worker has lately asked for this type, or run it."""
+        """Return whether a worker has recently polled for this job type, or run it."""
         with self._lock:
             times = [
                 self._type_served_at[name] for name in (job_type, _EVERY_TYPE) if name in self._type_served_at

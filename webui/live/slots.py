@@ -1,4 +1,4 @@
-"""Limits how many requests can stay open at once, because each holds one of the server's threads.
+"""Limits how many requests can be open at a time, because each holds one of the server's threads.
 
 `Service` has one `Slots` for the pages' event streams, and one for the workers' claims that wait for a job.
 `SubmitSlots` is for submits, which stay open while another producer's transaction holds their lock.
@@ -20,17 +20,20 @@ SHARE_IN_A_STALL = 1 / 3
 
 
 class Slots:
-    """Counts open requests, up to `most`. A request that finds no free slot doesn't wait for one."""
+    """Counts open requests, up to `limit`.
 
-    def __init__(self, most: int) -> None:
-        self._most = most
+    A request that finds no free slot doesn't wait for one.
+    """
+
+    def __init__(self, limit: int) -> None:
+        self._limit = limit
         self._lock = threading.Lock()
         self.open = 0
 
     def enter(self) -> bool:
         """Take a slot. Return False if all slots are in use."""
         with self._lock:
-            if self.open >= self._most:
+            if self.open >= self._limit:
                 return False
             self.open += 1
             return True
@@ -42,17 +45,17 @@ class Slots:
 
 
 class SubmitSlots:
-    """Keeps stalled submits out of a server's last threads, which renewals and reports need.
+    """Stops stalled submits from using a server's last threads, which renewals and reports need.
 
-    Submits share `most` threads with the requests in `beside`; None means no limit. Further submits wait.
-    They are refused only in a *stall*: when no submit ends for `STALL_SECONDS`, or the store fails one.
+    Submits share `limit` threads with the requests in `beside`; None means no limit. Further submits wait.
+    They are rejected only in a *stall*: when no submit ends for `STALL_SECONDS`, or the store fails one.
 
     A submit that gets a slot in a stall can have waited for a whole timeout already, unseen, in the server's
-    backlog. So it gets only a share of `busy_timeout_millis`, and has its answer before its client gives up.
+    backlog. So it gets only a share of `busy_timeout_millis`, and gets its response before its client gives up.
     """
 
-    def __init__(self, most: int | None = None, beside: tuple[Slots, ...] = ()) -> None:
-        self._most = most
+    def __init__(self, limit: int | None = None, beside: tuple[Slots, ...] = ()) -> None:
+        self._limit = limit
         self._beside = beside
         self._changed = threading.Condition()  # guards the fields below
         self._open: list[object] = []  # oldest first
@@ -60,10 +63,13 @@ class SubmitSlots:
         self._last_ended_at = 0.0
 
     def is_full(self) -> bool:
-        """Return whether submits hold all the threads that they can get. They always get one."""
-        if self._most is None or not self._open:
+        """Return whether submits are using all the threads that they may use.
+
+        One submit is always allowed.
+        """
+        if self._limit is None or not self._open:
             return False
-        return len(self._open) + sum(slots.open for slots in self._beside) >= self._most
+        return len(self._open) + sum(slots.open for slots in self._beside) >= self._limit
 
     @contextmanager
     def taken(self) -> Iterator[None]:
@@ -71,7 +77,7 @@ class SubmitSlots:
         submit = object()
         with self._changed:
             if not self._open and monotonic() - self._last_ended_at >= STALL_SECONDS:
-                self._is_stalled = False  # nothing has tried the lock lately, so it can be gone
+                self._is_stalled = False  # nothing has tried the lock lately, so it may be free again
             while self.is_full():
                 if self._is_stalled:
                     raise StoreError(STALLED)

@@ -27,17 +27,17 @@ MOST_NEXT = 20
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """The queue's state during one tick, shared by all viewers: statistics, running and next jobs.
+    """The queue's statistics, running jobs and next jobs at one time, shared by all viewers.
 
     Attributes:
         paused: the paused job types.
-        next_up: the ids of the ready jobs that would be handed out next.
+        next_up: the ids of the ready jobs that would be delivered next.
         waiting_until: the times at which the next scheduled jobs become ready.
         lease_lengths: by job id, the time left on each lease when it was first seen, so about its full length.
         samples: the queue's counters over the last five minutes.
         lines: the latest events, newest first.
         untaken: the job types that no worker seems to take, each with the id of a waiting job.
-        leases_by_band: counts of the latest leases that snapshots saw, whichever process handed them out.
+        leases_by_band: counts of the latest leases that snapshots saw, whichever process delivered them.
         successors: the worker that took a job over, by (worker that lost it, job id).
         holds: if jobs are ready but none is next, the pauses and limits that hold them back.
     """
@@ -56,7 +56,10 @@ class Snapshot:
     holds: tuple[str, ...] = ()
 
     def is_like(self, other: "Snapshot") -> bool:
-        """Return whether both snapshots give the same page. False while jobs wait or run: ages change."""
+        """Return whether both snapshots would render the same page.
+
+        This is False while jobs are waiting or running, because their ages change.
+        """
         has_open_jobs = self.running or self.stats.oldest_ready_millis_by_band or self.waiting_until
         return not has_open_jobs and _without_times(self) == _without_times(other)
 
@@ -67,14 +70,14 @@ def _without_times(snapshot: Snapshot) -> Snapshot:
 
 
 class _SeenLease(NamedTuple):
-    """When a lease expires, and how much of it was left when a snapshot first saw that expiry."""
+    """A lease's expiry time, and the time that was left when a snapshot first saw that expiry time."""
 
     until: int
     length_millis: int
 
 
 class Snapshots:
-    """Caches a snapshot of the queue for all viewers, and takes a new one on demand once it is a tick old.
+    """Caches a snapshot of the queue for all viewers, and takes a new one on demand after `tick_millis`.
 
     If a large store makes snapshots slow, they are taken less often, so that watching doesn't slow the queue.
 
@@ -108,12 +111,15 @@ class Snapshots:
             return self._cached
 
     def forget(self) -> None:
-        """Drop the cached snapshot, so that an operator sees the effect of a change at once."""
+        """Drop the cached snapshot, so that an operator sees the effect of a change immediately."""
         with self._lock:
             self._cached = None
 
     def _lifetime(self, took_millis: int) -> int:
-        """Return for how many milliseconds a snapshot is reused. A tick of 0 turns the cache off."""
+        """Return how many milliseconds to reuse a snapshot that took `took_millis` to take.
+
+        A `tick_millis` of 0 turns the cache off.
+        """
         if self._tick_millis == 0:
             return 0
         return max(self._tick_millis, PAUSE_FACTOR * took_millis)
@@ -146,11 +152,14 @@ class Snapshots:
 
     def _holds(self, stats: Stats, paused: Sequence[str]) -> tuple[str, ...]:
         pauses = [f"type {job_type} is paused" for job_type in paused if job_type in stats.by_type]
-        limits_reached = getattr(self._queue, "_limits_reached", list)  # not public, so a stand-in can lack it
+        limits_reached = getattr(self._queue, "_limits_reached", list)  # not public, so a queue can lack it
         return (*pauses, *limits_reached())
 
     def _note_leases(self, running: Sequence[JobView], now: int) -> None:
-        """Remember the running jobs' leases. A new or renewed one shows that its worker is alive."""
+        """Record the running jobs' leases.
+
+        A new or renewed lease also records its worker as alive.
+        """
         leases = {}
         for job in running:
             until = job.lease_until or now

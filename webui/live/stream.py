@@ -20,12 +20,12 @@ KEEP_ALIVE_TICKS = 5
 
 @live.get("/stream")
 def stream() -> Response:
-    """Stream one event for each change.
+    """Send a server-sent event to the page whenever the queue changes.
 
     Each stream takes a thread, so their number is limited; pages without a stream poll now and then instead.
     """
     shared = service()
-    if not shared.streams.enter():  # it takes one of the places, or returns False if none is free
+    if not shared.streams.enter():
         response = problem(
             503, "Too many live connections", "The board can't open another stream. Poll instead."
         )
@@ -39,7 +39,7 @@ def stream() -> Response:
 
 
 def _events(shared: Service) -> Iterator[str]:
-    """Check the queue once a tick until the server stops, and yield a message for each change."""
+    """Check the queue at regular intervals until the server stops, and yield a message for each change."""
     yield ": welcome\n\n"
     previous = None
     quiet_ticks = 0

@@ -39,7 +39,7 @@ class Sample:
 
 @dataclass(frozen=True, slots=True)
 class Trend:
-    """Two charts over one time axis."""
+    """The SVG paths and labels for the charts of attempts per second and of pending jobs."""
 
     # SVG paths; "" if there is nothing to draw.
     done: str
@@ -54,7 +54,7 @@ class Trend:
 
 
 class _Attempts(NamedTuple):
-    """Successful and failed attempts: as totals, or per second."""
+    """The numbers of successful and failed attempts, either in total or per second."""
 
     done: float
     failed: float
@@ -62,7 +62,10 @@ class _Attempts(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class _Stretch:
-    """Samples without a gap, and the attempts per second in equal steps from the first to the last."""
+    """A series of samples without a gap.
+
+    `rates` has the attempts per second, in equal steps from the first sample to the last.
+    """
 
     samples: list[Sample]
     rates: list[_Attempts]
@@ -78,7 +81,7 @@ class _Stretch:
 
 @dataclass(frozen=True, slots=True)
 class _TimeAxis:
-    """The `length` milliseconds up to `now`, spread over the chart's width."""
+    """Maps the `length` milliseconds up to `now` onto the chart's width."""
 
     now: int
     length: int
@@ -88,7 +91,10 @@ class _TimeAxis:
 
 
 def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
-    """Return the charts of the time that was recorded, up to five minutes; None if there is nothing to draw."""
+    """Build the charts of attempts and pending jobs, for up to the last five minutes.
+
+    Return None if there is nothing to draw.
+    """
     parts = _split_at_gaps([sample for sample in samples if now - SPAN_MILLIS <= sample.at <= now])
     if not parts:
         return None
@@ -98,13 +104,13 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
     stretches = [_Stretch(part, _rates(part, step_millis)) for part in parts]
 
     all_rates = list(chain.from_iterable(stretch.rates for stretch in stretches))
-    most_done = max(rate.done for rate in all_rates)
-    most_failed = max(rate.failed for rate in all_rates)
-    most_pending = max(sample.pending for sample in chain.from_iterable(parts))
-    if not (most_done or most_failed or most_pending):
+    peak_done = max(rate.done for rate in all_rates)
+    peak_failed = max(rate.failed for rate in all_rates)
+    peak_pending = max(sample.pending for sample in chain.from_iterable(parts))
+    if not (peak_done or peak_failed or peak_pending):
         return None
-    top_rate = round_top(max(most_done, most_failed))
-    top_pending = round_top(most_pending)
+    top_rate = round_top(max(peak_done, peak_failed))
+    top_pending = round_top(peak_pending)
 
     done = failed = pending = ""
     for stretch in stretches:
@@ -116,14 +122,14 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
     gaps = _gaps_path(stretches, axis)
 
     summary = (
-        f"The peaks were {most_done:.1f} done and {most_failed:.1f} failed attempts per second, "
-        f"and {most_pending:,} pending jobs."
+        f"The peaks were {peak_done:.1f} done and {peak_failed:.1f} failed attempts per second, "
+        f"and {peak_pending:,} pending jobs."
     )
     if gaps:
         summary += " Part of this period wasn't recorded."
     return Trend(
         done=done,
-        failed=failed if most_failed else "",
+        failed=failed if peak_failed else "",
         pending=pending,
         gaps=gaps,
         top_rate=top_rate,
@@ -134,7 +140,7 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
 
 
 def _split_at_gaps(samples: Sequence[Sample]) -> list[list[Sample]]:
-    """Split samples at each gap, and return the parts that cover some time."""
+    """Split samples wherever they are more than `GAP_MILLIS` apart, and drop parts of zero duration."""
     parts: list[list[Sample]] = []
     previous: Sample | None = None
     for sample in samples:
@@ -168,7 +174,10 @@ def _rates(samples: Sequence[Sample], shortest_step_millis: int) -> list[_Attemp
 
 
 def _totals_at(samples: Sequence[Sample], at: float) -> _Attempts:
-    """Return the totals at a time from the first sample on, interpolated linearly between two samples."""
+    """Return the total successful and failed attempts at the time `at`, interpolated between samples.
+
+    `at` must not be before the first sample.
+    """
     index = bisect_right(samples, at, key=lambda sample: sample.at)
     earlier = samples[index - 1]
     if index == len(samples):
@@ -182,7 +191,7 @@ def _totals_at(samples: Sequence[Sample], at: float) -> _Attempts:
 
 
 def round_top(highest: float) -> int:
-    """Return the top of a scale that holds a value; it and its half are round numbers.
+    """Round a chart's highest value up, so that the axis maximum and its half are round numbers.
 
     >>> round_top(0), round_top(3.8), round_top(191), round_top(601)
     (2, 4, 200, 1000)
@@ -201,13 +210,13 @@ def _stairs_path(values: Sequence[float], top: int, left: float, right: float) -
 
 
 def _pending_path(stretch: _Stretch, top: int, axis: _TimeAxis) -> str:
-    """Return the SVG path of the area below the line through a stretch's counts of pending jobs."""
+    """Return the SVG path of the area below the curve of pending jobs, for one series of samples."""
     points = "".join(f"L{axis.x(sample.at):.0f} {_y(sample.pending, top)}" for sample in stretch.samples)
     return f"M{axis.x(stretch.begin):.0f} {HEIGHT}{points}V{HEIGHT}z"
 
 
 def _gaps_path(stretches: Sequence[_Stretch], axis: _TimeAxis) -> str:
-    """Return the SVG path of a rectangle after each stretch, up to the next one or to the chart's edge."""
+    """Return the SVG path of the rectangles that cover the periods without samples."""
     gap_ends = [stretch.begin for stretch in stretches[1:]] + [axis.now]
     path = ""
     for stretch, gap_end in zip(stretches, gap_ends, strict=True):

@@ -16,7 +16,10 @@ UNTAKEN_MILLIS = 5000
 
 
 class UntakenFinder:
-    """Finds untaken types among the jobs that are up next. Only `Snapshots` calls it, under its lock."""
+    """Finds the job types that no worker seems to take, among the jobs that are next in line.
+
+    Only `Snapshots` calls it, under its lock.
+    """
 
     def __init__(self, queue: ServedQueue, workers: Sightings) -> None:
         self._queue = queue
@@ -24,7 +27,10 @@ class UntakenFinder:
         self._cached_views: dict[str, JobView] = {}  # the last result of `_views`, by id
 
     def find(self, stats: Stats, next_up: Sequence[str]) -> dict[str, str]:
-        """Return each untaken type with the id of a job that keeps waiting. `next_up` has job ids."""
+        """Return the job types that no worker seems to take, each with the id of a waiting job.
+
+        `next_up` has the ids of the jobs that are next in line.
+        """
         unserved = {job_type for job_type in stats.by_type if not self._workers.is_served(job_type)}
         longest_wait = max(stats.oldest_ready_millis_by_band.values(), default=0)
         if not unserved or longest_wait < UNTAKEN_MILLIS:
@@ -43,7 +49,10 @@ class UntakenFinder:
         }
 
     def _views(self, next_up: Sequence[str]) -> list[JobView]:
-        """Return the jobs that are up next. Those that the last call returned cost no query."""
+        """Return the `JobView` for each job id in `next_up`.
+
+        Views that the previous call returned are reused without a query.
+        """
         views = {}
         for job_id in next_up:
             with suppress(UnknownJobError):  # it was deleted meanwhile

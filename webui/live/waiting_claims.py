@@ -19,14 +19,20 @@ _LONGEST_SLEEP_MILLIS = 2000
 
 
 class Wanted(NamedTuple):
-    """The jobs that a claim can take. None means any."""
+    """The job types and tenants that a worker's claim accepts.
+
+    None means any.
+    """
 
     types: frozenset[str] | None
     tenants: frozenset[str] | None
 
 
 class WaitingClaims:
-    """The claims that wait at one process. Its listener thread runs only while there are any."""
+    """The workers' claims that are waiting for a job in this process.
+
+    Its listener thread runs only while a claim is waiting.
+    """
 
     def __init__(self, queue: ServedQueue) -> None:
         self._queue = queue
@@ -36,7 +42,10 @@ class WaitingClaims:
 
     @contextmanager
     def in_line(self, wanted: Wanted) -> Iterator[threading.Event]:
-        """Yield an event that is set when the claim should poll. If it's left set, the next claim polls."""
+        """Add a claim to the line of waiting claims, and yield an event that is set when it should poll.
+
+        If the event is still set when the block ends, the next claim in line polls.
+        """
         turn = threading.Event()
         with self._lock:
             if self._listener is None or not self._listener.is_alive():
@@ -68,7 +77,10 @@ class WaitingClaims:
                 sleep(_LONGEST_SLEEP_MILLIS)
 
     def _ready_among(self, types: set[str]) -> set[str]:
-        """Return the types that are worth a poll. In memory that is all of them: a poll is cheap there."""
+        """Return those of the job types that may have a ready job.
+
+        For a queue in memory that is all of them, because a poll is cheap there.
+        """
         if types and hasattr(self._queue, "ready_types"):
             with suppress(StoreError):  # the claims' own polls report it
                 return set(self._queue.ready_types(types))

@@ -25,7 +25,7 @@ SILENT_MILLIS = 30_000
 
 
 class WorkerState(StrEnum):
-    """The label on a worker's card. The template chooses a face by it."""
+    """The label on a worker's card. The template chooses the worker's icon by it."""
 
     WORKING = "working"
     LOST = "lost"  # its lease expired without a report
@@ -48,7 +48,10 @@ class LeaseBar:
 
 @dataclass(frozen=True, slots=True)
 class WorkerCard:
-    """One worker: with its leases, or else with a `note` that explains its state."""
+    """The overview's card for one worker.
+
+    It has the worker's leases, or else a `note` that explains the worker's state.
+    """
 
     name: str
     state: WorkerState
@@ -58,12 +61,12 @@ class WorkerCard:
 
     @property
     def css_class(self) -> str:
-        """The class that colours the card."""
+        """The CSS class that colors the card."""
         return {WorkerState.WORKING: "run", WorkerState.LOST: "dead"}.get(self.state, "wait")
 
     @property
     def percent_left(self) -> int:
-        """How much is left of the lease that is most used up; 0 without a lease."""
+        """The smallest remaining percentage among the worker's leases, or 0 if it has no lease."""
         return min((lease.left_millis * 100 // lease.length_millis for lease in self.leases), default=0)
 
 
@@ -119,7 +122,10 @@ def _card_without_lease(name: str, seen: Seen, snapshot: Snapshot) -> WorkerCard
 
 
 def count_states(cards: Iterable[WorkerCard]) -> str:
-    """Return how many workers are in each state, those at work first: "2 working, 1 idle"."""
+    """Format the number of workers in each state, such as "2 working, 1 idle".
+
+    The working ones come first.
+    """
     in_order = sorted(cards, key=lambda card: (card.state is not WorkerState.WORKING, card.state))
     counts = Counter(card.state for card in in_order)
     return ", ".join(f"{count} {state}" for state, count in counts.items())
