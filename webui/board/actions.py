@@ -28,25 +28,28 @@ _FORK_VERBS = frozenset({"fork", "fork_rules", "switch", "compare", "drop"})
 
 @actions.post("/b/<code>/<verb>")
 def act(code: str, verb: str) -> Response | BaseResponse:
-    """Apply one action to a simulation at the displayed step; if it is refused, the page says why."""
+    """Apply a user's action, such as "crash" or "fork", to a simulation at the displayed step.
+
+    If the action is rejected, the response says why.
+    """
     if verb not in VERBS and verb not in _FORK_VERBS:
         abort(404, "There is no such action.")
     form = request.form.to_dict()
     board = Board.from_code(code, {**request.args, **form})
     try:
         changed = _apply(board, verb, form)
-    except RefusedError as refusal:
-        return _refused(board, str(refusal))
+    except RefusedError as rejection:
+        return _refused(board, str(rejection))
     except BadFormError as invalid:
         return _invalid_settings(board, form, invalid.errors)
 
     has_new_step = verb in VERBS and changed.position < len(changed.story.steps)
     if not _wants_json():
-        # Without a script, the step that the action has brought is shown at once.
+        # Without JavaScript, the page immediately shows the step that the action added.
         position = changed.position + 1 if has_new_step else changed.position
         return redirect(address_of(changed, position=position), 303)
 
-    answer = {
+    response_data = {
         "base": base_address_of(changed),
         "address": address_of(changed),
         "story": payload_of(changed.story, changed.position),
@@ -55,12 +58,17 @@ def act(code: str, verb: str) -> Response | BaseResponse:
         "steps": has_new_step,
     }
     if verb == "fork":
-        answer["said"] = "Both queues are the same so far. Now change something: click a worker or a job."
-    return jsonify(answer)
+        response_data["said"] = (
+            "Both queues are the same so far. Now change something: click a worker or a job."
+        )
+    return jsonify(response_data)
 
 
 def _apply(board: Board, verb: str, form: Mapping[str, str]) -> Board:
-    """Return the changed simulation. The form's `target` names a fork, a worker, a job or a job type."""
+    """Return the simulation with the action `verb` applied.
+
+    The form's `target` names a fork, a worker, a job or a job type.
+    """
     target = form.get("target", "")
     match verb:
         case "fork":

@@ -30,7 +30,9 @@ from webui.board.forms import query_number
 
 @dataclass(frozen=True)
 class Board:
-    """A simulation as one request sees it. Make one with `start`, `of` or `from_code`.
+    """A simulation with its forks and its displayed step, as one request's URL describes it.
+
+    Create one with `at_start`, `from_query` or `from_code`.
 
     Attributes:
         recipes: its branches; the first is the one that is played.
@@ -48,13 +50,16 @@ class Board:
 
     @classmethod
     def start(cls, recipes: tuple[Recipe, ...], beside: int = 0) -> "Board":
-        """Return the board with these branches, before its first step."""
+        """Return a board that has one branch for each recipe, positioned before its first step."""
         story = animation_of(recipes[0], recipes[beside] if beside else None)
         return cls(recipes, beside, story)
 
     @classmethod
     def of(cls, recipes: tuple[Recipe, ...], query: Mapping[str, str]) -> "Board":
-        """Return the board for these branches and a URL's query parameters. Invalid parameters are ignored."""
+        """Return a board for these recipes, at the position that a URL's query parameters name.
+
+        Invalid parameters are ignored.
+        """
         beside = query_number(query.get("beside", "")) or 0
         # The position is in the query, so the recipes are rewound: `code` is then the same at every step.
         rewound = tuple(recipe.at_the_start() for recipe in recipes)
@@ -76,12 +81,12 @@ class Board:
 
     @cached_property
     def code(self) -> str:
-        """The branches, encoded for the URL's path."""
+        """The simulation's branches, encoded as a string for the URL's path."""
         return encode(self.recipes)
 
     @cached_property
     def query(self) -> dict[str, str]:
-        """The URL's query parameters: the displayed step, its instant, and the compared branch."""
+        """The URL's query parameters for the displayed step, its time, and the compared branch."""
         query = {"position": str(self.position)}
         if self.at != self.story.at(self.position):
             query["at"] = str(self.at)
@@ -93,28 +98,34 @@ class Board:
 
     @cached_property
     def scene(self) -> Scene:
-        """The jobs and workers as they are drawn."""
+        """The state of the jobs and workers at the displayed step, for drawing."""
         return self.story.scene(self.position)
 
     @cached_property
     def queue(self) -> JobQueue:
-        """The queue, rebuilt from the story's events."""
+        """The queue at the displayed step, rebuilt from the story's events."""
         try:
             return self.story.queue(self.position, self.at)
         except (JobQueueError, KeyError):
             if self.story.scenario.flaw is None:
                 raise
-            # A flawed queue can record what no rule can repeat, such as a second lease on a running job.
+            # A flawed queue can log events that a correct one rejects, such as a second lease on a running job.
             return self.world.queue
 
     @cached_property
     def world(self) -> World:
-        """The simulated world. It takes a replay, so prefer `scene` or `queue`."""
+        """The running simulation, with its queue, clock and workers, at the displayed step.
+
+        Building it replays the simulation, so prefer `scene` or `queue`.
+        """
         return self.recipe_so_far.replay()
 
     @cached_property
     def recipe_so_far(self) -> Recipe:
-        """The played branch's recipe, stopped at the displayed step. Replays and changes start from it."""
+        """The played branch's scenario and user actions, up to the displayed step.
+
+        Replays and changes start from this recipe.
+        """
         recipe = self.recipes[0]
         # A recipe must have applied all interventions before its instant, and none after it. The story's count
         # can be outside that range: the step can be the other branch's, and an intervention can have no step.
@@ -127,9 +138,10 @@ class Board:
 
     @cached_property
     def at_replay_end(self) -> "Board":
-        """This board at the step where a replay of `recipe_so_far` really stops.
+        """A copy of this board, moved to the last step that replaying `recipe_so_far` executes.
 
-        A replay plays an instant up to the next intervention, so it can be some steps ahead of the display.
+        A replay executes all steps of the displayed instant up to the next intervention, so it can be some
+        steps ahead of the display.
         """
         replay_end = (self.at, self.recipe_so_far.applied)
         replayed = [
@@ -140,13 +152,13 @@ class Board:
         return replace(self, position=max(replayed, default=0))
 
     def at_instant(self, at: int) -> "Board":
-        """Return this board at the last step at or before an instant."""
+        """Return a copy of this board, moved to the last step at or before the time `at`."""
         positions = range(1, len(self.story.steps) + 1)
         reached = [position for position in positions if self.story.at(position) <= at]
         return replace(self, position=len(reached), at=at)
 
     def position_after(self, at: int, applied: int) -> int:
-        """Return how many steps the story has up to the instant `at`, with `applied` interventions made.
+        """Count the story's steps up to the time `at`, after `applied` user actions.
 
         That's every step of an earlier instant, and those of this instant that need no further intervention.
         """
@@ -156,7 +168,10 @@ class Board:
 
 
 def _nearest_to(board: Board, position: int, at: int) -> Board:
-    """Return the board at a position within the story, and at an instant between that step and the next."""
+    """Return a copy of the board at `position` and the time `at`, both clamped to valid values.
+
+    The position stays within the story, and the time stays between that step and the next.
+    """
     step_count = len(board.story.steps)
     position = min(position, step_count)
     earliest = board.story.at(position)

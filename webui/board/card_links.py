@@ -23,7 +23,10 @@ from webui.reading.pages import further_of
 
 @dataclass(frozen=True, slots=True)
 class Link:
-    """A link such as "Read why: Lesson 03". `is_on` marks the switch of the flawed queue that is shown."""
+    """A link on a story's answer card, such as "Read why: Lesson 03".
+
+    `is_on` is True for the link of the flawed variant that the page is showing.
+    """
 
     verb: str
     title: str
@@ -37,13 +40,16 @@ def story_address(name: str) -> str:
 
 
 def answer_address(name: str) -> str:
-    """Return the URL that opens a story at its last picture, which answers the story's question."""
+    """Return the URL that opens a story at its end, where the answer to its question is shown."""
     position, at = placed_guide_of(name).end
     return f"{story_address(name)}?position={position}&at={at}"
 
 
 def flaw_switches(shown: Scenario, main: Scenario) -> list[Link]:
-    """Return a link to each flawed variant of a story. The shown variant's link leads back to the original."""
+    """Return a link to each variant of a story that runs on a flawed queue.
+
+    The shown variant's link leads back to the original story.
+    """
     switches = []
     for flawed in stories_under(main).get(FLAWED, ()):
         label = GUIDES[flawed.name].switch
@@ -55,7 +61,10 @@ def flaw_switches(shown: Scenario, main: Scenario) -> list[Link]:
 
 
 def related_links(story: Scenario, main: Scenario) -> list[Link]:
-    """Return links to the story's twin or other part, and to the lesson, mission and exercise on its topic."""
+    """Return links to related stories, and to the lesson, mission and exercise on the story's topic.
+
+    A related story is the story's twin (a contrasting story) or its other part.
+    """
     links = []
     for kind, variants in stories_under(main).items():
         if kind == FLAWED:
@@ -77,9 +86,9 @@ def related_links(story: Scenario, main: Scenario) -> list[Link]:
 
 
 def _closest_mission(story: Scenario) -> Mission | None:
-    """Return the mission of the story's lesson that has most in common with it."""
+    """Return the mission that is most similar to a story, among the missions of its lesson."""
 
-    def likeness(mission: Mission) -> tuple[bool, ...]:  # the most important comes first
+    def likeness(mission: Mission) -> tuple[bool, ...]:  # most important criterion first
         return (
             story.flaw is not None and mission.flaw.changed is story.flaw.changed,
             mission.name == story.name,
@@ -92,7 +101,11 @@ def _closest_mission(story: Scenario) -> Mission | None:
 
 
 def next_link(story: Scenario, main: Scenario) -> Link:
-    """Return the link onward: along a chosen path if the story is on it, else through the catalogue."""
+    """Return the link to the next story, or to the course after the last story.
+
+    The order is that of the learner's chosen path if the story is on that path, and otherwise that of the
+    catalogue.
+    """
     path = learner.chosen_path()
     on_path = set(chain.from_iterable(idea.stories for idea in path.ideas)) if path else set()
     if path and story.name in on_path:

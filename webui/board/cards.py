@@ -18,7 +18,7 @@ from webui.board.knob import DrawnStop, drawn_alone, drawn_stops
 
 @dataclass(frozen=True, slots=True)
 class Ending:
-    """The answer to a story's question, at one stop of its knob."""
+    """The answer to a story's question for one value of its adjustable setting (its knob)."""
 
     name: str  # of the stop's scenario
     value: str  # the knob's value, as people read it; empty without a knob
@@ -35,17 +35,20 @@ class Ending:
 
     @property
     def css_classes(self) -> str:
-        """The three flags as classes, for the style sheet and `static/js/stage/knob.js`."""
+        """The CSS classes that mark this ending as shown, default or suggested.
+
+        The style sheet and `static/js/stage/knob.js` use them.
+        """
         flags = {"on": self.is_shown, "own": self.is_default, "suggested": self.is_suggested}
         return " ".join(name for name, is_set in flags.items() if is_set)
 
 
 @dataclass(frozen=True, slots=True)
 class Cards:
-    """Everything on a story's two cards."""
+    """The data for a story's question card and answer card."""
 
     placed: PlacedGuide  # the question and the answer
-    guess: int | None  # the index of the option that the URL names, since a page without a script has no memory
+    guess: int | None  # the guessed option's index; it's in the URL so that the page works without JavaScript
     alone: DrawnStop  # the page's own run, drawn large
     endings: list[Ending]  # one for each stop; only the story's own if it has no knob
     switches: list[Link]  # to the story's flawed variants
@@ -54,7 +57,10 @@ class Cards:
 
 
 def cards_of(shown: Scenario, placed: PlacedGuide, guess: int | None) -> Cards:
-    """Return the cards for the scenario that a page shows. A guess that isn't an option's index is ignored."""
+    """Build the question card and the answer card for the scenario that a page shows.
+
+    A `guess` that isn't an option's index is ignored.
+    """
     main = card_of(shown)
     story = SCENARIOS.get(shown.name, main)  # a stop isn't in `SCENARIOS`, and counts as its story
     return Cards(
@@ -69,7 +75,7 @@ def cards_of(shown: Scenario, placed: PlacedGuide, guess: int | None) -> Cards:
 
 
 def _endings(shown: Scenario, story: Scenario, knob: Knob | None) -> Iterator[Ending]:
-    """Yield an `Ending` for each stop of the story's knob."""
+    """Yield an `Ending` for each value of the story's adjustable setting, `knob`."""
     values = {knob.name_at(story.name, stop): stop.value for stop in knob.stops} if knob else {story.name: ""}
     pictures = drawn_stops(tuple(values), is_shared=knob is None or knob.shares_axis)
     for (name, value), drawn in zip(values.items(), pictures, strict=True):
@@ -93,7 +99,10 @@ def _endings(shown: Scenario, story: Scenario, knob: Knob | None) -> Iterator[En
 
 
 def _split_headline(placed: PlacedGuide) -> tuple[str, str]:
-    """Split an answer's headline into its lead and the rest. A comma or a colon stays with the lead."""
+    """Split an answer's headline into its emphasized beginning and the rest.
+
+    A comma or a colon stays with the beginning.
+    """
     answer = placed.guide.answer
     lead = answer.lead or placed.number
     punctuation, _, rest = answer.headline.removeprefix(lead).partition(" ")

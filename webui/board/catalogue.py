@@ -34,18 +34,24 @@ def chapters() -> dict[str, list[Scenario]]:
 
 
 def card_after(card: Scenario) -> str | None:
-    """Return the name of the story whose card follows this one in the catalogue; None after the last."""
+    """Return the name of the next main story in the catalogue, or None after the last."""
     names = [story.name for story in chain.from_iterable(chapters().values())]
     return dict(pairwise(names)).get(card.name)
 
 
 def card_of(story: Scenario) -> Scenario:
-    """Return the main story whose catalogue card lists this story; a main story returns itself."""
+    """Return the main story under which the catalogue lists this story.
+
+    For a main story, that is the story itself.
+    """
     return SCENARIOS[story.guide.under] if story.guide and story.guide.under else story
 
 
 def card_of_mission(mission: Mission) -> Scenario:
-    """Return the main story for a mission: the one with the same flaw, or else its lesson's first story."""
+    """Return the main story that best matches a mission.
+
+    That is the story with the same flaw, or else the first story of the mission's lesson.
+    """
     for story in SCENARIOS.values():
         if story.flaw and story.flaw.changed is mission.flaw.changed:
             return card_of(story)

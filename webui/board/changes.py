@@ -30,7 +30,9 @@ class RefusedError(Exception):
 
 
 def intervene(board: Board, verb: str, arguments: Mapping[str, object]) -> Board:
-    """Apply an action at the displayed step. `verb` names a method of `World`, such as "crash".
+    """Apply a user's action to the simulation at the displayed step.
+
+    `verb` names a method of `World`, such as "crash".
 
     If the played branch has later interventions, it is kept as a fork, so that they aren't lost.
     """
@@ -49,15 +51,19 @@ def intervene(board: Board, verb: str, arguments: Mapping[str, object]) -> Board
 
 
 def _with_intervention(so_far: Recipe, verb: str, arguments: Mapping[str, object]) -> Recipe:
-    """Replay a recipe, try the action, and return the rewound recipe that includes it."""
+    """Return a copy of the recipe that includes the user's action, rewound to its start.
+
+    The recipe is replayed first, to try the action. Raise `RefusedError` if the action is invalid or changes
+    nothing.
+    """
     playback = Playback(so_far.without_ahead())
     try:
         result = playback.do(verb, **arguments)
-    except (TypeError, *REFUSALS) as refusal:
-        # If the queue itself refused, that is a recorded event, and the story shows it.
+    except (TypeError, *REFUSALS) as error:
+        # If the queue itself rejected the action, that is a recorded event, and the story shows it.
         has_reached_queue = playback.recipe.applied != so_far.applied
         if not has_reached_queue:
-            raise RefusedError(f"Rejected: {in_seconds(str(refusal))}.") from refusal
+            raise RefusedError(f"Rejected: {in_seconds(str(error))}.") from error
     else:
         if result is False:  # a method of `World` returns False if it changed nothing, but None is a success
             target = str(next(iter(arguments.values())))  # the first argument is what the action applies to
@@ -66,7 +72,10 @@ def _with_intervention(so_far: Recipe, verb: str, arguments: Mapping[str, object
 
 
 def _why_unchanged(world: World, verb: str, target: str) -> str:
-    """Return the message for an action that had no effect on its target: a worker, a job or a job type."""
+    """Return the error message for an action that had no effect.
+
+    `target` is a worker, a job or a job type.
+    """
     if target in world.workers:
         return f"{target} is {world.workers[target].state}, so nothing changes."
     if verb == "fail":
@@ -77,11 +86,11 @@ def _why_unchanged(world: World, verb: str, target: str) -> str:
 
 
 def fork(board: Board) -> Board:
-    """Fork the played branch at the displayed step, and show the old branch beside the new one."""
+    """Fork the simulation at the displayed step, and show the old branch beside the new one."""
     branch = board.recipe_so_far.without_ahead().at_the_start()
     forked = _with_branches(board, (branch, *board.recipes), beside=1)
 
-    # A position also counts the steps of the branch beside the played one, and that's another branch now.
+    # A position also counts the steps of the branch beside the played one, and forking replaces that branch.
     # So find the position at which the played branch has shown as many beats as before.
     beats_shown = len(board.story.beats(board.position))
     positions = list(forked.story.first_queue_beats())
@@ -89,7 +98,7 @@ def fork(board: Board) -> Board:
 
 
 def fork_with_rules(board: Board, rules: RuleSettings) -> Board:
-    """Restart the played branch in a fork with other rules, and show the old branch beside it."""
+    """Restart the simulation in a new branch with other rules, and show the old branch beside it."""
     played = board.recipes[0]
     if rules == RuleSettings.of(played.scenario()):
         raise RefusedError("This fork already has these rules.")
@@ -99,27 +108,36 @@ def fork_with_rules(board: Board, rules: RuleSettings) -> Board:
 
 
 def switch(board: Board, index: int) -> Board:
-    """Play another branch from the same instant, and show the branch that was played beside it."""
+    """Make the branch at `index` the played one, at the same simulated time.
+
+    The previously played branch is shown beside it.
+    """
     _check_is_other_branch(board, index)
     recipes = (board.recipes[index], *_without(board.recipes, index))
     return Board.start(recipes, beside=1).at_instant(board.at)
 
 
 def compare(board: Board, index: int) -> Board:
-    """Show another branch beside the played one. Index 0 ends the comparison."""
+    """Show the branch at `index` beside the branch that is being played.
+
+    Index 0 ends the comparison.
+    """
     if index:
         _check_is_other_branch(board, index)
     return Board.start(board.recipes, beside=index).at_instant(board.at)
 
 
 def drop(board: Board, index: int) -> Board:
-    """Delete a branch other than the played one."""
+    """Delete the branch at `index`, which must not be the branch that is being played."""
     _check_is_other_branch(board, index)
     return Board.start(_without(board.recipes, index)).at_instant(board.at)
 
 
 def _with_branches(board: Board, recipes: tuple[Recipe, ...], beside: int) -> Board:
-    """Return a board with these branches, at the instant of `board` and just before its first new step."""
+    """Return a copy of the board with other branches, at the same simulated time.
+
+    The copy is positioned just before its first new step.
+    """
     _check_size(recipes)
     changed = Board.start(recipes, beside)
     position = changed.position_after(board.at, board.recipe_so_far.applied)

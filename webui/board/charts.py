@@ -1,9 +1,9 @@
-"""The bar charts of a simulation: each band's share of the hand-outs, and the age of the oldest ready job.
+"""The bar charts of a simulation: each band's share of deliveries, and the age of the oldest ready job.
 
 The panel "Shares and ages" shows them (`drawers.py`), and `files.py` offers each as a file.
 
-A *band* is a class of priorities. Under fair scheduling each has a promised share of the hand-outs, and without
-it `stats.promised_share` is empty.
+A *band* is a class of priorities. Under fair scheduling each has a promised share of the deliveries.
+Without it, `stats.promised_share` is empty.
 """
 
 from collections.abc import Iterable, Mapping
@@ -54,7 +54,10 @@ def _share_chart(stats: Stats, *, standalone: bool) -> Chart:
 
 
 def _age_chart(grouping: str, names: Iterable[str], ages: Mapping[str, int], *, standalone: bool) -> Chart:
-    """Draw a row for each band or tenant in `names`. `ages` are milliseconds, for those with a ready job."""
+    """Draw a bar chart of the oldest ready job's age, for each band or tenant in `names`.
+
+    `ages` has the milliseconds for each name that has a ready job.
+    """
     title = f"Oldest ready job, by {grouping}"
     rows = [Row(name, ages.get(name, 0), seconds(ages.get(name, 0))) for name in names]
     return Chart(title, BarChart(title, rows, standalone=standalone).svg())

@@ -35,13 +35,16 @@ class LogRow(NamedTuple):
     step: int  # its index
     at: str
     text: str
-    heading: str  # such as "J1, attempt 2"; empty if the row goes on under the heading above
+    heading: str  # such as "J1, attempt 2"; empty if the row belongs to the heading above
     css_class: str
     broken: str  # the title of the guarantee that it breaks, if any
 
 
 class GuaranteeRow(NamedTuple):
-    """A guarantee, with the index of the first step that breaks it and a sentence on how."""
+    """One guarantee in the side panel's list.
+
+    If the queue breaks it, `broken_in` is the index of the first such step, and `sentence` says how.
+    """
 
     invariant: Invariant
     broken_in: int | None = None
@@ -57,7 +60,7 @@ class TypeRow(NamedTuple):
 
 
 class Listing(NamedTuple):
-    """A method's source code, with its place."""
+    """A method's source code, with its file and line number."""
 
     title: str
     source: str
@@ -66,7 +69,10 @@ class Listing(NamedTuple):
 
 
 class BranchRow(NamedTuple):
-    """A fork, and a phrase on when it begins to differ from the played one."""
+    """One branch in the panel "Forks".
+
+    `divergence` says when the branch begins to differ from the played one.
+    """
 
     label: str
     divergence: str
@@ -124,7 +130,10 @@ def _guarantee_row(story: Animation, invariant: Invariant) -> GuaranteeRow:
 
 
 def type_rows(board: Board) -> list[TypeRow]:
-    """Return each job type in the state in which the user's next action will find it."""
+    """Return a row for each job type, which says whether the type is paused or in an outage.
+
+    The rows show the state that the user's next action will apply to.
+    """
     paused = board.queue.paused()
     down = board.story.outages(board.at_replay_end.position, board.at)
     names = sorted({*paused, *(job.type for job in board.scene.jobs.values())})
@@ -132,7 +141,10 @@ def type_rows(board: Board) -> list[TypeRow]:
 
 
 def flaw_listings(story: Animation) -> list[Listing]:
-    """Return a flawed queue's wrong method and the right one; nothing for a correct queue."""
+    """Return the source code of a flawed queue's wrong method and of the correct method.
+
+    The list is empty for a correct queue.
+    """
     flaw = story.scenario.flaw
     return [] if flaw is None else [_listing("Wrong", flaw.wrong), _listing("Right", flaw.right)]
 
@@ -143,7 +155,7 @@ def _listing(title: str, method: Callable[..., object]) -> Listing:
 
 
 def branch_rows(board: Board) -> list[BranchRow]:
-    """Return a row for each branch, the played one first."""
+    """Return a row for each of the simulation's branches, starting with the one that is being played."""
     return [
         BranchRow(_branch_label(board, index), _divergence(board, index)) for index in range(len(board.recipes))
     ]
@@ -161,7 +173,10 @@ def _branch_label(board: Board, index: int) -> str:
 
 
 def _divergence(board: Board, index: int) -> str:
-    """Return a phrase that says when a branch diverges from the played one; empty for the played branch."""
+    """Describe when the branch at `index` begins to differ from the branch that is being played.
+
+    Return "" for the played branch itself.
+    """
     if index == 0:
         return ""
     story = board.story if index == board.beside else animation_of(board.recipes[0], board.recipes[index])

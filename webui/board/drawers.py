@@ -102,7 +102,7 @@ def render_drawer(board: Board, name: str, base: str | None = None) -> str:
 
 
 def render_story_drawer(story: Animation, base: str, name: str) -> str:
-    """Render a read-only side panel, such as the log, for an animation that the reader can't change."""
+    """Render a read-only side panel, such as the log, for an animation that the user can't change."""
     if name not in _READ_ONLY:
         abort(404, "There is no such drawer.")
     return _render(name, base=base, position=0, **_story_variables(story, name))
@@ -167,7 +167,7 @@ def _settings_variables(board: Board, form: Mapping[str, str], errors: Mapping[s
 
 
 def job_variables(board: Board, job_id: str) -> dict[str, Any]:
-    """Return the template variables for one job at the displayed step: state, history and actions."""
+    """Return the template variables for a job's state, history and actions at the displayed step."""
     job = board.scene.jobs.get(job_id)
     try:
         why_not = board.queue.why_not(job_id)
@@ -179,7 +179,7 @@ def job_variables(board: Board, job_id: str) -> dict[str, Any]:
 
     verbs = _JOB_VERBS.get(job.state, [])
     if job.state == RUNNING and board.scene.workers[job.worker].state != WORKING:
-        verbs = []  # nobody is awake who could report a failure
+        verbs = []  # only a worker that is working can report a failure
     return {
         "job": job,
         "place": where(job, board.at),

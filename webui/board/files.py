@@ -30,7 +30,7 @@ board_files = Blueprint("files", __name__)
 
 @board_files.get("/b/<code>/test.py")
 def save_as_test(code: str) -> Response:
-    """Return the story up to the position that is shown as a test for pytest."""
+    """Download the simulation up to the displayed step as a pytest file."""
     recipe = Board.from_code(code, request.args).recipe_so_far
     return _download(as_test(recipe), f"test_{recipe.name}.py", "text/x-python")
 
@@ -44,7 +44,7 @@ def save_as_file(code: str) -> Response:
 
 @board_files.get("/b/<code>/timeline.<form>")
 def timeline(code: str, form: str) -> Response:
-    """Return the timeline up to the position that is shown as a file, SVG or text."""
+    """Return the simulation's timeline up to the displayed step, as an SVG or text file."""
     if form not in {"svg", "txt"}:
         abort(404, "A timeline is only available as .svg or .txt.")
     board = Board.from_code(code, request.args)
@@ -62,7 +62,7 @@ def timeline(code: str, form: str) -> Response:
 
 @board_files.get("/b/<code>/chart-<int:number>.svg")
 def chart(code: str, number: int) -> Response:
-    """Return one of the charts as a file."""
+    """Return one of the simulation's bar charts as an SVG file."""
     board = Board.from_code(code, request.args)
     charts = charts_of(board, standalone=True)
     if not 1 <= number <= len(charts):
@@ -76,7 +76,10 @@ def _download(text: str, name: str, mimetype: str) -> Response:
 
 
 def _picture(text: str, mimetype: str, name: str, style: str = "") -> Response:
-    """Return a picture as a file response. Its security policy allows only its own embedded style sheet."""
+    """Return a response that shows a picture in the browser.
+
+    If `style` is given, the security policy allows only that embedded style sheet.
+    """
     response = Response(text, mimetype=mimetype, headers={"Content-Disposition": f'inline; filename="{name}"'})
     if style:
         digest = b64encode(hashlib.sha256(style.encode()).digest()).decode()
@@ -100,13 +103,13 @@ def open_file() -> Response | BaseResponse:
     upload = request.files.get("file")
     if upload is None or not upload.filename:
         return problem(400, "No file was chosen", "Choose a saved simulation's file, then open it.")
-    with closing(upload):  # a large one is on the disk until then
-        recipes = from_file(upload.stream.read(LARGEST_FILE + 1))  # with one byte more, it's seen as too large
+    with closing(upload):  # a large upload stays on disk until it's closed
+        recipes = from_file(upload.stream.read(LARGEST_FILE + 1))  # the extra byte reveals an oversized file
     if len(encode(recipes)) > LONGEST_CODE:
         raise BadLinkError("The file has more changes than a simulation can hold.")
     return redirect(address_of(Board.of(recipes, {})), 303)
 
 
-def bad_link(wrong: BadLinkError) -> Response:
+def bad_link(error: BadLinkError) -> Response:
     """Return the error page for an invalid link to a simulation, or an invalid simulation file."""
-    return problem(400, "This does not open a simulation", str(wrong))
+    return problem(400, "This does not open a simulation", str(error))

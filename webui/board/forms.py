@@ -13,14 +13,17 @@ from typing import Any, NamedTuple
 from jobqueue.simulation.saved_runs.parameters import Parameter, Unit
 
 _PLAIN_DECIMAL = re.compile(r"[+-]?[0-9]+(\.[0-9]+)?")
-_LONGEST_NUMBER = 20  # characters; a number of a million digits takes its time to read
-_LONGEST_QUERY_NUMBER = 9  # digits
+_LONGEST_NUMBER = 20  # parsing a number with a million digits would be slow
+_LONGEST_QUERY_NUMBER = 9
 _DEFAULT_MAX_LENGTH = 40  # of a field; a text parameter has a limit of its own
 
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """One form field, as `templates/partials/_fields.html` renders it. A choice is a value and its label."""
+    """One form field, as `templates/partials/_fields.html` renders it.
+
+    Each of the `choices` is a value and its label.
+    """
 
     name: str
     label: str
@@ -33,7 +36,7 @@ class Field:
 
 
 class Parsed(NamedTuple):
-    """The result of `parse`: the valid values by parameter name, and the errors by field name."""
+    """The valid values of a form by parameter name, and its errors by field name."""
 
     values: dict[str, Any]
     errors: dict[str, str]
@@ -62,7 +65,10 @@ def fields(
 
 
 def form_of(record: object, parameters: Iterable[Parameter], prefix: str = "") -> dict[str, str]:
-    """Return a record's values as a form. `record` has a key or an attribute for each parameter."""
+    """Return a record's values as the texts of form fields, by field name.
+
+    `record` has a key or an attribute for each parameter.
+    """
     form = {}
     for parameter in parameters:
         value = record[parameter.name] if isinstance(record, Mapping) else getattr(record, parameter.name)
@@ -91,7 +97,10 @@ def format_seconds(millis: int) -> str:
 
 
 def parse(parameters: Iterable[Parameter], form: Mapping[str, str], prefix: str = "") -> Parsed:
-    """Parse each parameter's field. It goes on after an error, so that a page can show all of them."""
+    """Parse each parameter's form field.
+
+    Parsing continues after an error, so that a page can show all errors.
+    """
     values = {}
     errors = {}
     for parameter in parameters:
@@ -119,7 +128,9 @@ def _parse_field(parameter: Parameter, text: str) -> object:
 
 
 def parse_integer(text: str) -> int:
-    """Parse a form field as an integer; a blank field is 0. Raise `ValueError` with a message for the user.
+    """Parse a form field as an integer.
+
+    A blank field is 0. Raise `ValueError` with a message for the user if the text is invalid.
 
     >>> parse_integer(" -1 "), parse_integer("")
     (-1, 0)
@@ -132,7 +143,9 @@ def parse_integer(text: str) -> int:
 
 
 def parse_millis(text: str, low: int, high: int) -> int:
-    """Parse a field of seconds into milliseconds from `low` to `high`; a blank field is 0.
+    """Parse a form field that holds seconds, and return milliseconds from `low` to `high`.
+
+    A blank field is 0.
 
     Raises:
         ValueError: the text isn't a time in that range. The message is for the user.
@@ -151,12 +164,15 @@ def parse_millis(text: str, low: int, high: int) -> int:
 
 
 def _is_plain_decimal(text: str) -> bool:
-    """Return whether a text is a short number like "-1.5". Python would also accept "1e9" and "inf"."""
+    """Return whether a text is a short decimal number, such as "-1.5".
+
+    Unlike `float`, this rejects "1e9" and "inf".
+    """
     return len(text) <= _LONGEST_NUMBER and _PLAIN_DECIMAL.fullmatch(text.strip()) is not None
 
 
 def query_number(text: str) -> int | None:
-    """Parse a URL's parameter as a non-negative integer. Return None if it isn't one.
+    """Parse a URL parameter as a non-negative integer, or return None if it's invalid.
 
     >>> query_number("12"), query_number("-1"), query_number("")
     (12, None, None)

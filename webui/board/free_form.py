@@ -56,18 +56,18 @@ OPENING = Recipe(
 class Table:
     """A table of the form, such as the jobs or the workers. A row whose first field is empty is ignored."""
 
-    name: str  # what its fields' names begin with
+    name: str  # the start of its field names
     title: str
     row_title: str
     note: str  # what an empty first field means
     parameters: tuple[Parameter, ...]  # the fields of a row
     row_count: int
-    advanced: tuple[str, ...] = ()  # the parameters that are folded away while they have their defaults
-    can_fold: bool = False  # whether the whole table is folded away while it has its defaults
+    advanced: tuple[str, ...] = ()  # the parameters that are collapsed while they have their defaults
+    can_fold: bool = False  # whether the whole table is collapsed while it has its defaults
 
     @property
     def prefixes(self) -> list[str]:
-        """For each row, what its fields' names begin with, such as "task2_"."""
+        """The prefix of the field names in each row, such as "task2_"."""
         return [f"{self.name}{number}_" for number in range(1, self.row_count + 1)]
 
 
@@ -123,7 +123,10 @@ _SINGLE_ROW_SECTIONS = {"Failures and retries": RETRIES, "Who is next": TURNS, "
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One row of the form, such as a worker. Its `advanced` fields are folded away unless `is_unusual`."""
+    """One row of the form, such as a worker's settings.
+
+    Its `advanced` fields are collapsed unless `is_unusual`.
+    """
 
     title: str
     fields: list[Field]
@@ -133,7 +136,10 @@ class Row:
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """A table or a group of settings, ready to render. If it can fold, it's folded while it `has_defaults`."""
+    """A table or a group of settings, ready to render.
+
+    The section is collapsed if `can_fold` and `has_defaults` are both true.
+    """
 
     title: str
     note: str
@@ -143,7 +149,10 @@ class Section:
 
     @property
     def used_rows(self) -> int:
-        """The number of the last row with a value or an error, at least 1. Later rows can be folded."""
+        """The number of the last row that has a value or an error, at least 1.
+
+        The page can collapse the later rows.
+        """
         used = 1
         for number, row in enumerate(self.rows, 1):
             if row.fields[0].value or any(field.error for field in (*row.fields, *row.advanced)):
@@ -152,7 +161,10 @@ class Section:
 
 
 def form_of_recipe(recipe: Recipe | None) -> dict[str, str]:
-    """Return the form that describes a free lab's recipe; the default form if `recipe` is None."""
+    """Return the texts of the form's fields for a saved simulation, by field name.
+
+    If `recipe` is None, return the default texts.
+    """
     lab = (recipe and recipe.free) or FreeLab()
     rules = (recipe and recipe.rules) or RuleSettings()
     seed = 1 if recipe is None or recipe.seed is None else recipe.seed
@@ -178,7 +190,7 @@ def form_of_recipe(recipe: Recipe | None) -> dict[str, str]:
 
 
 def _worker_record(habits: Habits) -> dict[str, object]:
-    """Return a worker's habits and its planned failure (`mishap`) as the values of one row."""
+    """Return a worker's settings and its planned failure as the values of one form row."""
     values = {parameter.name: getattr(habits, parameter.name) for parameter in WORKERS}
     values |= {parameter.name: parameter.default for parameter in MISHAPS}
     if mishap := habits.mishap:

@@ -32,12 +32,15 @@ _MOST_FIELDS = 400
 
 @free_lab.get("/free")
 def page() -> Response | str:
-    """Show the form. The query can name a simulation to start from (`s`), or a search (`search`)."""
+    """Show the free lab's form, in which users build their own simulation.
+
+    The query can name a simulation to start from (`s`), or a search (`search`).
+    """
     if search := request.args.get("search", ""):
         return _search_page(search)
 
     code = request.args.get("s", "")
-    form = form_of_recipe(decode(code)[0] if code else OPENING)  # of a code's forks, the first is played
+    form = form_of_recipe(decode(code)[0] if code else OPENING)  # the first fork is the played one
     try:
         return _render(form, errors={}, run=preview_of(parse_recipe(form)))
     except BadFormError as invalid:
@@ -61,7 +64,10 @@ def submit() -> Response | BaseResponse:
 
 @free_lab.post("/free/runs")
 def preview() -> tuple[dict[str, Any], int]:
-    """Simulate the form, and return the animation as JSON; or the first error, with status 422."""
+    """Simulate the submitted settings, and return the animation as JSON.
+
+    If a field is invalid, return the first error with status 422.
+    """
     form = _submitted_form()
     try:
         return preview_of(parse_recipe(form)), 200
@@ -70,7 +76,10 @@ def preview() -> tuple[dict[str, Any], int]:
 
 
 def _search_page(name: str) -> Response:
-    """Show the form with a search's result or progress. `name` encodes a custom mission: see `parse_search`."""
+    """Render the form with the result or progress of a search for moves that break a guarantee.
+
+    `name` encodes a custom mission, as `parse_search` returns it.
+    """
     try:
         recipe, search_form = parts_of(name)
     except LookupError:
@@ -87,7 +96,7 @@ def _search_page(name: str) -> Response:
     )
     response = make_response(html)
     if hint and hint.is_running:
-        response.headers["Refresh"] = "1"  # the page looks again by itself, also without a script
+        response.headers["Refresh"] = "1"  # reloads the page even without JavaScript
     return response
 
 
@@ -97,7 +106,7 @@ def _submitted_form() -> dict[str, str]:
 
 
 def _first_lease(story: Animation) -> int:
-    """Return the position of a story's first lease, which is the number of steps up to it; 0 if it has none.
+    """Count a story's steps up to and including its first lease, or return 0 if it has no lease.
 
     Each step has a *beat* for each queue that is shown, and a beat's `kinds` say what happens in it.
     """

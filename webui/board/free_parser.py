@@ -34,7 +34,10 @@ _TABLE_OF_SETTING = {"times": "task", "name": "worker", "ends_at": "outage"}
 
 
 class BadFormError(ValueError):
-    """The submitted form has invalid values; `errors` has a message for each such field."""
+    """The submitted form has invalid values.
+
+    `errors` has a message for each invalid field.
+    """
 
     def __init__(self, errors: Mapping[str, str]) -> None:
         super().__init__(f"{len(errors)} fields have an invalid value")
@@ -42,7 +45,10 @@ class BadFormError(ValueError):
 
 
 class ParsedRow(NamedTuple):
-    """A row that is filled in. `prefix` is what its fields' names begin with, such as "task2_"."""
+    """The values and errors of one filled-in table row.
+
+    `prefix` is the start of its field names, such as "task2_".
+    """
 
     prefix: str
     values: dict[str, Any]
@@ -68,7 +74,10 @@ def parse_recipe(form: Mapping[str, str]) -> Recipe:
 
 
 def parse_rules(form: Mapping[str, str]) -> RuleSettings:
-    """Parse the queue's rules, which a story's Settings panel has too. Raise `BadFormError` if invalid."""
+    """Parse the form fields for the queue's rules, such as its retry policy.
+
+    A story's Settings panel has these fields too. Raise `BadFormError` if a field is invalid.
+    """
     values, errors = parse(OPTION_FIELDS, form)
     if errors:
         raise BadFormError(errors)
@@ -80,7 +89,9 @@ def parse_rules(form: Mapping[str, str]) -> RuleSettings:
 
 
 def parse_search(form: Mapping[str, str]) -> str:
-    """Parse the form into the name of a custom mission: the lab's settings, a flaw and a guarantee to break.
+    """Parse the form into a string that names a custom mission.
+
+    The name encodes the lab's settings, a flaw, and a guarantee to break.
 
     Raises:
         BadFormError: a field is invalid.
@@ -107,7 +118,10 @@ def _parse_rows(table: Table, form: Mapping[str, str]) -> list[ParsedRow]:
 
 
 def _free_lab(rows: Mapping[str, list[ParsedRow]]) -> FreeLab:
-    """Build the lab from each table's rows. Raise `BadFormError` if they don't fit together."""
+    """Build a `FreeLab` from the parsed rows of each table.
+
+    Raise `BadFormError` if the rows' values conflict.
+    """
     try:
         return FreeLab(
             tasks=tuple(Task(**row.values) for row in rows["task"]),
@@ -121,7 +135,10 @@ def _free_lab(rows: Mapping[str, list[ParsedRow]]) -> FreeLab:
 
 
 def _row_to_blame(setting: str, rows: Mapping[str, list[ParsedRow]]) -> str:
-    """Return the prefix of the row that shows an error about a setting: usually its table's last row."""
+    """Return the field-name prefix of the form row that should show an error about `setting`.
+
+    That is usually the last row of the setting's table.
+    """
     if setting == "deadline_millis":  # this error is about a single row
         return next(
             row.prefix

@@ -26,14 +26,20 @@ _LAST_POSITION = 500
 
 
 class Stop(TypedDict):
-    """One value of a slider: its label, and the texts that it writes into the form, by field name."""
+    """One selectable value of a slider.
+
+    `words` is its label, and `fields` has the texts that it writes into the form, by field name.
+    """
 
     words: str
     fields: dict[str, str]
 
 
 class Slider(TypedDict):
-    """A slider. `words` is the form's current value, and `position` the index of the stop nearest to it."""
+    """A slider of the preview.
+
+    `words` is the form's current value as text, and `position` is the index of the nearest stop.
+    """
 
     label: str
     words: str
@@ -103,7 +109,10 @@ def _worker_names(form: Mapping[str, str]) -> list[str]:
 
 
 def _worker_fields(form: Mapping[str, str], count: int) -> dict[str, str]:
-    """Name the first `count` workers, with the form's own names first. A row without a name is ignored."""
+    """Return the form's worker name fields, set so that there are `count` workers.
+
+    The names that the form already has come first. The other rows get an empty name, so they are ignored.
+    """
     names = _worker_names(form)
     names += [letter for letter in "ABCDEF" if letter not in names]
     return {f"worker{row}_name": names[row - 1] if row <= count else "" for row in _ROWS}
@@ -114,13 +123,19 @@ def _in_every_worker(field: str, value: int) -> dict[str, str]:
 
 
 def _backoff_fields(form: Mapping[str, str], backoff: int) -> dict[str, str]:
-    """Set the first backoff, and raise the longest one if that would be shorter."""
+    """Return the form fields that set the first backoff to `backoff` seconds.
+
+    The maximum backoff is raised if it would be shorter.
+    """
     longest = max(form["max_backoff_millis"], str(backoff), key=float)
     return {"base_backoff_millis": str(backoff), "max_backoff_millis": longest}
 
 
 def _outage_fields(form: Mapping[str, str], length: int) -> dict[str, str]:
-    """Make the first outage last `length` seconds; 0 removes it."""
+    """Return the form fields that make the first outage last `length` seconds.
+
+    A length of 0 removes the outage.
+    """
     if not length:
         return {"outage1_type": ""}
     ends_at = float(form["outage1_begins_at"]) + length

@@ -16,7 +16,7 @@ from jobqueue.simulation.drawing.time_axis import TimeAxis
 
 @dataclass(frozen=True, slots=True)
 class DrawnRun:
-    """One queue's row."""
+    """One queue's run, rendered as a row of HTML on a time axis."""
 
     label: str
     total: str  # the run's result in a few words; empty if a flag in the row already says it
@@ -25,7 +25,7 @@ class DrawnRun:
 
 @dataclass(frozen=True, slots=True)
 class DrawnStop:
-    """The rows of one stop."""
+    """The rendered rows for one value of a story's adjustable setting."""
 
     axis: str  # the HTML of the axis above them; empty if they share the previous stop's
     runs: tuple[DrawnRun, ...]
@@ -33,7 +33,7 @@ class DrawnStop:
 
 @cache
 def drawn_alone(name: str) -> DrawnStop:
-    """Draw one scenario large, on an axis of its own."""
+    """Draw one scenario's run at full size, on a time axis of its own."""
     runs = runs_of(name)
     axis = TimeAxis([run.row for run in runs], shortens_lull=True)
     return DrawnStop(axis.axis_html(), _draw_rows(axis, runs))
@@ -41,7 +41,10 @@ def drawn_alone(name: str) -> DrawnStop:
 
 @cache
 def drawn_stops(names: tuple[str, ...], *, is_shared: bool) -> tuple[DrawnStop, ...]:
-    """Draw several scenarios to be compared; all on the same axis if `is_shared`."""
+    """Draw the runs of several scenarios for comparison.
+
+    If `is_shared`, they all use the same time axis.
+    """
     stops = [runs_of(name, len(names)) for name in names]
     shared = TimeAxis([run.row for run in chain.from_iterable(stops)])
 

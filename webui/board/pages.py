@@ -34,13 +34,19 @@ def gallery() -> str:
 
 @pages.get("/time_axis.css")
 def time_axis_style() -> Response:
-    """Return the style sheet of the answers' pictures. Python holds it, because notebooks need it too."""
+    """Return the style sheet for the time-axis pictures on the stories' answer cards.
+
+    It's defined in Python, because notebooks need it too.
+    """
     return Response(STYLE, mimetype="text/css")
 
 
 @pages.get("/scenarios/<name>")
 def scenario(name: str) -> str | Response:
-    """Show a story, or its variant for another knob value. With `bare` the page has only Back and Next."""
+    """Show a story, or a variant of it with one setting changed.
+
+    With the query parameter `bare`, the page has only Back and Next.
+    """
     if name not in SCENARIOS and name not in VARIANTS:
         similar = get_close_matches(name[:60], SCENARIOS, n=3)
         links = {SCENARIOS[other].title: url_for("pages.scenario", name=other) for other in similar}

@@ -25,7 +25,10 @@ _STEPS_AHEAD = 100
 
 
 class CaptionJson(TypedDict):
-    """A text, and when it's shown. A story's question and its answer have only the first four keys."""
+    """A caption, with the position and time at which it's shown.
+
+    A story's question and its answer have only the first four keys.
+    """
 
     position: int
     at: int
@@ -37,7 +40,7 @@ class CaptionJson(TypedDict):
 
 
 class GuideJson(TypedDict):
-    """The texts that lead a reader through a story."""
+    """A story's question, captions and answer."""
 
     moments: list[CaptionJson]  # what Back and Next move between: the question, the captions, the answer
     opening: int  # the position that is drawn at the start
@@ -46,21 +49,24 @@ class GuideJson(TypedDict):
 
 
 class TwinStepJson(StepJson):
-    """A step of the twin."""
+    """One animation step of the contrasting story that plays below the main one."""
 
     after: int  # the position of the upper story from which it can be shown
 
 
 class TwinJson(TypedDict):
-    """A contrasting story that a guide plays below its own. Its steps don't count in a position."""
+    """A contrasting story that plays below the main story.
+
+    Its steps aren't counted in a position.
+    """
 
     steps: list[TwinStepJson]
 
 
 class Payload(TypedDict):
-    """All that the player knows of a story."""
+    """All the data that the JavaScript player needs to play a story."""
 
-    name: str  # of the scenario
+    name: str  # the scenario's name
     workers: list[str]
     names: list[str]  # of the one or two queues
     labels: list[str]  # of the one or two pictures
@@ -68,7 +74,7 @@ class Payload(TypedDict):
     plan: Plan  # the layout
     end: int  # the last instant
     ending: str  # the sentence that says why nothing more happens
-    steps: list[StepJson]  # the first ones
+    steps: list[StepJson]  # the first batch of steps
     of: int  # how many steps there are in all
     stops: list[int]  # the indexes of the steps after which playback pauses
     lamps: list[dict[str, str]]  # the guarantees that the queue gives; each has an indicator lamp
@@ -80,7 +86,7 @@ class Payload(TypedDict):
 def payload_of(story: Animation, position: int = 0) -> Payload:
     """Return an animation as JSON values, with enough of its steps to start playing at `position`.
 
-    For its last position that is the whole story, which then plays without a server.
+    If `position` is the last one, the payload has the whole story, which then plays without a server.
     """
     placed = place_guide(story)
     twin = animation_of(Recipe(placed.guide.beside)) if placed and placed.guide.beside else None
@@ -133,7 +139,10 @@ def _guide_json(story: Animation, placed: PlacedGuide) -> GuideJson:
 
 
 def _opening_position(story: Animation) -> int:
-    """Return the position that is shown at the start: after the submits at 0.0 s, and before all else."""
+    """Count the steps at the start of a story that only submit jobs at 0.0 s.
+
+    The page opens after these steps.
+    """
     for position, (beat, *_) in enumerate(story.steps):
         if beat is None or beat.at > 0 or beat.kinds != {"submit"}:
             return position
@@ -141,7 +150,10 @@ def _opening_position(story: Animation) -> int:
 
 
 def _steps_that_go_wrong(story: Animation, placed: PlacedGuide | None) -> list[int]:
-    """Return the indexes of the steps at which a queue goes wrong. If there is a guide, it says which."""
+    """Return the indexes of the steps at which a queue behaves incorrectly.
+
+    If the story has captions (`placed`), the captions mark these steps.
+    """
     if placed:
         return [pin.step_index for pin in placed.pins if pin.caption.is_crack]
 
@@ -152,7 +164,10 @@ def _steps_that_go_wrong(story: Animation, placed: PlacedGuide | None) -> list[i
 
 
 def _twin_json(story_name: str, twin_name: str) -> TwinJson:
-    """Return the twin's steps. They have no texts, since the page narrates only the upper story."""
+    """Return the steps of the contrasting story that plays below the main story.
+
+    The steps have no texts, since the page narrates only the main story.
+    """
     # Neither story's own animation says how their steps interleave, so play the two side by side.
     side_by_side = animation_of(Recipe(story_name), Recipe(twin_name))
     steps = []

@@ -21,11 +21,11 @@ class BeatJson(TypedDict, total=False):
     moves: list[Move]
     text: str
     rule: int  # an index in the payload's "rules"
-    mark: str  # the label of a moment worth finding again
+    mark: str  # the label of this step in the page's list of notable moments
     broken: list[list[str]]  # the name of each guarantee that it breaks, and a sentence on how
-    damage: list[str]  # the ids of the jobs that suffer from that
-    line: list[str]  # the ids of the ready jobs, in the order of hand-out
-    slots: list[int]  # the slots of the band cycle that a hand-out passes
+    damage: list[str]  # the ids of the jobs that the broken guarantees affect
+    line: list[str]  # the ids of the ready jobs, in the order of delivery
+    slots: list[int]  # the slots of the band cycle that a delivery passes
     credit: dict[str, int]  # by tenant, if it has changed
 
 
@@ -54,7 +54,7 @@ def steps_of(story: Animation, first: int, count: int) -> list[StepJson]:
 
 
 def numbered_rules(story: Animation) -> dict[Rule, int]:
-    """Number the rules that a story's beats name, in the order of their first use."""
+    """Return an index for each queue rule that a story cites, in the order of first use."""
     beats = chain.from_iterable(story.steps)
     rules = dict.fromkeys(beat.rule for beat in beats if beat and beat.rule)
     return {rule: index for index, rule in enumerate(rules)}
@@ -62,9 +62,9 @@ def numbered_rules(story: Animation) -> dict[Rule, int]:
 
 def _step(story: Animation, index: int, rule_indexes: Mapping[Rule, int]) -> StepJson:
     beats = story.steps[index]
-    sent = [None if beat is None else _narrated_beat(beat, rule_indexes) for beat in beats]
-    are_alike = all(beat == sent[0] for beat in sent)
-    step = StepJson(at=max(beat.at for beat in beats if beat), runs=sent[:1] if are_alike else sent)
+    beats_json = [None if beat is None else _narrated_beat(beat, rule_indexes) for beat in beats]
+    are_alike = all(beat == beats_json[0] for beat in beats_json)
+    step = StepJson(at=max(beat.at for beat in beats if beat), runs=beats_json[:1] if are_alike else beats_json)
     if story.is_quiet(index):
         step["quiet"] = True
     if question := story.questions.get(index):
@@ -73,33 +73,36 @@ def _step(story: Animation, index: int, rule_indexes: Mapping[Rule, int]) -> Ste
 
 
 def _narrated_beat(beat: Beat, rule_indexes: Mapping[Rule, int]) -> BeatJson:
-    sent = unnarrated_beat(beat)
-    sent["text"] = beat.text
+    beat_json = unnarrated_beat(beat)
+    beat_json["text"] = beat.text
     if beat.rule:
-        sent["rule"] = rule_indexes[beat.rule]
-    return sent
+        beat_json["rule"] = rule_indexes[beat.rule]
+    return beat_json
 
 
 def unnarrated_beat(beat: Beat) -> BeatJson:
-    """Return what is drawn of a beat: everything but its text and its rule."""
-    sent = BeatJson(moves=list(beat.moves))
+    """Return one queue's part of an animation step as JSON values, without its text and its rule."""
+    beat_json = BeatJson(moves=list(beat.moves))
     if beat.mark:
-        sent["mark"] = beat.mark
+        beat_json["mark"] = beat.mark
     if beat.broken:
-        sent["broken"] = [[broken.name, broken.sentence] for broken in beat.broken]
+        beat_json["broken"] = [[broken.name, broken.sentence] for broken in beat.broken]
         if damaged := _damaged_jobs(beat):
-            sent["damage"] = damaged
+            beat_json["damage"] = damaged
     if beat.line:
-        sent["line"] = list(beat.line)
+        beat_json["line"] = list(beat.line)
     if beat.slots:
-        sent["slots"] = list(beat.slots)
+        beat_json["slots"] = list(beat.slots)
     if beat.credit is not None:
-        sent["credit"] = dict(beat.credit)
-    return sent
+        beat_json["credit"] = dict(beat.credit)
+    return beat_json
 
 
 def _damaged_jobs(beat: Beat) -> list[str]:
-    """Return the job ids that a broken guarantee's message names, or else those of the jobs that move."""
+    """Return the ids of the jobs that a broken guarantee affects.
+
+    Those are the ids in the violation's message, or else the ids in the beat's moves.
+    """
     named = re.findall(r"\bJ\d+\b", " ".join(broken.sentence for broken in beat.broken))
     moved = [move["job"] for move in beat.moves if "job" in move]
     return list(dict.fromkeys(named or moved))

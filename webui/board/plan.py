@@ -1,4 +1,4 @@
-"""Decides what a story's stage shows: which rows, labels and scales. So nothing shifts during playback.
+"""Decides in advance which rows, labels and scales a story's stage has, so that nothing shifts later.
 
 A *story* is a simulation, and the *stage* is its animated picture on the board. `plan_of` looks at the whole
 story in advance, and returns a flat `Plan`. `payload.py` sends it to the page, and `static/js/stage/` reads its
@@ -14,7 +14,7 @@ keys by name. One function below fills in each region of the stage.
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import chain
-from typing import TypedDict
+from typing import Literal, TypedDict
 
 from jobqueue import EventKind, StrictPriority
 from jobqueue.model import BANDS, band_of
@@ -31,10 +31,14 @@ _MOST_TENANT_ROWS = 4  # more tenants than this share one row
 _BAND_NAMES = {"H": "High", "N": "Normal", "L": "Low"}
 
 
+JobTag = Literal["tenant", "band", ""]
+TokenCheck = Literal["always", "if wrong", ""]
+
+
 class _JobsPlan(TypedDict):
     types: dict[str, JobKind]  # each type's icon and wording
     poison: list[str]  # the ids of the jobs that get the broken icon
-    tag: str  # what the label on a job names: "tenant", "band" or ""
+    tag: JobTag  # what the label on a job names
     costs: bool  # whether a job shows its cost
     follow: list[str]  # the ids of the jobs that stand out
     followAs: str  # their label, such as "low"; it's pink
@@ -52,7 +56,7 @@ class _QueuePlan(TypedDict):
 class _WorkersPlan(TypedDict):
     leases: bool  # whether a lease's remaining time is drawn
     tokens: bool  # whether its token is drawn
-    check: str  # when two tokens are shown being compared: "always", "if wrong", or never ("")
+    check: TokenCheck  # when two tokens are shown being compared; "" for never
     starts: dict[str, int]  # the instant of each worker's first poll
     gap: int  # milliseconds between choosing a job and leasing it; only the flawed `ChecksThenActs` has any
 
@@ -65,14 +69,17 @@ class _OutsidePlan(TypedDict):
 
 
 class Plan(_JobsPlan, _QueuePlan, _WorkersPlan, _OutsidePlan):
-    """A stage's layout: the keys of all its regions."""
+    """The layout of a story's picture, with the keys of all its regions in one dict."""
 
     subject: str  # what the story is about, as the value of a `Subject`
 
 
 @dataclass(frozen=True, slots=True)
 class Survey:
-    """What occurs in a story and its twin. `scenario` is that of the story itself, the first of `stories`."""
+    """The jobs, moves, tenants and bands that occur in a story and in its contrasting story, if any.
+
+    `scenario` belongs to the main story, which is the first of `stories`.
+    """
 
     stories: Sequence[Animation]
     scenario: Scenario
@@ -91,14 +98,17 @@ class Survey:
 
 
 def plan_of(stories: Sequence[Animation]) -> Plan:
-    """Return the layout for a story and its contrasting twin, if any. Both get the same regions and scales."""
-    survey = _survey(stories)
+    """Return the layout of the picture for a story and its contrasting story, if any.
+
+    Both stories get the same regions and scales.
+    """
+    facts = _survey(stories)
     return {
-        "subject": survey.subject.value,
-        **_plan_jobs(survey),
-        **_plan_queue(survey),
-        **_plan_workers(survey),
-        **_plan_outside_world(survey),
+        "subject": facts.subject.value,
+        **_plan_jobs(facts),
+        **_plan_queue(facts),
+        **_plan_workers(facts),
+        **_plan_outside_world(facts),
     }
 
 
@@ -130,7 +140,7 @@ def _survey(stories: Sequence[Animation]) -> Survey:
 
 
 def _as_submit_move(task: Task) -> Move:
-    """Return a planned job in the form of a submit move, so that its row exists before it arrives."""
+    """Convert a planned job to a "submit" move, so that the layout has its row before it's submitted."""
     move: Move = {"type": task.type, "band": band_of(task.priority), "cost": task.cost}
     if task.tenant != "default":
         move["tenant"] = task.tenant
@@ -145,23 +155,23 @@ def _guess_subject(scenario: Scenario, tenants: Sequence[str], bands: Sequence[s
     return Subject.RETRIES if scenario.outages else Subject.LEASES
 
 
-def _plan_jobs(survey: Survey) -> _JobsPlan:
-    """Return how each job is drawn."""
-    guide = survey.scenario.guide
-    has_tenants = len(survey.tenants) > 1
-    tag = ""
+def _plan_jobs(facts: Survey) -> _JobsPlan:
+    """Return the layout keys that decide how each job is drawn."""
+    guide = facts.scenario.guide
+    has_tenants = len(facts.tenants) > 1
+    tag: JobTag = ""
     if has_tenants:
         tag = "tenant"
-    elif len(survey.bands) > 1:
+    elif len(facts.bands) > 1:
         tag = "band"
     return {
-        "types": {job["type"]: kind_of(job["type"]) for job in survey.jobs},
-        "poison": _poison_jobs(survey.stories[0]),
+        "types": {job["type"]: kind_of(job["type"]) for job in facts.jobs},
+        "poison": _poison_jobs(facts.stories[0]),
         "tag": tag,
-        "costs": survey.has_costs,
-        "follow": survey.followed,
+        "costs": facts.has_costs,
+        "follow": facts.followed,
         "followAs": guide.follow_as if guide else "",
-        "pink": survey.tenants[-1] if has_tenants else None,
+        "pink": facts.tenants[-1] if has_tenants else None,
     }
 
 
@@ -172,45 +182,48 @@ def _poison_jobs(story: Animation) -> list[str]:
     return [str(event.job_id) for event in submits if event.detail["payload"] in payloads]
 
 
-def _plan_queue(survey: Survey) -> _QueuePlan:
-    """Return the queue's half of the stage: its rows of ready jobs, and its time scales."""
-    guide = survey.scenario.guide
-    rows = _ready_rows(survey)
+def _plan_queue(facts: Survey) -> _QueuePlan:
+    """Return the layout keys for the queue's rows of ready jobs and its time scales."""
+    guide = facts.scenario.guide
+    rows = _ready_rows(facts)
     has_band_rows = "band" in rows[0]
     # A mission, or the recording of a learner's queue, isn't played from a recipe, and shows no cycle.
-    shows_cycle = has_band_rows and survey.stories[0].is_of_recipe
-    has_limits = any(Promises.of(story.scenario).has_limits for story in survey.stories)
+    shows_cycle = has_band_rows and facts.stories[0].is_of_recipe
+    has_limits = any(Promises.of(story.scenario).has_limits for story in facts.stories)
     return {
         "rows": rows,
-        "cycle": cycle_of(survey.scenario) if shows_cycle else "",
-        "holds": survey.has_move("pause") or has_limits,
-        "shelf": delay_scale(survey.runs),
-        "wait": longest_wait(survey.runs, survey.followed) if guide and guide.follow_as else 0,
+        "cycle": cycle_of(facts.scenario) if shows_cycle else "",
+        "holds": facts.has_move("pause") or has_limits,
+        "shelf": delay_scale(facts.runs),
+        "wait": longest_wait(facts.runs, facts.followed) if guide and guide.follow_as else 0,
     }
 
 
-def _ready_rows(survey: Survey) -> list[dict[str, str]]:
-    """Return the rows in which ready jobs are drawn: one per band, one per tenant, or one for all."""
-    is_about_bands = survey.subject is Subject.BANDS
-    has_tenants_in_bands = survey.subject is Subject.TENANTS and cycle_of(survey.scenario)
-    if len(survey.bands) > 1 and (is_about_bands or has_tenants_in_bands):
-        return [{"name": _BAND_NAMES[band], "band": band} for band in survey.bands]
+def _ready_rows(facts: Survey) -> list[dict[str, str]]:
+    """Return the rows in which ready jobs are drawn.
+
+    There is one row per band, one per tenant, or a single row for all jobs.
+    """
+    is_about_bands = facts.subject is Subject.BANDS
+    has_tenants_in_bands = facts.subject is Subject.TENANTS and cycle_of(facts.scenario)
+    if len(facts.bands) > 1 and (is_about_bands or has_tenants_in_bands):
+        return [{"name": _BAND_NAMES[band], "band": band} for band in facts.bands]
     # Tenants get rows only in a story about costs. Otherwise the label on each job names its tenant.
-    if survey.has_costs and 1 < len(survey.tenants) <= _MOST_TENANT_ROWS:
-        return [{"name": tenant or "default", "tenant": tenant} for tenant in survey.tenants]
+    if facts.has_costs and 1 < len(facts.tenants) <= _MOST_TENANT_ROWS:
+        return [{"name": tenant or "default", "tenant": tenant} for tenant in facts.tenants]
     return [{"name": ""}]
 
 
-def _plan_workers(survey: Survey) -> _WorkersPlan:
-    """Return what is drawn of the workers' leases and tokens."""
-    scenario = survey.scenario
-    leases_matter = survey.has_move("expire", "renew") or any(habits.mishap for habits in scenario.workers)
-    is_token_refused = any(move["kind"] == "refuse" and "token" in move for move in survey.moves)
-    is_about_leases = scenario.guide is not None and survey.subject is Subject.LEASES
+def _plan_workers(facts: Survey) -> _WorkersPlan:
+    """Return the layout keys that decide how the workers' leases and tokens are drawn."""
+    scenario = facts.scenario
+    leases_matter = facts.has_move("expire", "renew") or any(habits.mishap for habits in scenario.workers)
+    is_token_rejected = any(move["kind"] == "refuse" and "token" in move for move in facts.moves)
+    is_about_leases = scenario.guide is not None and facts.subject is Subject.LEASES
     return {
         "leases": leases_matter or scenario.name == FREE,
-        "tokens": leases_matter or is_token_refused or is_about_leases,
-        "check": "always" if any(map(_has_stale_report, survey.runs)) else "",
+        "tokens": leases_matter or is_token_rejected or is_about_leases,
+        "check": "always" if any(map(_has_stale_report, facts.runs)) else "",
         "starts": {habits.name: habits.first_poll_at for habits in scenario.workers},
         "gap": getattr(scenario.flaw.queue, "gap_millis", 0) if scenario.flaw else 0,
     }
@@ -232,21 +245,24 @@ def _has_stale_report(run: Run) -> bool:
     return False
 
 
-def _plan_outside_world(survey: Survey) -> _OutsidePlan:
-    """Return what the jobs act on: a service that can be down, or else a receiver of their effects."""
-    scenario = survey.scenario
-    outages = outage_periods(scenario.outages, survey.runs[0])
+def _plan_outside_world(facts: Survey) -> _OutsidePlan:
+    """Return the layout keys for the outside system that the jobs call.
+
+    That is a service that can be down, or else a receiver of the jobs' effects.
+    """
+    scenario = facts.scenario
+    outages = outage_periods(scenario.outages, facts.runs[0])
     if scenario.guide:
         name = scenario.guide.outside  # such as "the bank"
     elif outages:
         name = "the service"
     else:
-        is_work_repeated = any(move.get("times") for move in survey.moves)
+        is_work_repeated = any(move.get("times") for move in facts.moves)
         name = "the outside" if is_work_repeated else ""
 
     types_with_outages = {outage.type for outage in scenario.outages}
-    types_with_outages |= {move["type"] for move in survey.moves if move["kind"] == "down"}
-    is_service = bool(outages) and survey.subject is not Subject.EFFECTS
+    types_with_outages |= {move["type"] for move in facts.moves if move["kind"] == "down"}
+    is_service = bool(outages) and facts.subject is not Subject.EFFECTS
     return {
         "outages": outages,
         "served": sorted(types_with_outages),

@@ -15,11 +15,11 @@ from jobqueue.simulation.scenario import Outage
 _SCALES = (1000, 2000, 3000, 4000, 6000, 8000, 10_000, 12_000, 16_000, 20_000, 30_000, 60_000, 120_000, 300_000)
 """The possible lengths, in milliseconds, of the time scale on which delayed jobs are drawn."""
 
-_SHORTEST_WAIT = 500  # shorter waits are the gaps between polls, and no story's point
+_SHORTEST_WAIT = 500  # shorter waits are just the gaps between polls
 
 
 class TimedMove(NamedTuple):
-    """A move with its instant."""
+    """One event of an animation, with its time in milliseconds."""
 
     at: int
     move: Move
@@ -37,7 +37,7 @@ class Period(NamedTuple):
 
 
 def runs_of(story: Animation) -> list[Run]:
-    """Return the run of each queue that a story shows."""
+    """Return a list of timed moves for each queue that a story shows."""
     runs: list[Run] = []
     for queue_index in range(len(story.names)):
         run: list[TimedMove] = []
@@ -48,7 +48,10 @@ def runs_of(story: Animation) -> list[Run]:
 
 
 def delay_scale(runs: Iterable[Run]) -> int:
-    """Return the shortest of `_SCALES` that fits every delay and backoff; 0 if no job is ever delayed."""
+    """Return the length of the shortest time scale that fits every delay and backoff.
+
+    Return 0 if no job is ever delayed.
+    """
     delays = [move["until"] - at for at, move in chain.from_iterable(runs) if begins_delay(move)]
     if not delays:
         return 0
@@ -56,7 +59,10 @@ def delay_scale(runs: Iterable[Run]) -> int:
 
 
 def longest_wait(runs: Iterable[Run], job_ids: Collection[str]) -> int:
-    """Return the longest that one of these jobs was ready before its first lease; 0 if that is negligible."""
+    """Return the longest time that any of these jobs was ready before its first lease.
+
+    Return 0 if that time is negligible.
+    """
     longest = 0
     for run in runs:
         ready_since: dict[str, int] = {}
@@ -69,7 +75,10 @@ def longest_wait(runs: Iterable[Run], job_ids: Collection[str]) -> int:
 
 
 def outage_periods(planned: Sequence[Outage], run: Run) -> list[Period]:
-    """Return the periods in which any job type is down, by the scenario's plan or by the user's switches."""
+    """Return the periods in which any job type is down.
+
+    They include the scenario's planned outages and those that the user switched on.
+    """
     switches = [timed for timed in run if timed.move["kind"] in {"down", "up"}]
     instants = {switch.at for switch in switches}
     for outage in planned:

@@ -11,7 +11,7 @@ Row = tuple[str, str]
 
 
 def settings_of(recipe: Recipe) -> list[Row]:
-    """Return all settings of a story or a free lab."""
+    """Return a label and a formatted value for each setting of a simulation."""
     scenario = recipe.scenario()
     if recipe.name != FREE:
         return _scenario_rows(scenario)
@@ -37,7 +37,7 @@ def _describe_task(task: Task) -> str:
 
 
 def _scenario_rows(scenario: Scenario) -> list[Row]:
-    """Return a scenario's retry policy, options and workers."""
+    """Return the rows that describe a scenario's retry policy, options, workers and outages."""
     policy = scenario.policy
     rows = [
         ("attempts", f"at most {policy.max_attempts}"),
@@ -77,22 +77,22 @@ def _describe_worker(habits: Habits) -> str:
 
 
 def _describe_failure(mishap: Mishap) -> str:
-    """Describe a worker's planned failure: what happens, on which jobs, and for how long."""
-    what = {
+    """Describe how a worker is planned to fail, on which jobs, and for how long."""
+    action = {
         MishapKind.CRASH: f"crashes {seconds(mishap.after_millis)} into",
         MishapKind.FREEZE: f"freezes {seconds(mishap.after_millis)} into",
         MishapKind.CRASH_BEFORE_REPORT: "crashes after the work, but before reporting",
         MishapKind.LOSE_REPORT: "loses the report of",
     }[mishap.kind]
-    which = f"its first {mishap.times} jobs" if mishap.times > 1 else "its first job"
+    jobs = f"its first {mishap.times} jobs" if mishap.times > 1 else "its first job"
     if mishap.payload is not None:
-        which = f"each job with {mishap.payload}"
-    lasts = "" if mishap.lasts_millis is None else f", for {seconds(mishap.lasts_millis)}"
-    return f"{what} {which}{lasts}"
+        jobs = f"each job with {mishap.payload}"
+    duration = "" if mishap.lasts_millis is None else f", for {seconds(mishap.lasts_millis)}"
+    return f"{action} {jobs}{duration}"
 
 
 def _option_rows(options: ScenarioOptions) -> list[Row]:
-    """Return the queue's options beyond its retry policy."""
+    """Return the rows that describe the queue's options, apart from its retry policy."""
     rows = _scheduler_rows(options)
     if options.limits is not None:
         rows += _limit_rows(options.limits)
@@ -128,7 +128,7 @@ def _scheduler_rows(options: ScenarioOptions) -> list[Row]:
 
 def _limit_rows(limits: Limits) -> list[Row]:
     bands = limits.max_running_per_band or {}
-    rows = [(f"band {band}", f"at most {most} running") for band, most in bands.items()]
+    rows = [(f"band {band}", f"at most {limit} running") for band, limit in bands.items()]
     if limits.max_running_per_tenant is not None:
         rows.append(("each tenant", f"at most {limits.max_running_per_tenant} running"))
     if limits.max_queued is not None:

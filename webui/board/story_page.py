@@ -47,7 +47,7 @@ class View:
 
 
 class Mark(NamedTuple):
-    """A moment that is worth finding again, such as a lease's expiry."""
+    """A labeled moment of an animation that the page links to, such as a lease's expiry."""
 
     moment: Moment
     label: str
@@ -84,7 +84,10 @@ def address_of(board: Board, *, position: int | None = None) -> str:
 
 
 def render_board(board: Board, said: str = "") -> str:
-    """Render a simulation that the user can change. `said` is the message about a refused action."""
+    """Render the page of a simulation that the user can change.
+
+    `said` is the message to show about a rejected action.
+    """
     drawer_name = request.args.get("drawer", "")
     drawer = render_drawer(board, drawer_name) if drawer_name else ""
     view = View(board.story, base_address_of(board), board.position, board.at, board.scene, board.beside)
@@ -136,22 +139,28 @@ def _stage_variables(view: View, *, is_whole: bool) -> dict[str, object]:
     }
 
 
-def _link(view: View, kept_guess: int | None, position: int, at: int = 0, **parameters: object) -> str:
-    """Return the page's URL at another moment. A template calls it as `to(position, at, drawer="log")`."""
+def _link(view: View, guess: int | None, position: int, at: int = 0, **parameters: object) -> str:
+    """Return the page's URL at another position and time of the animation.
+
+    A template calls this as `to(position, at, drawer="log")`.
+    """
     query: dict[str, object] = {"position": position}
     if at > view.story.at(position):
         query["at"] = at
     if view.beside:
         query["beside"] = view.beside
-    if kept_guess is not None:
-        query["guess"] = kept_guess
+    if guess is not None:
+        query["guess"] = guess
     if "bare" in request.args:
         query["bare"] = 1
     return f"{view.base}?{urlencode(query | parameters)}"
 
 
 def _navigation(story: Animation, guide: PlacedGuide | None, current: Moment) -> Navigation:
-    """Return the links' targets. Back and Next go from caption to caption, or without a guide step by step."""
+    """Return the targets of the page's navigation links, such as Back and Next.
+
+    Back and Next go from caption to caption, or step by step if the story has no guide.
+    """
     step_count = len(story.steps)
     marks = _marks(story, guide)
     marked_positions = {mark.moment.position for mark in marks}
@@ -176,7 +185,10 @@ def _navigation(story: Animation, guide: PlacedGuide | None, current: Moment) ->
 
 
 def _marks(story: Animation, guide: PlacedGuide | None) -> list[Mark]:
-    """Return a mark for each of the guide's captions, or without a guide for each beat that has a label."""
+    """Return a bookmark for each of a story's captions.
+
+    If the story has no guide, return one for each step that has a label.
+    """
     if guide:
         return [Mark(pin.moment, pin.caption.claim.removesuffix(".")) for pin in guide.pins]
     beats = enumerate(_main_beats(story), 1)
@@ -184,5 +196,8 @@ def _marks(story: Animation, guide: PlacedGuide | None) -> list[Mark]:
 
 
 def _main_beats(story: Animation) -> list[Beat | None]:
-    """Return a beat for each step: the first queue's, or the second queue's where the first does nothing."""
+    """Return one queue's part (its beat) of each animation step.
+
+    That is the first queue's beat, or the second queue's if the first does nothing in that step.
+    """
     return [step[0] or step[-1] for step in story.steps]
