@@ -32,7 +32,7 @@ _GAVE_UP_SECONDS = 60  # how long the cache remembers that a search gave up
 
 @dataclass(frozen=True, slots=True)
 class Hint:
-    """The result of a search from one position of a mission: the fewest moves that win, if any were found.
+    """The result of a search for the fewest moves that win a mission from one position.
 
     Args:
         way: the moves; None if none was found.
@@ -64,7 +64,7 @@ class _Position:
 
 
 class Hints:
-    """A cache of hint searches: each position is searched once, however many learners ask."""
+    """A cache of hint searches, so that each position is searched once, however many learners ask."""
 
     def __init__(self) -> None:
         # Two pools, so that a long search in a learner's own mission can't hold up the kit's missions.
@@ -74,7 +74,10 @@ class Hints:
         self._lock = Lock()
 
     def find(self, play: Play) -> Hint:
-        """Return the hint for a position, starting a search if needed; `NOT_YET` until that finishes."""
+        """Return the hint for a play's position, and start a search if it isn't cached.
+
+        Return `NOT_YET` until that search finishes.
+        """
         self._cache_recorded_win(play.mission)
         finished = self._pool(play.mission).find(_Position.of(play))
         return finished[0] if finished else NOT_YET
@@ -95,7 +98,10 @@ class Hints:
                 self._cache_win(mission, (), tuple(moves_by_text[text] for text in proof.way))
 
     def _search(self, position: _Position) -> Hint:
-        """Run a search, in a thread of the pool, which caches the result."""
+        """Search for a hint from this position.
+
+        This runs in a thread of the pool, which caches the result.
+        """
         hint = searched(position.mission, position.made)
         self._cache_win(position.mission, position.made, hint.way or ())
         if hint == GAVE_UP and not IN_BROWSER:  # Python in a browser has no threads for a timer
@@ -109,14 +115,17 @@ class Hints:
         timer.start()
 
     def _cache_win(self, mission: Mission, made: tuple[Move, ...], way: tuple[Move, ...]) -> None:
-        """Cache the remaining moves of a shortest win as the hint for each position along it."""
+        """Cache a hint for each position that the winning moves `way` pass through.
+
+        Each hint holds the remaining moves. `made` has the moves that come before `way`.
+        """
         for number in range(len(way)):
             position = _Position.of(played(mission, (*made, *way[:number])))
             self._pool(mission).keep(position, Hint(way[number:]))
 
 
 def hint_of(play: Play, *, search: bool = True) -> Hint | None:
-    """Return the hint for a play's position; None after a win, or in a play against the correct queue.
+    """Return the hint for a play's position, or None after a win or against the correct queue.
 
     Args:
         play: the position.
@@ -129,13 +138,16 @@ def hint_of(play: Play, *, search: bool = True) -> Hint | None:
 
 
 def searched(mission: Mission, made: tuple[Move, ...]) -> Hint:
-    """Search in a subprocess for a shortest win after the moves `made`; return `GAVE_UP` after a timeout."""
+    """Search in a subprocess for the fewest moves that win after the moves `made`.
+
+    Return `GAVE_UP` if the subprocess times out or fails.
+    """
     module = "jobqueue.simulation.missions.hint"
     arguments = [mission.name, codes_of(made), str(mission.bound), str(SEARCH_SECONDS)]
     try:
         printed = output_of(module, *arguments, seconds=SEARCH_SECONDS + _START_SECONDS)
     except (subprocess.SubprocessError, OSError):
         return GAVE_UP
-    answer = json.loads(printed)  # its "way" is a list of the moves' codes, or null
-    way = None if answer["way"] is None else moves_of(mission, ".".join(answer["way"]))
-    return Hint(way, answer["is_complete"])
+    result = json.loads(printed)  # its "way" is a list of the moves' codes, or null
+    way = None if result["way"] is None else moves_of(mission, ".".join(result["way"]))
+    return Hint(way, result["is_complete"])

@@ -59,7 +59,10 @@ def outlook(name: str) -> str:
 
 @missions.post("/missions/<name>/moves")
 def move(name: str) -> BaseResponse:
-    """Make a move in a mission, record a win, and redirect to the URL that includes the move."""
+    """Make a move in a mission, and redirect to the URL that includes the move.
+
+    If the move wins, the win is saved in the learner's progress.
+    """
     play = _replay(name, request.form.get("made", ""), right=request.form.get("queue") == "right").play
     offered = {offer.code: offer for offer in play.moves()}
     chosen = offered.get(request.form.get("move", ""))
@@ -92,7 +95,10 @@ def save_as_test(name: str) -> Response:
 
 
 def _replay(name: str, made: str, *, right: bool = False) -> StagedPlay:
-    """Return the mission after the moves in `made`; abort with 404 or 400 if the name or a move is invalid."""
+    """Replay the moves in `made`, and return the mission's state after them.
+
+    Abort with 404 if the mission's name is unknown, and with 400 if a move is invalid.
+    """
     try:
         find_mission(name)
     except LookupError:
@@ -109,7 +115,7 @@ def _replay(name: str, made: str, *, right: bool = False) -> StagedPlay:
 def _cached_replay(name: str, made: str, *, right: bool) -> StagedPlay:
     """Play a mission's moves, and return the state after them with its animation.
 
-    `made` has the moves as the page's address spells them. With `right`, they are played on the correct queue
+    `made` has the moves in the format of the page's URL. With `right`, they are played on the correct queue
     instead of the flawed one. The result is cached, so don't change it.
     """
     mission = find_mission(name)

@@ -35,12 +35,15 @@ from webui.course.onward import next_mission
 from webui.missions.hints import hint_of
 from webui.missions.stage import stage_payload
 
-_WIDEST_RULE = 31  # letters that fit at the full font size
+_WIDEST_RULE = 31  # as many as fit at the full font size
 _KEYWORD = re.compile(r"\b(def|if|else|for|in|not|with|return)\b")
 
 
 class OnRightQueue(NamedTuple):
-    """The learner's moves on the correct queue: those that it allows, and where it first acts differently."""
+    """The result of replaying the learner's moves on the correct queue.
+
+    `allowed` has the moves that this queue allows, and `refusal` says where it first acts differently.
+    """
 
     allowed: tuple[Move, ...] = ()
     refusal: Refusal | None = None
@@ -58,7 +61,7 @@ def address_of(mission: Mission, moves: Sequence[Move], *, right: bool, hint: in
 
 
 def moves_made(play: Play) -> tuple[Move, ...]:
-    """Return the moves that have led to a position."""
+    """Return the moves that the learner has made so far in a mission."""
     return tuple(step.move for step in play.steps)
 
 
@@ -88,12 +91,15 @@ def render_outlook(play: Play) -> str:
 
 
 def _split_at_keywords(line: str) -> list[str]:
-    """Split a line of code so that its keywords have the odd indexes. A line with a comment stays whole."""
+    """Split a line of code into parts, so that its keywords are at the odd indexes.
+
+    A line with a comment isn't split.
+    """
     return [line] if "#" in line else _KEYWORD.split(line)
 
 
 def _stage_variables(staged_play: StagedPlay, rule: Sequence[Line]) -> dict[str, object]:
-    """Return the variables for the picture, its caption, and the list that replaces it without JavaScript."""
+    """Return the template variables for the picture, its caption, and its text-only fallback."""
     play = staged_play.play
     animation = staged_play.animation
     summary = {job.id: job_words(play, job) for job in play.jobs()}
@@ -110,7 +116,7 @@ def _stage_variables(staged_play: StagedPlay, rule: Sequence[Line]) -> dict[str,
 
 
 def _move_variables(play: Play, hint_level: int) -> dict[str, object]:
-    """Return the variables for the buttons, and the URLs of the other positions that the page links to."""
+    """Return the template variables for the move buttons and the links to other positions."""
     mission = play.mission
     made = moves_made(play)
     on_same_queue = partial(address_of, mission, right=play.right)
@@ -130,7 +136,7 @@ def _move_variables(play: Play, hint_level: int) -> dict[str, object]:
 
 
 def _result_variables(play: Play) -> dict[str, object]:
-    """Return the variables that compare the flawed queue with the correct one, and the mission that is next."""
+    """Return the template variables for the comparison with the correct queue, and the next mission."""
     mission = play.mission
     on_right = _on_right_queue(mission.name, moves_made(play)) if play.is_won or play.right else OnRightQueue()
     variables: dict[str, object] = {"refusal": on_right.refusal, "following": _next_mission(mission)}
@@ -163,7 +169,10 @@ def _on_right_queue(name: str, moves: tuple[Move, ...]) -> OnRightQueue:
 
 
 def _next_mission(mission: Mission) -> Mission | None:
-    """Return the next mission on a chosen path, else in the list. None after the last, or a learner's own."""
+    """Return the next mission on the learner's chosen path, or else in the list of missions.
+
+    Return None after the last mission, and for a mission that the learner built.
+    """
     if mission.name not in MISSIONS:
         return None
     path = learner.chosen_path()

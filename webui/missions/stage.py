@@ -11,7 +11,7 @@ from dataclasses import replace
 from jobqueue.simulation.missions.rules import Line, is_about_tokens
 from jobqueue.simulation.missions.staged import StagedPlay
 from webui.board.payload import Payload, payload_of
-from webui.board.plan import Plan
+from webui.board.plan import Plan, TokenCheck
 
 _SECOND = 1000
 
@@ -62,8 +62,11 @@ def stage_payload(staged_play: StagedPlay, rule: Sequence[Line], summary: Mappin
     }
 
 
-def _token_check(rule: Sequence[Line]) -> str:
-    """Return when the stage shows two tokens being compared: "always", "if wrong", or never ("")."""
+def _token_check(rule: Sequence[Line]) -> TokenCheck:
+    """Return when the picture shows two tokens being compared, given the lines of the queue's code.
+
+    The result is "always", "if wrong", or "" for never.
+    """
     token_lines = [line for line in rule if "token" in line.text and not line.text.startswith("def ")]
     if any(line.change != "missing" for line in token_lines):
         return "always"
