@@ -12,7 +12,7 @@ from jobqueue.simulation.load.settings import BOUNDS, DEADLINE_MILLIS
 
 @dataclass(frozen=True, slots=True)
 class Control:
-    """One setting on the page: a slider if it has bounds, else a switch.
+    """One setting on the page, shown as a slider if it has bounds and otherwise as a switch.
 
     Args:
         name: the field of `LoadSettings`, and its name in an address.
@@ -26,12 +26,12 @@ class Control:
 
     @property
     def bounds(self) -> range | None:
-        """The values that a slider allows; None for a switch."""
+        """The values that a slider allows, or None for a switch."""
         return BOUNDS.get(self.name)
 
     @property
     def divisor(self) -> int:
-        """What a value is divided by to be shown: milliseconds are shown as seconds."""
+        """The number to divide a value by for display, so that milliseconds are shown as seconds."""
         return 1000 if self.name.endswith("_millis") else 1
 
     def shown(self, settings: LoadSettings) -> str:
@@ -81,12 +81,12 @@ def settings_of(preset: str, query: Mapping[str, str]) -> LoadSettings:
 
 
 def differing(settings: LoadSettings, other: LoadSettings) -> list[Control]:
-    """Return the controls in which two runs differ."""
+    """Return the controls whose values differ between two sets of settings."""
     return [control for control in CONTROLS if getattr(settings, control.name) != getattr(other, control.name)]
 
 
 def query_of(preset: str, settings: LoadSettings) -> str:
-    """Return the URL query for a run: the preset's name, and the settings that differ from the preset."""
+    """Return the URL query that names a preset and the settings that differ from it."""
     changed = differing(settings, PRESETS[preset].settings)
     values = {control.name: int(getattr(settings, control.name)) for control in changed}
     return urlencode({"preset": preset} | values)

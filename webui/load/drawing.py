@@ -26,19 +26,19 @@ SHELF_ROWS = 5
 WORKER_ROWS = 10
 
 
-def charts_of(run: LoadRun, ghost: LoadRun | None, second: int) -> dict[str, Markup]:
-    """Return the charts of backlog, work and wait, and their time axis, with the playhead at `second`.
+def charts_of(run: LoadRun, earlier_run: LoadRun | None, second: int) -> dict[str, Markup]:
+    """Render the charts of backlog, work and wait, and their time axis, with a cursor at `second`.
 
-    `ghost` is an earlier run, which is drawn on the same scales.
+    `earlier_run`, if given, is drawn on the same scales.
     """
-    # Each chart is a dict of curves by name. The ghost adds one curve to each.
+    # Each chart is a dict of curves by name. The earlier run adds one curve to each.
     backlog = curves.backlog(run)
     work = curves.attempts(run)
     wait = curves.waits(run)
-    if ghost:
-        backlog["before"] = curves.backlog(ghost)["plain"]
-        work["before"] = curves.attempts(ghost)["wasted" if is_stuck(ghost) else "good"]
-        wait["before"] = curves.waits(ghost)["slowest"]
+    if earlier_run:
+        backlog["before"] = curves.backlog(earlier_run)["plain"]
+        work["before"] = curves.attempts(earlier_run)["wasted" if is_stuck(earlier_run) else "good"]
+        wait["before"] = curves.waits(earlier_run)["slowest"]
     attributes = {"x": _playhead(second), "data-set": "x playhead"}  # each frame's "playhead" becomes its x
     playhead = tag("rect", cls="playhead", width=2, y="-8%", height="116%", **attributes)
     draw = partial(curves.draw, run, front=playhead)
@@ -57,24 +57,27 @@ def _playhead(second: int) -> str:
 
 
 def is_stuck(run: LoadRun) -> bool:
-    """Return whether a load run's verdict is "Stuck": the queue doesn't recover."""
+    """Return whether a load run's verdict is "Stuck", which means that the queue doesn't recover."""
     return verdict_of(run).word == STUCK
 
 
 def is_good(run: LoadRun) -> bool:
-    """Return whether a run's verdict gets a green tick."""
+    """Return whether a load run's verdict is neither "Stuck" nor "Unfair"."""
     return verdict_of(run).word not in {STUCK, UNFAIR}
 
 
 def jobs_per_dot(run: LoadRun) -> int:
-    """Return how many jobs a dot stands for, so that the run's longest lines fit their grids."""
+    """Return how many jobs one dot represents, so that the run's largest job counts fit their grids."""
     ready = max(sample.new + sample.retries for sample in run.samples) / (COLUMNS * READY_ROWS)
     shelf = max(sample.backing_off for sample in run.samples) / (COLUMNS * SHELF_ROWS)
     return next((jobs for jobs in (1, 2, 5, 10) if jobs >= max(ready, shelf)), 50)
 
 
 def frames_of(run: LoadRun) -> list[dict[str, str]]:
-    """Return the page's texts and SVG shapes by name, for each second of a run. JavaScript only copies them."""
+    """Return the page's texts and SVG shapes by name, for each second of a run.
+
+    JavaScript only copies them into the page.
+    """
     per_dot = jobs_per_dot(run)
     return [
         _counts(run, second) | _rates(run, second) | _bank(run, second) | _dots(run, second, per_dot)
@@ -149,7 +152,7 @@ def _dots(run: LoadRun, second: int, per_dot: int) -> dict[str, str]:
 
 
 def _bo_dots(sample: Sample, new_dots: range, per_dot: int, *, takes_turns: bool) -> str:
-    """Return the SVG outline of those dots of new jobs that stand for tenant bo's.
+    """Return the SVG outline of the dots that represent the new jobs of the small tenant, bo.
 
     Bo's jobs are ahead of acme's burst and behind it, or all ahead if tenants take turns.
     """
@@ -184,5 +187,5 @@ def _bar_width(share: float) -> str:
 
 
 def _arrow_width(per_second: int) -> str:
-    """Return the stroke width of the arrow for a flow of jobs per second; "0" if there is no flow."""
+    """Return the stroke width of the arrow for a rate of jobs per second, or "0" for a rate of 0."""
     return f"{min(10, 1 + math.sqrt(per_second)):.1f}" if per_second > 0 else "0"

@@ -17,7 +17,7 @@ from webui.load.controls import SLIDERS, SWITCHES, differing, query_of, settings
 load = Blueprint("load", __name__)
 
 _FIRST_SECOND = 40
-"""Where the playhead starts: after the trouble has begun, and before it has cleared."""
+"""Where the playhead starts: after the overload has begun, and before it has cleared."""
 
 
 @load.get("/load")
@@ -46,29 +46,35 @@ def lab() -> Response | str:
 
 @load.get("/plot.css")
 def plot_sheet() -> Response:
-    """Return the style sheet of the charts. Python holds it, because notebooks need it too."""
+    """Return the style sheet of the charts.
+
+    It's defined in Python, because notebooks need it too.
+    """
     return Response(plot_style.STYLE, mimetype="text/css")
 
 
-def _page(preset: str, run: LoadRun, ghost: LoadRun | None, second: int) -> str:
-    """Render a run, with the playhead at `second`. `ghost` is the earlier run that is drawn behind it."""
+def _page(preset: str, run: LoadRun, earlier_run: LoadRun | None, second: int) -> str:
+    """Render the page of a load run, with the charts' cursor at `second`.
+
+    `earlier_run` is drawn behind the run, for comparison.
+    """
     has_two_tenants = run.settings.neighbour
     return render_template(
         "load.html",
         presets=PRESETS,
         preset=preset,
         run=run,
-        ghost=ghost,
-        changed=differing(run.settings, ghost.settings) if ghost else [],
+        ghost=earlier_run,
+        changed=differing(run.settings, earlier_run.settings) if earlier_run else [],
         switches=[switch for switch in SWITCHES if switch.name != "turns" or has_two_tenants],
         sliders=SLIDERS,
         verdict=verdict_of(run),
-        charts=drawing.charts_of(run, ghost, second),
+        charts=drawing.charts_of(run, earlier_run, second),
         frames=drawing.frames_of(run),
         second=second,
         query=query_of(preset, run.settings),
-        address=_address(preset, run.settings, ghost.settings if ghost else None),
-        swapped=_address(preset, ghost.settings, run.settings) if ghost else "",
+        address=_address(preset, run.settings, earlier_run.settings if earlier_run else None),
+        swapped=_address(preset, earlier_run.settings, run.settings) if earlier_run else "",
         drawing=drawing,  # the template reads the grids' sizes from this module,
         fixed=settings,  # and from this one the constants that no control changes
     )
