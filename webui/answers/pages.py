@@ -34,12 +34,12 @@ from webui.failures import problem
 answers = Blueprint("answers", __name__)
 
 _WAIT_SECONDS = 10.0
-"""How long a request waits for its turn while other answers run."""
+"""How long a request waits to start while other answers are running."""
 
 
 @answers.get("/answers/<name>")
 def answer(name: str) -> Response:
-    """List the stories that the learner's answer can play, starting with the failing check's script."""
+    """Show the stories that can run on the learner's queue, starting with the failing check's script."""
     exercise = _exercise(name)
     file = AnswerFile.of(exercise, _folder())
     check = shown_check(exercise, request.args.get("check", ""))
@@ -86,26 +86,26 @@ def play(name: str) -> Response | BaseResponse:
     # Open the page at the interesting step: a check's script at its end, a story where a guarantee breaks.
     position = len(story.steps) - 1 if check else (story.first_broken_step() or 0)
     # A story that breaks nothing plays by itself. It starts after its first step, since the stage begins empty.
-    plays = None if position > 0 else 1
+    autoplay = None if position > 0 else 1
     run_id = _recordings().keep(Run(story, exercise.short, recording.printed))
-    return redirect(url_for("answers.run", run_id=run_id, play=plays, position=max(position, 1)), 303)
+    return redirect(url_for("answers.run", run_id=run_id, play=autoplay, position=max(position, 1)), 303)
 
 
 @answers.get("/answers/runs/<run_id>")
 def run(run_id: str) -> Response | str:
     """Show the animation of a recorded run of a learner's answer."""
-    found = _recordings().find(run_id)
-    if found is None:
+    answer_run = _recordings().find(run_id)
+    if answer_run is None:
         text = (
             "Recordings are only kept in memory. This one was deleted to make room, or the board was restarted."
         )
         return problem(410, "This recording is no longer here", text)
     return render_story(
         "run.html",
-        found.story,
+        answer_run.story,
         url_for("answers.run", run_id=run_id),
-        exercise=found.exercise,
-        printed=found.printed,
+        exercise=answer_run.exercise,
+        printed=answer_run.printed,
         drawers={name: TITLES[name] for name in ("log", "legend", "keys")},
     )
 
@@ -113,14 +113,17 @@ def run(run_id: str) -> Response | str:
 @answers.get("/answers/runs/<run_id>/drawers/<name>")
 def drawer(run_id: str, name: str) -> str:
     """Return a side panel of a recorded run, such as its log, as an HTML fragment."""
-    found = _recordings().find(run_id)
-    if found is None:
+    answer_run = _recordings().find(run_id)
+    if answer_run is None:
         abort(410, "This recording was deleted to make room for newer ones, or the board was restarted.")
-    return render_story_drawer(found.story, url_for("answers.run", run_id=run_id), name)
+    return render_story_drawer(answer_run.story, url_for("answers.run", run_id=run_id), name)
 
 
 def _exercise(name: str) -> Exercise:
-    """Return the exercise of this name. Abort with 404 unless the board can show its queue."""
+    """Return the exercise with this name.
+
+    Abort with 404 if there is no such exercise, or if the board can't show its queue.
+    """
     try:
         exercise = find(name[:60])
     except ExerciseError:
@@ -131,7 +134,10 @@ def _exercise(name: str) -> Exercise:
 
 
 def _folder() -> Path:
-    """Return the learner's work folder. Abort with 404 on a board for many users, which runs no answers."""
+    """Return the learner's work folder.
+
+    Abort with 404 on a board for many users, which doesn't run learners' code.
+    """
     folder = current_app.config["WORK_FOLDER"]
     if folder is None:
         abort(404, "This board doesn't run your code. Run jobkit board on the computer that has your files.")
@@ -139,6 +145,6 @@ def _folder() -> Path:
 
 
 def _recordings() -> Recordings:
-    found = current_app.extensions["recordings"]
-    assert isinstance(found, Recordings), "create_app puts it there"  # noqa: S101 - for the type checker
-    return found
+    recordings = current_app.extensions["recordings"]
+    assert isinstance(recordings, Recordings), "create_app puts it there"  # noqa: S101 - for the type checker
+    return recordings

@@ -44,7 +44,7 @@ def story_of_recording(recording: Recording) -> Animation:
 
 
 def _beats(recording: Recording) -> list[Beat]:
-    """Show the frames to a `BeatWriter` one by one, and return the beats that it writes."""
+    """Convert a recording's frames to beats, which are the steps of an animation."""
     source = _RecordingSource(recording, Frame(at=0, words="", entries=0, violations=0, statuses={}))
     writer = BeatWriter(source)
     for frame in recording.frames:
@@ -58,14 +58,17 @@ def _beats(recording: Recording) -> list[Beat]:
 
 
 def _workers(recording: Recording) -> tuple[str, ...]:
-    """Return all workers: those of the story, and any others that the log names."""
+    """Return the names of the story's workers, and of any other workers in the recording's log."""
     named = [entry.worker_id for entry in recording.entries if isinstance(entry, Event) and entry.worker_id]
     return tuple(dict.fromkeys((*recording.workers, *named)))
 
 
 @dataclass(slots=True)
 class _RecordingSource(Source):
-    """Lets a `BeatWriter` read a recording up to `frame`, which `_beats` moves on."""
+    """Gives a `BeatWriter` the contents of a recording up to `frame`.
+
+    `_build_beats` advances `frame`.
+    """
 
     recording: Recording
     frame: Frame

@@ -13,7 +13,7 @@ MOST_AT_ONCE = 2
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """One run of a learner's answer: its animation, the exercise's name, and the printed output."""
+    """The animation and the printed output from one run of a learner's code for an exercise."""
 
     story: Animation
     exercise: str
@@ -29,7 +29,7 @@ class Recordings:
         self.running = BoundedSemaphore(MOST_AT_ONCE)  # `pages.play` holds it while an answer runs
 
     def keep(self, run: Run) -> str:
-        """Keep a run and return its id, which nobody can guess."""
+        """Store a run, and return its random, unguessable id."""
         run_id = secrets.token_urlsafe(9)
         with self._lock:
             self._runs[run_id] = run
@@ -38,6 +38,6 @@ class Recordings:
         return run_id
 
     def find(self, run_id: str) -> Run | None:
-        """Return the run with this id; None if it was dropped or never existed."""
+        """Return the run with this id, or None if it was dropped or never existed."""
         with self._lock:
             return self._runs.get(run_id)
