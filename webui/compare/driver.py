@@ -2,7 +2,7 @@
 
 The processes (processes.py) are a broker if the system needs one, a producer, and the workers A and B. Each
 appends what it does to the journal (journal.py). The driver polls that file to decide when to inject a fault
-and when to stop. A `story` is an experiment's name, such as "crash". recorded.py calls `play`.
+and when to stop. A `story` is an experiment's name, such as "crash". recorded.py starts the runs.
 """
 
 import os
@@ -34,12 +34,12 @@ Progress = Callable[[str], None]
 
 
 def why_not_live(system: str) -> str:
-    """Return why a system can't run here, or an empty string if it can."""
+    """Return why a queue system can't run on this machine, or "" if it can."""
     if os.environ.get("JOBKIT_COMPARE") == "recorded":
         return "Live runs are switched off here."
     if sys.platform in {"win32", "emscripten"}:
         return "Live runs need the processes and signals of Linux or macOS."
-    for package in (*SYSTEMS[system].packages, "psutil", "fakeredis"):  # Celery alone isn't the whole extra
+    for package in (*SYSTEMS[system].packages, "psutil", "fakeredis"):  # the extra has all of these
         try:
             version(package)
         except PackageNotFoundError:
@@ -105,7 +105,7 @@ class Driver:
             time.sleep(0.05)
 
     def _inject_due_fault(self, run: Run) -> None:
-        """Kill, freeze or wake a worker, if the experiment calls for that at this moment."""
+        """Kill, freeze or wake a worker, if the experiment requires that at this moment."""
         starts = run.of_kind("start")
         if not starts:
             return
@@ -128,7 +128,7 @@ class Driver:
             kinds = {line.kind for line in self._run_so_far().lines if line.who == who}
             if "killed" in kinds:  # by the driver, in the crash experiment: it stays dead
                 continue
-            if "dies" not in kinds:  # the poison job notes this just before it kills its process
+            if "dies" not in kinds:  # the poison job records this just before it kills its process
                 raise self.processes.failure(who, "ended by itself")
             self.processes.end(who)
             seen = len(journal.read(self._folder))
@@ -137,7 +137,11 @@ class Driver:
             self.processes.wait_for(who, "ready", after=seen)
 
     def _is_over(self, run: Run) -> bool:
-        """Return whether the time is up, the poison job has shown that it loops, or everything has settled."""
+        """Return whether the experiment should end.
+
+        It ends when the time is up, when the poison job has been retried too often, or when the job has ended
+        and nothing more happens.
+        """
         entries = journal.read(self._folder)
         since = max(entry.at for entry in entries if entry.kind in {"submit", "dies", "ready"})
         is_time_up = time.time() > since + WATCH_SECONDS
@@ -149,7 +153,7 @@ class Driver:
         return bool(has_ended and is_quiet and all(bar.outcome != "running" for bar in run.timeline().bars))
 
     def _run_so_far(self) -> Run:
-        """Return the run so far, with times counted from the submit."""
+        """Read the journal, and return the run so far, with times counted from the submit."""
         entries = [entry for entry in journal.read(self._folder) if entry.kind != "ready"]
         entries.sort(key=lambda entry: entry.at)
         begin = entries[0].at
@@ -161,7 +165,7 @@ class Driver:
         experiment = {"story": self._story, "broker": self._broker_url, "settings": self._settings}
         self.processes.start(who, role, name, experiment)
 
-    def _inject(self, who: str, number: int, kind: str) -> None:
-        """Note a fault in the journal, and then send the worker its signal."""
+    def _inject(self, who: str, signal_number: int, kind: journal.EntryKind) -> None:
+        """Record a fault in the journal, and then send the signal to the worker."""
         journal.append(self._folder, who, kind)
-        self.processes.signal_tree(who, number)
+        self.processes.signal_tree(who, signal_number)

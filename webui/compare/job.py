@@ -47,13 +47,13 @@ class Status(NamedTuple):
     result: str | None = None
 
 
-def note(kind: str, detail: object = None) -> None:
-    """Add an entry to the journal, in this process's name."""
+def note(kind: journal.EntryKind, detail: object = None) -> None:
+    """Append an entry to the experiment's journal, with this process's name."""
     journal.append(Path(), WHO, kind, detail)
 
 
 def work(should_stop: Callable[[], bool] = lambda: False) -> str:
-    """Run the test job: sleep, then record an effect in the journal. Return the worker's name.
+    """Run the test job, which sleeps and then records an effect, and return the worker's name.
 
     `should_stop` returns whether the worker has lost its lease, for a system that can tell.
     """
@@ -63,7 +63,7 @@ def work(should_stop: Callable[[], bool] = lambda: False) -> str:
             time.sleep(0.2)
             note("dies")
             os.kill(os.getpid(), signal.SIGKILL)
-        # In slices: a time limit can only interrupt a thread between two calls.
+        # Sleep in short slices, because a time limit can only interrupt a thread between two calls.
         seconds = LONG_SECONDS if STORY == "slow" else 1
         for _ in range(10 * seconds):
             time.sleep(0.1)

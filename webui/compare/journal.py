@@ -1,35 +1,42 @@
 """The journal of an experiment: one file, to which all its processes and the driver append what happens.
 
 Each line is a JSON array such as `[1700000000.5, "A", "start", null]`. One short append doesn't mix with
-another process's, so the file needs no lock. outcome.py lists the kinds of entry.
+another process's, so the file needs no lock. outcome.py describes the kinds of entry.
 """
 
 import json
 import time
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 JOURNAL = "journal.jsonl"
 """The file's name in the experiment's folder."""
 
+EntryKind = Literal[
+    "ready", "submit", "status", "start", "effect", "stops", "dies", "killed", "frozen", "thawed"
+]
+
 
 class Entry(NamedTuple):
-    """One line of the journal: seconds since 1970, the process, what happened, and more about it."""
+    """One line of the journal.
+
+    `at` is in seconds since 1970, `who` names the process, and `kind` says what happened.
+    """
 
     at: float
     who: str
-    kind: str
+    kind: EntryKind
     detail: Any
 
 
-def append(folder: Path, who: str, kind: str, detail: object = None) -> None:
-    """Add an entry with the present time."""
+def append(folder: Path, who: str, kind: EntryKind, detail: object = None) -> None:
+    """Append an entry with the current time to the journal in `folder`."""
     with (folder / JOURNAL).open("a", encoding="utf-8") as journal:
         journal.write(json.dumps(Entry(time.time(), who, kind, detail)) + "\n")
 
 
 def read(folder: Path) -> list[Entry]:
-    """Return the entries so far, in the order in which they were written."""
+    """Return the journal's entries so far, in the order in which they were written."""
     try:
         content = (folder / JOURNAL).read_bytes()
     except FileNotFoundError:

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from jobqueue.simulation.timeline import Bar, Mark, Rest, Timeline
 from jobqueue.wording import plural
 from webui.compare.job import Status
+from webui.compare.journal import EntryKind
 from webui.compare.systems import ATTEMPTS, SYSTEMS, Settings
 
 ONCE = "done once"
@@ -55,7 +56,7 @@ class Line(NamedTuple):
 
     at: int
     who: str
-    kind: str
+    kind: EntryKind
     detail: Any
 
 
@@ -78,8 +79,8 @@ class Run:
     lines: tuple[Line, ...]
     why_recorded: str = ""
 
-    def of_kind(self, kind: str) -> list[Line]:
-        """Return the lines of one kind."""
+    def of_kind(self, kind: EntryKind) -> list[Line]:
+        """Return the journal lines of one kind, such as "start" or "effect"."""
         return [line for line in self.lines if line.kind == kind]
 
     @property
@@ -89,7 +90,7 @@ class Run:
 
     @property
     def outcome(self) -> str:
-        """How the experiment ended, such as "lost" or "done once": a key of `OUTCOMES`."""
+        """The key in `OUTCOMES` that says how the experiment ended, such as "lost" or "done once"."""
         starts = len(self.of_kind("start"))
         effects = len(self.of_kind("effect"))
         if effects:
@@ -102,7 +103,10 @@ class Run:
 
     @property
     def kept_result(self) -> str:
-        """Whose result the system kept after a zombie and a new holder both ran; else an empty string."""
+        """Which worker's result the system stored, if both a zombie and another worker ran the job.
+
+        It's "the zombie's" or "the new holder's", and "" in any other case.
+        """
         frozen = self.of_kind("frozen")
         workers = {line.who for line in self.of_kind("start")}
         if not frozen or len(workers) == 1 or self.status.result is None:
@@ -111,12 +115,12 @@ class Run:
 
     @property
     def brief(self) -> str:
-        """The outcome for a table, with a star if the system kept the zombie's result."""
+        """The outcome as a table cell, with an asterisk if the system stored the zombie's result."""
         return f"{self.outcome} *" if self.kept_result == "the zombie's" else self.outcome
 
     @property
     def title(self) -> str:
-        """The run's title: the system, the experiment, and the settings that differ from the defaults."""
+        """A title that names the system, the experiment, and the settings that differ from the defaults."""
         system = SYSTEMS[self.system]
         changed = [f"{name}={value}" for name, value in self.settings.items() if value != system.default[name]]
         return f"{system.title}, {self.story}, {', '.join(changed) or 'default settings'}"
@@ -128,7 +132,7 @@ class Run:
         return f"{kind} with {self.versions}. {SYSTEMS[self.system].caveat}\n{self.why_recorded}".strip()
 
     def summary(self) -> str:
-        """Return the outcome with its counts."""
+        """Describe the outcome, the numbers of starts and effects, and the job's last status."""
         starts = len(self.of_kind("start"))
         effects = len(self.of_kind("effect"))
         counts = f"{plural(starts, 'start')} and {plural(effects, 'effect')}"
@@ -139,18 +143,21 @@ class Run:
         )
 
     def sentence(self, line: Line) -> str:
-        """Return a line of the journal in words, with its time."""
+        """Describe one line of the journal as a sentence that begins with its time."""
         if line.kind == "status":
             status = Status(*line.detail)
             result = f", with {status.result}'s result" if status.result else ""
             gone = "" if status.is_kept else "; the job has left the queue"
-            words = f"{SYSTEMS[self.system].title} says: {status.word}{result}{gone}"
+            text = f"{SYSTEMS[self.system].title} says: {status.word}{result}{gone}"
         else:
-            words = _WORDS[line.kind].format(who=line.who, detail=line.detail)
-        return f"{line.at / 1000:5.1f} s  {words}"
+            text = _WORDS[line.kind].format(who=line.who, detail=line.detail)
+        return f"{line.at / 1000:5.1f} s  {text}"
 
     def timeline(self) -> Timeline:
-        """Return each start as a bar on its worker's lane. A bar is the work, not a lease."""
+        """Return a timeline with one bar for each time that a worker started the job.
+
+        A bar shows how long the work lasted, not how long a lease did.
+        """
         bars: list[Bar] = []
         marks: list[Mark] = []
         rests: list[Rest] = []

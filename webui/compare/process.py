@@ -20,16 +20,16 @@ from webui.compare.systems import LONG_SECONDS
 
 
 class Adapter(Protocol):
-    """What each module in adapters/ offers for its queue system."""
+    """The functions that each module in adapters/ defines for its queue system."""
 
     def run_worker(self) -> None:
-        """Note "ready" in the journal, and work on jobs until the process is killed."""
+        """Record "ready" in the journal, and work on jobs until the process is killed."""
 
     def submit(self, delay_seconds: int, /) -> Any:
-        """Submit the job, and return whatever `look` needs to find it."""
+        """Submit the job, and return the handle that `look` needs to find it."""
 
     def look(self, handle: Any, /) -> job.Status:
-        """Return what the system says about the job now."""
+        """Return the job's current status, as the queue system reports it."""
 
 
 class _Broker(NamedTuple):
@@ -42,7 +42,7 @@ class _Broker(NamedTuple):
 def main(role: str, name: str) -> None:
     """Run this process as a broker, a producer or a worker, until the driver ends it."""
     if role == "producer":
-        signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGUSR1})  # before any thread, which inherits it
+        signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGUSR1})  # first, so that threads inherit it
     threading.Thread(target=_end_with_the_driver, daemon=True).start()
     if role == "broker":
         serve = _serve_redis if name == "redis" else _serve_moto
@@ -56,7 +56,7 @@ def main(role: str, name: str) -> None:
 
 
 def _serve_redis() -> None:
-    """Serve Redis on loopback: the machine's own server, or else fakeredis."""
+    """Run a Redis server on loopback, using redis-server if it's installed and fakeredis otherwise."""
     program = shutil.which("redis-server")
     if program is None:
         fake = import_module("fakeredis").TcpFakeServer(("127.0.0.1", 0))

@@ -35,7 +35,10 @@ class Processes:
         self._by_name: dict[str, subprocess.Popen[bytes]] = {}
 
     def start(self, who: str, role: str, name: str, experiment: Mapping[str, object]) -> None:
-        """Start the process `who`. process.py explains `role` and `name`, and job.py reads `experiment`."""
+        """Start a subprocess under the name `who`, such as "producer" or "A".
+
+        process.py explains `role` and `name`, and job.py reads `experiment`.
+        """
         environment = {key: os.environ[key] for key in _ENVIRONMENT if key in os.environ} | {
             "JOBKIT_RUN": json.dumps({"who": who, **experiment}),
             "HOME": str(self._folder),
@@ -54,8 +57,11 @@ class Processes:
                 process_group=0,
             )
 
-    def wait_for(self, who: str, kind: str, after: int = 0) -> Any:
-        """Wait for a process's entry in the journal, beyond the first `after`, and return its detail."""
+    def wait_for(self, who: str, kind: journal.EntryKind, after: int = 0) -> Any:
+        """Wait until the process `who` writes a journal entry of this kind, and return its detail.
+
+        The journal's first `after` entries are ignored.
+        """
         until = time.monotonic() + _START_SECONDS
         while True:
             for entry in journal.read(self._folder)[after:]:
@@ -66,7 +72,10 @@ class Processes:
             time.sleep(0.05)
 
     def failure(self, who: str, what: str) -> RunFailedError:
-        """Return the error for a process that did `what`, with the last line of its output."""
+        """Build the error for a failed process, including the last line of its output.
+
+        `what` says what went wrong, such as "didn't start".
+        """
         log = (self._folder / f"{who}.log").read_text(encoding="utf-8", errors="replace").strip()
         last = log.rpartition("\n")[2] or "nothing"
         return RunFailedError(f"{self._title}'s process {who!r} {what}. Its last line: {last}")
@@ -75,13 +84,16 @@ class Processes:
         """Return the names of the processes that are no longer running."""
         return [who for who, process in self._by_name.items() if process.poll() is not None]
 
-    def signal_process(self, who: str, number: int) -> None:
+    def signal_process(self, who: str, signal_number: int) -> None:
         """Send a signal to one process, and not to its children."""
-        self._by_name[who].send_signal(number)
+        self._by_name[who].send_signal(signal_number)
 
-    def signal_tree(self, who: str, number: int) -> None:
-        """Send a signal to a process and its descendants. RQ runs each job in a process group of its own."""
-        import psutil  # noqa: PLC0415 - it comes with the extra
+    def signal_tree(self, who: str, signal_number: int) -> None:
+        """Send a signal to a process and its descendants.
+
+        Signaling the process group isn't enough, because RQ runs each job in a group of its own.
+        """
+        import psutil  # noqa: PLC0415 - an optional dependency
 
         process = self._by_name[who]
         descendants = []
@@ -89,13 +101,13 @@ class Processes:
             with suppress(psutil.Error):
                 descendants = psutil.Process(process.pid).children(recursive=True)
         with suppress(ProcessLookupError, PermissionError):  # the group is empty, or has only dead members
-            os.killpg(process.pid, number)
+            os.killpg(process.pid, signal_number)
         for descendant in descendants:
             with suppress(psutil.Error):
-                descendant.send_signal(number)
+                descendant.send_signal(signal_number)
 
     def end(self, who: str) -> None:
-        """Kill a process and all that it has started."""
+        """Kill a process and its descendants."""
         self.signal_tree(who, signal.SIGKILL)
         self._by_name[who].communicate()
 

@@ -20,12 +20,15 @@ RECORDED = Path(__file__).with_name("recorded.jsonl")
 
 
 class NotRecordedError(ValueError):
-    """No run with these settings is recorded; the message says how to run it live."""
+    """No run with these settings is recorded.
+
+    The message says how to run the experiment live.
+    """
 
 
 @cache
 def recorded_runs() -> tuple[Run, ...]:
-    """Return all recorded runs."""
+    """Load all recorded experiment runs from recorded.jsonl."""
     runs = []
     for row in RECORDED.read_text(encoding="utf-8").splitlines():
         system, story, settings, versions, millis, lines = json.loads(row)
@@ -34,7 +37,7 @@ def recorded_runs() -> tuple[Run, ...]:
 
 
 def save(runs: Iterable[Run]) -> None:
-    """Replace the recorded runs."""
+    """Overwrite recorded.jsonl with these runs."""
     rows = []
     for run in runs:
         values = [run.system, run.story, run.settings, run.versions, run.millis, run.lines]
@@ -44,7 +47,10 @@ def save(runs: Iterable[Run]) -> None:
 
 
 def recorded(system: str, story: str, settings: Settings, why: str = "Your own run can differ.") -> Run:
-    """Return a recorded run, marked as such. Raise `NotRecordedError` if there is none."""
+    """Return the recorded run of the experiment `story` on a queue system with these settings.
+
+    `why` tells the user why the run isn't live. Raise `NotRecordedError` if there is no such recording.
+    """
     for run in recorded_runs():
         if (run.system, run.story, run.settings) == (system, story, settings):
             return replace(run, why_recorded=why)
@@ -65,7 +71,11 @@ def live_or_recorded(system: str, story: str, changes: Settings, *, safer: bool,
 
 
 def table() -> dict[str, list[Run]]:
-    """Return the comparison table's recorded runs: a row per system and settings, a run per experiment."""
+    """Return the recorded runs for the table that compares the queue systems, by row title.
+
+    Each system has a row for its default settings and a row for its safer ones. A row has one run per
+    experiment.
+    """
     rows = {}
     for name, system in SYSTEMS.items():
         for safer in (False, True):

@@ -3,9 +3,10 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 from difflib import get_close_matches
-from typing import TypeVar
+from typing import Literal, TypeVar
 
 Settings = Mapping[str, bool | int]
+BrokerName = Literal["redis", "moto", ""]
 T = TypeVar("T")
 
 TIMEOUT_SECONDS = 3
@@ -39,23 +40,26 @@ class System:
 
     title: str
     packages: tuple[str, ...]
-    broker: str
+    broker: BrokerName
     default: Settings
     safer: Settings
     safer_words: str
     caveat: str = ""
 
     def settings(self, changes: Settings, *, safer: bool) -> Settings:
-        """Return all settings of a run. Raise `ValueError` for an unknown setting or a wrong value."""
+        """Return the system's default or safer settings, with `changes` applied.
+
+        Raise `ValueError` for an unknown setting or an invalid value.
+        """
         for name, value in changes.items():
             default = find("setting", name, self.default)
             if isinstance(default, bool):
                 if not isinstance(value, bool):
                     raise ValueError(f"{name} must be true or false, not {value!r}.")  # noqa: TRY004 - user input
                 continue
-            least = 1 if default > 0 else 0  # 0 means "off" only where it's the default
-            if type(value) is not int or not least <= value <= 10**6:  # `isinstance` would let True pass
-                raise ValueError(f"{name} must be a whole number from {least} to 1,000,000, not {value!r}.")
+            minimum = 1 if default > 0 else 0  # 0 means "off" only where it's the default
+            if type(value) is not int or not minimum <= value <= 10**6:  # `isinstance` would let True pass
+                raise ValueError(f"{name} must be a whole number from {minimum} to 1,000,000, not {value!r}.")
         return {**self.default, **(self.safer if safer else {}), **changes}
 
 

@@ -49,7 +49,10 @@ def submit(delay_seconds: int) -> Any:
 
 
 def look(task: Any) -> Status:
-    """Return the task's state. A lost task reads PENDING like a waiting one, so ask Redis too."""
+    """Return the task's status.
+
+    Celery reports PENDING for a lost task as well as for a waiting one, so this asks Redis too.
+    """
     with Redis.from_url(BROKER) as redis:
         # The list "celery" has the waiting messages, and the hash "unacked" those that workers have taken.
         is_kept = any(redis.pipeline().llen("celery").hlen("unacked").execute())

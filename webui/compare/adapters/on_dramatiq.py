@@ -38,7 +38,10 @@ def submit(delay_seconds: int) -> Any:
 
 
 def look(message: Any) -> Status:
-    """Return where the message is. Dramatiq has no state for a job, so ask Redis."""
+    """Return the message's status.
+
+    Dramatiq stores no state for a job, so this counts the messages in Redis.
+    """
     counts = broker.client.pipeline()
     for name in ("default", "default.DQ", "default.XQ"):  # ready or running, delayed, dead
         counts.hlen(f"dramatiq:{name}.msgs")

@@ -27,7 +27,10 @@ def invoice() -> str:
 
 @huey.signal(signals.SIGNAL_INTERRUPTED)
 def interrupted(_signal: str, task: Any) -> None:
-    """Put a task back if the consumer is stopped. A process that is killed never gets here."""
+    """Put a task back in the queue if the consumer is stopped.
+
+    This isn't called in a process that is killed.
+    """
     if SETTINGS["enqueue_if_interrupted"]:
         huey.enqueue(task)
 
@@ -45,7 +48,10 @@ def submit(delay_seconds: int) -> Any:
 
 
 def look(task: Any) -> Status:
-    """Return the task's result. A lost task has none, like a waiting one, so count the queue too."""
+    """Return the task's status and result.
+
+    Neither a lost task nor a waiting one has a result, so this counts the queued tasks too.
+    """
     is_kept = bool(huey.pending_count() or huey.scheduled_count())
     try:
         result = huey.result(task.id, preserve=True)

@@ -31,7 +31,7 @@ def submit(delay_seconds: int) -> Any:
 
 
 def look(job: Any) -> Status:
-    """Return the job's state, after the cleanup that workers do now and then."""
+    """Return the job's status, after running the cleanup that RQ's workers run periodically."""
     # Not for production: a heartbeat lasts 61 s, too long for an experiment. Looking 57 s ahead makes it 4 s.
     queue.started_job_registry.cleanup(time.time() + 57)
     state = job.get_status().value

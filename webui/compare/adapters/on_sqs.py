@@ -58,7 +58,10 @@ def submit(delay_seconds: int) -> Any:
 
 
 def look(_message: Any) -> Status:
-    """Return where the message is. SQS stores no state and no result, so count the messages."""
+    """Return the message's status.
+
+    SQS stores no state and no result, so this counts the messages in each queue.
+    """
     is_kept = _has_messages(queue)
     if _has_messages(dead_letters):
         return Status("dead letter", is_kept, is_failed=True)
