@@ -1,6 +1,6 @@
-"""The grader: runs a learner's answer against an exercise's checks and says what it found.
+"""The grader, which runs an exercise's checks on a learner's answer and reports the results.
 
-In the order in which a `jobkit check` passes through them:
+Its parts, in the order in which a `jobkit check` passes through them:
 
     checking.py checks a learner's answer and saves the progress. The command, the page and pytest call it
     judging/    reads the exercise and the answer, runs the checks, and names the misconception

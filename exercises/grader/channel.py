@@ -1,4 +1,6 @@
-"""The answer process's end of the pipes to the grader. process/child.py creates the one `Channel`.
+"""The answer process's end of the pipes to the grader.
+
+process/child.py creates the only `Channel`.
 
 Commands and replies are lines of JSON. Each reply starts with a nonce, a random text from the grader that
 distinguishes it from whatever the answer writes to the pipe.
@@ -32,10 +34,16 @@ _DUMP_LINE = dumps(DUMP_COMMAND) + "\n"
 
 
 class Channel:
-    """The answer process's end of the pipe to the grader. Commands come in; replies go out with a nonce."""
+    """The answer process's end of the pipe to the grader.
+
+    It receives commands, and sends replies that start with a nonce.
+    """
 
     def __init__(self) -> None:
-        """Take over stdin and stdout for the pipe. The answer gets an empty stdin and prints to stderr."""
+        """Take over stdin and stdout for the pipe.
+
+        The answer gets an empty stdin, and its output goes to stderr.
+        """
         # Keep private copies of the two file descriptors, and then redirect the originals.
         self._commands = io.open(os.dup(STDIN), encoding="utf-8")  # noqa: SIM115, UP020  it stays open
         self._replies = os.dup(STDOUT)
@@ -51,15 +59,15 @@ class Channel:
         self._nonce = self.opening.pop("nonce")
 
     def listen(self, gone: Callable[[], None]) -> None:
-        """Receive commands from now on; call `gone` when the grader's end of the pipe has closed.
+        """Start receiving commands, and call `gone` when the grader closes its end of the pipe.
 
-        A thread of its own does it, so that an answer that sleeps does not outlive its grader.
+        A separate thread receives the commands, so that an answer that sleeps doesn't outlive its grader.
         """
         if TELL_WHERE is not None:  # Python's fault handler works even in an endless loop
             faulthandler.register(TELL_WHERE, file=self._replies)
         start_new_thread(self._receive, (gone,))
 
-    def _receive(self, gone: Callable[[], None]) -> None:
+    def _receive(self, on_close: Callable[[], None]) -> None:
         try:
             while line := self._commands.readline():
                 if line == _DUMP_LINE:
@@ -67,7 +75,7 @@ class Channel:
                 else:
                     self._inbox.put(line)
         finally:
-            gone()
+            on_close()
 
     def next_command(self) -> dict[str, Any]:
         """Wait for the next command."""
@@ -83,7 +91,10 @@ class Channel:
         return self.next_command()
 
     def reply(self, fields: dict[str, Any]) -> None:
-        """Send one line. It begins with a newline, so that junk written before it cannot swallow it."""
+        """Send a reply to the grader as one line of JSON.
+
+        A newline is sent first, so that stray output in the pipe can't become part of that line.
+        """
         unsent = f"\n{self._nonce} {dumps(fields)}\n".encode()
         if len(unsent) > LARGEST_REPLY_BYTES:
             self.reply({"number": fields["number"], "kind": "too large"})

@@ -1,4 +1,4 @@
-"""The lines of a terminal report: their text, their tone (display style), and line wrapping."""
+"""The lines of a terminal report, their display styles (tones), and line wrapping."""
 
 import textwrap
 from collections.abc import Iterator
@@ -11,7 +11,9 @@ WIDTH = 100
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """One line of a report. `tone` is its display style: plain, good, bad, strong or quiet.
+    """One line of a report.
+
+    `tone` is its display style: plain, good, bad, strong or quiet.
 
     With the tone "link", an address in the text is the kit's own. The text must be clear without the style.
     """
@@ -25,7 +27,7 @@ class Line:
 
 
 def wrapped(text: str, tone: str = "plain", indent: str = "") -> Iterator[Line]:
-    """Break a text into lines that fit; a path or a long word stays whole.
+    """Wrap a text into report lines, without breaking a path or a long word.
 
     >>> [line.text for line in wrapped("one two", indent="  ")]
     ['  one two']

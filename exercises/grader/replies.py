@@ -1,4 +1,4 @@
-"""Parses and validates a reply from the answer's process. process/reply_reader.py calls `read_reply`.
+"""Parses and validates a reply from the answer's process, for process/reply_reader.py.
 
 The answer can write to the pipe too, so a reply is untrusted until every field has the right type. A reply is
 one line of JSON, and its `number` is that of the command that it answers:
@@ -51,7 +51,10 @@ def read_reply(line: bytes) -> dict[str, Any]:
 
 
 def _is_valid(reply: object) -> bool:
-    """Return whether a reply has all fields of its kind, and only valid ones. An unknown kind raises."""
+    """Return whether a reply has all the fields that its kind requires, and no invalid field.
+
+    An unknown kind raises `KeyError`.
+    """
     if not isinstance(reply, dict) or not all(_is_valid_field(name, value) for name, value in reply.items()):
         return False
     return REQUIRED_FIELDS[reply["kind"]] <= reply.keys()

@@ -1,4 +1,4 @@
-"""How a value travels between the answer's process and the grader's: as plain JSON, never as an object.
+"""Converts values to and from plain JSON, so that they can pass between the answer's process and the grader.
 
 An object of the answer could claim to equal everything, or to be of another type. So `pack` goes by its true
 type. Only its fields cross the pipe, and the grader compares what `unpack` returns:
@@ -55,7 +55,10 @@ class Record:
 
 @dataclass(frozen=True, slots=True, repr=False)
 class Opaque:
-    """A placeholder for a value that can't be sent as JSON. It never equals a value that a check expects."""
+    """A placeholder for a value that can't be sent as JSON.
+
+    It never equals a value that a check expects.
+    """
 
     description: str
 
@@ -64,7 +67,9 @@ class Opaque:
 
 
 class _Tuple(list[Any]):
-    """A tuple of one item, as a stray comma makes. Checks accept it for a list, but a report shows the comma.
+    """A tuple of one item, which usually comes from a stray comma.
+
+    Checks accept it as a list, but a report shows the comma.
 
     Longer tuples become plain lists: a check can compare rows by their text, as `QueueDriver` does.
     """
@@ -104,7 +109,7 @@ def ancestors_of(kind: type) -> tuple[type, ...]:
 
 
 def pack(value: object) -> Any:
-    """Turn a value into JSON.
+    """Convert a value to data that can be serialized as JSON.
 
     Subclasses of int and str lose their own methods on the way, so a text that claims to equal anything
     arrives as the text that it is.
@@ -127,7 +132,10 @@ class _Packer:
         self._size_left = SIZE_LIMIT
 
     def pack(self, value: Any, depth: int) -> Any:
-        """Pack a value or one of its parts. `depth` counts the containers around it."""
+        """Convert a value, or a part of one, to JSON data.
+
+        `depth` is the number of containers around the value.
+        """
         self._count_size(1)
         kind = type(value)
         if value is None or kind is bool:
@@ -171,7 +179,10 @@ class _Packer:
         return number
 
     def _container(self, value: Any, kind: type, ancestors: tuple[type, ...], depth: int) -> Any:
-        """Pack a record, a sequence or a dict, part by part. Anything else, or too long, becomes opaque."""
+        """Pack a record, a sequence or a dict recursively.
+
+        Any other value, and a container with too many items, becomes an opaque placeholder.
+        """
         if BaseException in ancestors:  # returned, where it should have been raised
             return _opaque(BaseException.__repr__(value)[:LONGEST_NAME])
         names = _field_names(value, kind, ancestors)
@@ -199,7 +210,11 @@ def _of_enum(member: Any) -> Any:
 
 
 def _field(record: Any, name: str) -> Any:
-    """Return a record's field. A status can be any enum with the right names, and so can an outcome."""
+    """Return the value of a record's field.
+
+    An enum member in the field `status` or `outcome` can be replaced by its name, so that any enum with the
+    right names is accepted.
+    """
     value = getattr(record, name)
     if Enum not in ancestors_of(type(value)) or name not in {"status", "outcome"}:
         return value
@@ -213,7 +228,7 @@ def _opaque(description: str) -> dict[str, str]:
 
 
 def _field_names(value: Any, kind: type, ancestors: tuple[type, ...]) -> list[str] | None:
-    """Return the names of a record's fields; None for a value that is no record."""
+    """Return the names of a record's fields, or None if the value isn't a record."""
     if hasattr(kind, "__dataclass_fields__"):
         return _usable_names(kind.__dataclass_fields__)
     if tuple in ancestors and hasattr(kind, "_fields"):
@@ -247,7 +262,10 @@ def unpack(value: Any) -> Any:
 
 
 def _hashable(key: Any) -> Any:
-    """Return an unpacked key in a form that a dict accepts: a tuple has arrived as a list."""
+    """Return an unpacked dict key in a hashable form.
+
+    For example, a tuple arrives as a list, and is converted back.
+    """
     if isinstance(key, list):
         return tuple(_hashable(item) for item in key)
     return str(key) if isinstance(key, dict | Record) else key

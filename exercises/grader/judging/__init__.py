@@ -1,4 +1,4 @@
-"""Runs an exercise's checks on an answer and gives each a verdict. All of it runs in the grader's process.
+"""Runs an exercise's checks on an answer and gives each check a verdict, all in the grader's process.
 
 catalogue.py          reads the exercises' folders
 answers.py            the learner's files in `answers/`
@@ -10,7 +10,7 @@ lookahead.py          runs the checks of the learner's task before their turn
 waiting.py            tries the skipped checks that may not need what has failed
 answer_session.py     keeps the answer loaded in its process, within its time limits
 in_browser.py         which exercises a browser can check, and what a site publishes of a teacher's own
-check.py              a check: a named promise with points
+check.py              a check: a named requirement with points
 case.py               what a check sees: passes calls on to the answer, and writes the trace
 acts.py               the fields of a trace's steps, which pictures read
 replies.py            interprets what comes back; shown_lines.py chooses the learner's line to show
@@ -21,12 +21,12 @@ queues_under_test.py  the correct and flawed queues for them
 causes.py             the obvious cause of a failure: an exception, or a forgotten return
 misconceptions.py     the known mistakes, from mutants.toml
 diagnosis.py          matches the failures with a known mistake
-slips.py              a beginner's slip behind an exception, and its repair
+slips.py              the one-line mistake (a slip) behind an exception, and its repair
 repairs.py            mistakes of any exercise, found by repairing them in a copy of the answer
 order_repairs.py, time_repairs.py, lock_repairs.py   the repairs for heaps, for rounded times, and for locks
-instance_repairs.py   the repair for a class in place of its object
+instance_repairs.py   the repair for a class that is used in place of an instance
 repaired_lines.py     the learner's lines that a repair has changed
-closer_look.py        runs the reported check again, also on a kept version; edits.py compares the two
+closer_look.py        runs the reported check again, also on an earlier version; edits.py compares the two
 undoing.py            finds the change since that version without which the check passes
 records.py            the result
 syntax.py             reads Python text as a tree

@@ -1,27 +1,28 @@
-"""The fields of a trace's steps, and what else a check keeps for a picture.
+"""The structured fields of a trace's steps, and the other data that a check records for a picture.
 
-A report prints a step's text, and verdicts.toml records it. A picture reads only the step's `Act`.
+A *trace* lists the steps that a check took. A report prints a step's text, and verdicts.toml records that text.
+A picture reads only the step's fields, which are called its `Act`.
 """
 
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 
 class ActKind(StrEnum):
     """What kind of thing happens in a step."""
 
     PLAIN = "plain"
-    BEGIN = "begin"  # of a call whose statements follow
-    END = "end"  # of such a call
-    STALE = "stale"  # a report that must be refused
+    BEGIN = "begin"  # the start of a call whose statements follow
+    END = "end"  # the end of such a call
+    STALE = "stale"  # a report that must be rejected
     CODE = "code"  # a job calls a service
     SQL = "sql"
     CLOCK = "clock"  # the answer reads the clock
     TIME = "time"  # time passes
     ROLLBACK = "rollback"
-    WAIT = "wait"  # for a lock
-    NOTE = "note"  # what no statement shows, such as the end of a lock
+    WAIT = "wait"  # a wait for a lock
+    NOTE = "note"  # an event that no statement shows, such as the end of a lock
     FAULT = "fault"  # the check causes trouble, such as a crash
 
 
@@ -48,7 +49,10 @@ class Act(NamedTuple):
     method: str = ""
 
     def opened(self) -> list["Act"]:
-        """Return a call as its beginning, its statements and its end."""
+        """Expand this call into a begin step, its statements and an end step.
+
+        A step without statements is returned unchanged, as a list of one.
+        """
         if not self.inside:
             return [self]
         begin = Act(self.what, self.who, kind=ActKind.BEGIN)
@@ -56,20 +60,25 @@ class Act(NamedTuple):
 
 
 class _StepText(str):  # noqa: SLOT000  it has an attribute
-    """A step's text with its `Act`. As a `str`, it keeps the act when a check cuts and joins its trace."""
+    """A step's text with its `Act` attached.
+
+    It's a `str`, so that a step keeps its act when a check slices and concatenates traces.
+    """
 
     act: Act
 
 
 def with_act(text: str, act: Act) -> str:
-    """Return a step with this text and these fields."""
+    """Return a trace step that is equal to `text` and also carries the structured fields in `act`."""
     step = _StepText(text)
     step.act = act
     return step
 
 
 def act_of(step: str) -> Act:
-    """Return a step's fields. A plain text is nobody's step, whatever it says.
+    """Return the structured fields of a trace step.
+
+    A plain string gives an `Act` without a worker, whatever the string says.
 
     >>> act_of("A new job arrives").who, act_of(with_act("A polls", Act("polls", who="A"))).who
     ('', 'A')
@@ -86,24 +95,30 @@ class Asked(NamedTuple):
 
 
 class Script(NamedTuple):
-    """The calls to one object of the answer, and what that was created with."""
+    """The calls to one object of the answer, and the arguments that the object was created with."""
 
     class_name: str
     args: tuple[Any, ...]
     calls: list[Asked]
 
 
+ServiceItemFlaw = Literal["", "extra", "missing", "wrong"]
+
+
 class Holding(NamedTuple):
-    """One thing that a service holds after a job. `flaw` is empty, "extra", "missing" or "wrong"."""
+    """One item that a service holds after a job has run, such as a database row.
+
+    `flaw` is empty if the item is correct.
+    """
 
     service: str
     text: str
-    flaw: str = ""
+    flaw: ServiceItemFlaw = ""
 
 
 @dataclass
 class Watch:
-    """What a check keeps when it runs again for a picture; see `runner.watch`.
+    """The data that a check records when `runner.rerun_for_picture` runs it again.
 
     Attributes:
         has_passed: Whether the check passed when it was graded.

@@ -33,7 +33,7 @@ from exercises.grader.process.workspace import Host
 FREE_STARTS = 30
 # A start is timed on the wall clock and is mostly the kit's own imports, which can be slow on other systems.
 MAX_START_SECONDS = math.inf if sys.platform == "linux" else 0.1
-SHORTEST_LIMIT_SECONDS = 0.05  # for one command, however little of the total is left
+SHORTEST_LIMIT_SECONDS = 0.05  # each command gets at least this long, however little of the total is left
 NEEDS_A_DEFAULT = (
     "Python cannot import the file: this field needs a default, because a field above it has one. "
     "Add a default after its type, such as `= 0` or `= None`."
@@ -51,7 +51,7 @@ class Answer:
 
 
 class Unloadable(Exception):  # noqa: N818  a verdict, not a fault
-    """The file cannot even be executed, so all checks get this verdict."""
+    """Raised if the answer's file can't be executed, in which case all checks get the same verdict."""
 
     def __init__(self, verdict: Verdict, reason: str, line: SourceLine | None = None, how: str = "") -> None:
         super().__init__(reason)
@@ -66,7 +66,10 @@ class OutOfTime(Exception):  # noqa: N818  a verdict, not a fault
 
 
 class AnswerSession:
-    """One answer in its process, for one pass through an exercise's checks. Its time starts on creation."""
+    """One answer in its process, for one pass through an exercise's checks.
+
+    The time limits start to run when the session is created.
+    """
 
     def __init__(self, exercise: Exercise, answer: Answer, host: Host, seed: int = 0) -> None:
         self.exercise = exercise
@@ -86,19 +89,25 @@ class AnswerSession:
         self._loads_in_check = 0
 
     def begin_check(self, name: str) -> None:
-        """Load the answer afresh, and drop what it has printed so far."""
+        """Reload the answer for a new check, and discard what it has printed so far."""
         self._check_name = name
         self._loads_in_check = 0
         self._load(keep_output=False)
 
     def reload(self, *, new_process: bool = False) -> None:
-        """Load the answer afresh during a check; in a new process if asked to, or if it has left threads."""
+        """Load the answer again in the middle of a check.
+
+        A new process is used if `new_process` is true, or if the answer has left threads running.
+        """
         if new_process or self.has_stray_threads:
             self.end_process()
         self._load(keep_output=True)
 
     def end_process(self) -> None:
-        """End the answer's process. The next load starts another."""
+        """End the answer's process.
+
+        The next load starts a new process.
+        """
         self._host.end()
         self.has_stray_threads = False
 
@@ -116,23 +125,26 @@ class AnswerSession:
         if command["do"] == "crash_test" and IN_BROWSER:
             raise Undecided(needs_the_kit("This check", "threads"))
         reply = self._ask_in_time(command, serve)
-        if reply["threads"] > 1:  # the one is the grader's own listener
+        if reply["threads"] > 1:  # one thread is always the grader's own listener
             self.has_stray_threads = True
         return reply
 
     @property
     def races_in_a_browser(self) -> bool:
-        """Whether the check is in a race test, and this is a browser."""
+        """Whether the current check is running a race test in a browser."""
         return IN_BROWSER and self._is_racing
 
     def seconds_left(self) -> float:
-        """Return the seconds left for all checks; at most 0 once the wall-clock limit has passed."""
+        """Return the seconds that are left for all remaining checks.
+
+        The result is at most 0 once the wall-clock limit has passed.
+        """
         left = self.exercise.limits.total_seconds - self.used_seconds
         return left if _now() < self._wall_deadline else min(left, 0.0)
 
     @contextmanager
     def off_the_clock(self) -> Iterator[None]:
-        """Run a check without any effect on the later checks' time limits."""
+        """Run the `with` block without any effect on the time limits of later checks."""
         used_seconds = self.used_seconds
         call_slowdown = PAGE.call_slowdown  # in a browser, a stopped call lowers it
         yield
@@ -140,12 +152,15 @@ class AnswerSession:
         PAGE.call_slowdown = call_slowdown
 
     def begin_output(self) -> None:
-        """Make `printed` return only what the answer prints from now on."""
+        """Start a new output capture, so that `printed` leaves out earlier output."""
         if self._host.process is not None:
             self._host.process.begin_output()
 
     def printed(self) -> str:
-        """Return what the answer has printed during this check; empty after `end_process`."""
+        """Return what the answer has printed during this check.
+
+        The result is empty after `end_process`.
+        """
         try:
             return self._host.process.printed() if self._host.process is not None else ""
         except Stopped:
@@ -153,7 +168,10 @@ class AnswerSession:
             return ""
 
     def line_of(self, stopped: Stopped) -> SourceLine | None:
-        """Return the innermost line of the answer's file that was running; None if the process just ended."""
+        """Return the innermost line of the answer that was running when its process was stopped.
+
+        Return None if the process simply ended.
+        """
         escaped_path = str(self.answer.path).encode("ascii", "backslashreplace").decode()  # as in a stack dump
         for frame in stopped.frames:
             if frame.path == escaped_path:
@@ -161,7 +179,10 @@ class AnswerSession:
         return None
 
     def _load(self, *, keep_output: bool) -> None:
-        """Execute the answer's file, in a new process if there is none. Raise `Unloadable` if that fails."""
+        """Execute the answer's file, starting a process if none is running.
+
+        Raise `Unloadable` if that fails.
+        """
         needs_process = self._host.process is None or self._host.process.ended
         if needs_process:
             self._start_process()
@@ -228,7 +249,10 @@ def _now() -> float:
 
 
 def how_stopped(stop: Stop | Stopped) -> str:
-    """Return the label for a stop, by which a report chooses its advice; empty if there is none."""
+    """Return the `How` label that says why the answer was stopped, or "" if no label applies.
+
+    A report chooses its advice by this label.
+    """
     if isinstance(stop, Stop):
         return stop.how
     if isinstance(stop, OutOfMemory):
@@ -237,7 +261,7 @@ def how_stopped(stop: Stop | Stopped) -> str:
 
 
 def needs_the_kit(what: str, feature: str) -> str:
-    """Return the sentences that say why something can't run in a browser."""
+    """Return a message that says that `what` needs `feature`, which Python in a browser lacks."""
     return (
         f"{what} needs {feature}, which Python in a browser doesn't have. To run it, install jobkit on your "
         "computer."
@@ -261,19 +285,25 @@ def _raise_unless_loaded(reply: Reply, source: str) -> None:
 
 
 def _field_without_default(reply: Reply, line: SourceLine | None, source: str) -> SourceLine | None:
-    """Return the line of the field that a dataclass has refused, if any. Python names only the decorator's."""
-    refused = _REFUSED_FIELD.match(reply["message"])
-    if refused is None or line is None:
+    """Return the line of a dataclass field that Python rejected for lacking a default, or None.
+
+    Python's own error points only to the decorator's line.
+    """
+    rejected = _REFUSED_FIELD.match(reply["message"])
+    if rejected is None or line is None:
         return None
     lines = lines_of(source)
     for number, text in enumerate(lines[line.number :], start=line.number + 1):
-        if re.match(rf"\s+{refused[1]}\s*:", text):
+        if re.match(rf"\s+{rejected[1]}\s*:", text):
             return source_line((number, line.function), lines)
     return None
 
 
 def _about_the_caller(reply: Reply, line: SourceLine | None, source: str) -> str:
-    """Name the statement whose call broke the import. The line that raised can be right, as in a refusal."""
+    """Return a note on the top-level statement whose call made the import fail, or "".
+
+    The line that raised the error can be correct, for example if it rejects an invalid call.
+    """
     caller = source_line((reply.get("top_line", 0), ""), lines_of(source))
     if line is None or caller is None or caller.text == line.text or caller.text.startswith(("class ", "@")):
         return ""

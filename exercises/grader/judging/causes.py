@@ -1,4 +1,4 @@
-"""Finds the obvious cause of a failed check, if it has one: an exception, or a forgotten `return`.
+"""Finds the obvious cause of a failed check, such as an exception or a forgotten `return`.
 
 A report starts with such a cause, and not with the rule that the check tests. A learner whose `poll` crashes
 with a NameError needs to know that, and nothing about leases. `check_loop.py` calls `cause_of` for a failure.
@@ -27,7 +27,7 @@ _SETS_THE_POLICY = re.compile(r"(self\.)?_?policy\.\w+ *\S{0,2}=")  # as in `sel
 
 
 def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> str:
-    """Return a sentence on a failure's obvious cause, an exception or a forgotten return; else "".
+    """Return a sentence that blames a failure on an exception or a forgotten return, or "" if neither fits.
 
     Args:
         broken: The failure. `line` is the learner's line at which the last call ended, `gave_none` whether
@@ -65,7 +65,7 @@ def _changed_frozen_record(name: str, line_text: str) -> str:
 
 
 def _forgotten_return(lines: Sequence[str], name: str) -> str:
-    """Return a sentence if this function, or the wrapper of its decorator, never returns a value; else ""."""
+    """Return a sentence if the named function or its decorator's wrapper never returns a value, or ""."""
     if never_returns(lines, name):
         return f"{name} never returns a value, so it returns None."
     functions = {node.name: node for node in statements(tuple(lines)) if isinstance(node, FUNCTIONS)}
@@ -95,7 +95,7 @@ def _calls_with_used_results(lines: Sequence[str], number: int) -> Iterator[str]
 
 
 def never_returns(lines: Sequence[str], name: str) -> bool:
-    """Whether a function of this name is in the text and none of its returns gives a value.
+    """Return whether the source defines a function of this name that never returns or yields a value.
 
     >>> never_returns(["def f():", "    g()", "def g():", "    return 1"], "f")
     True

@@ -1,4 +1,4 @@
-"""Defines `Check` and the `@check` decorator: a requirement of an exercise, its points and its test.
+"""Defines `Check` and the `@check` decorator, which describe one requirement of an exercise and its test.
 
 An exercise's checks.py uses it like this. The function calls the learner's code through the `Case`, and passes
 by returning:
@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 
 from exercises.grader.judging.case import Case
 
-LONGEST_PROMISE = 200  # characters; the exercise page cuts a longer headline
+LONGEST_PROMISE = 200  # the exercise page cuts a longer headline
 
 Story = Callable[[Case], None]
 """The function of a check."""
@@ -41,7 +41,11 @@ class Check:
     hidden: str = ""
 
     def describe(self, case: Case) -> str:
-        """Return what a run was about. In a cut script, the jobs and steps of `about` are others or gone."""
+        """Return the description of what the check did in this run.
+
+        If the script was shortened, `about` can mention jobs and steps that are gone, so `promise` is returned
+        instead.
+        """
         return self.promise if case.is_cut else self.about
 
 
@@ -84,7 +88,10 @@ def check(
 
 
 def followed_by(checks: Iterable[Check], name: str, more: Story) -> tuple[Check, ...]:
-    """Return the checks, with `more` at the end of the named one. Its points stay the same."""
+    """Return the checks, with the named check extended to call `more` after its own function.
+
+    That check's points stay the same.
+    """
     by_name = {check.name: check for check in checks}
     first = by_name[name].run
 

@@ -1,4 +1,4 @@
-"""Recognises a copy of some Python code, even with other names, comments, docstrings and type hints.
+"""Recognizes a copy of some Python code, even with other names, comments, docstrings and type hints.
 
 Code is reduced to its *shape*: a dump of its syntax tree, in which its own names are numbered in order of
 appearance. Python's names stay, since `max` is no other name for `min`.
@@ -15,7 +15,10 @@ TYPE_HINT_FIELDS = ("annotation", "returns")
 
 
 def is_copy(source: str, originals: Iterable[str]) -> bool:
-    """Return whether the source has the shape of one of the originals. All must be valid Python."""
+    """Return whether `source` equals an original, apart from names, comments, docstrings and type hints.
+
+    All of the texts must be valid Python.
+    """
     # Counting is much quicker than finding a shape, and rules out nearly all.
     size = _count_statements(parse(source))
     of_same_size = [original for original in originals if _count_statements(parse(original)) == size]
@@ -26,7 +29,9 @@ def is_copy(source: str, originals: Iterable[str]) -> bool:
 
 
 def shape_of(source: str) -> str | None:
-    r"""Return the shape of some source code, or None if it can't be parsed.
+    r"""Return a dump of the source's syntax tree that ignores its choice of names, docstrings and type hints.
+
+    Return None if the source can't be parsed.
 
     >>> shape = shape_of("def f(x: int) -> int:\n    return x + 1")
     >>> shape == shape_of("def g(n):  # better\n    'Add one.'\n    return n + 1")

@@ -1,4 +1,4 @@
-"""Compares two versions of an answer: which lines of code are new or changed, and which are gone.
+"""Compares two versions of an answer to find the lines that were added, changed, moved or removed.
 
 Comments, docstrings, blank lines and the kind of quotes don't count. Nor does indentation, as under a new
 `with`, unless nothing else has changed. But a line that has entered or left a branch or a loop does something
@@ -24,7 +24,10 @@ Function = ast.FunctionDef | ast.AsyncFunctionDef
 
 
 class Code(NamedTuple):
-    """A line of code. `function` is the innermost one that it belongs to."""
+    """One line of code in an answer.
+
+    `function` is the innermost function that contains the line.
+    """
 
     number: int
     text: str  # without its indentation and its comment
@@ -34,17 +37,17 @@ class Code(NamedTuple):
 
     @property
     def function_name(self) -> str:
-        """Empty outside of any function."""
+        """The name of the function that contains this line, or "" if there is none."""
         return self.function.name if self.function else ""
 
     @property
     def source_line(self) -> SourceLine:
-        """This line, for a report."""
+        """This line as a `SourceLine`, for a report."""
         return SourceLine(self.number, self.function_name, self.text)
 
     @property
     def key(self) -> str:
-        """What two versions of a line must have in common to be the same."""
+        """The line's text with uniform quotes, which is used to compare lines between versions."""
         return self.text.replace("'", '"')
 
 
@@ -52,7 +55,7 @@ _Pair = tuple[Code | None, Code | None]  # a line in the old and in the new vers
 
 
 def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
-    """Return what an edit has changed, as far as it can matter to one check.
+    """Return the differences between two versions of an answer that can affect one check.
 
     Args:
         before: The earlier source.
@@ -92,7 +95,10 @@ def _source_lines(code: list[Code]) -> tuple[SourceLine, ...]:
 
 
 def _aligned(old_code: list[Code], new_code: list[Code]) -> Iterator[_Pair]:
-    """Yield each line with its twin in the other version, or with None. Equal functions are left out."""
+    """Yield pairs of matching old and new lines, with None for a line that only one version has.
+
+    Unchanged functions are left out.
+    """
     unchanged = _functions_of(old_code) & _functions_of(new_code)  # wherever they stand now
     old_code = [line for line in old_code if _text_of(line.function) not in unchanged]
     new_code = [line for line in new_code if _text_of(line.function) not in unchanged]
@@ -111,7 +117,7 @@ def _aligned(old_code: list[Code], new_code: list[Code]) -> Iterator[_Pair]:
 
 
 def _with_whole_blocks(pairs: list[_Pair]) -> list[_Pair]:
-    """Of two equal lines, call the one new that makes the new lines begin at the head of a block.
+    """Shift each run of added lines so that it starts at the head of a block, where the diff is ambiguous.
 
     A second `if ...:` with `continue` can look like a new `continue` and a new `if`, before the old `continue`.
     """
@@ -128,7 +134,10 @@ def _with_whole_blocks(pairs: list[_Pair]) -> list[_Pair]:
 
 
 class _Reach:
-    """Says which parts of a source a check has reached. If that isn't known, it says yes to all."""
+    """Records which lines and functions of a source ran during a check.
+
+    If that is unknown, everything counts as having run.
+    """
 
     def __init__(self, source: str, code: list[Code], ran: set[int] | None) -> None:
         self._functions = {line.function_name for line in code}
@@ -157,12 +166,16 @@ class _Reach:
         return line.number in self._ran
 
     def has_entered(self, function_name: str) -> bool:
-        """Return whether this function has run. Code outside of any has, and a missing one may be missed."""
+        """Return whether the named function ran during the check.
+
+        Code outside any function counts as having run. So does a deleted function, because the check may need
+        it.
+        """
         return not function_name or function_name in self._entered or function_name not in self._functions
 
 
 def _own_lines(statement: ast.stmt) -> range:
-    """Return a statement's lines: with its decorators, and without its blocks."""
+    """Return a statement's line numbers, including its decorators but not its nested blocks."""
     first = min(part.lineno for part in (statement, *getattr(statement, "decorator_list", ())))
     if isinstance(statement, ast.Match):
         return range(first, statement.cases[0].pattern.lineno)
@@ -172,7 +185,7 @@ def _own_lines(statement: ast.stmt) -> range:
 
 
 def code_of(source: str) -> list[Code]:
-    """Return the lines of a source that Python can read, without comments, docstrings and blank lines."""
+    """Return the lines of a valid Python source, without comments, docstrings and blank lines."""
     lines = list(lines_of(source))
     for token in tokenize.generate_tokens(StringIO("\n".join(lines)).readline):
         if token.type == tokenize.COMMENT:

@@ -1,4 +1,4 @@
-"""The exceptions that end a check before its last line. `check_loop.py` turns each into a verdict.
+"""The exceptions that end a check early, which `check_loop.py` converts to these verdicts.
 
 Broken     FAIL
 Hole       NOT_ATTEMPTED
@@ -12,7 +12,7 @@ from exercises.grader.judging.records import SourceLine
 
 
 class Broken(Exception):  # noqa: N818  a verdict, not a fault
-    """The answer did something other than the check expected. Checks raise it with `Case.broken`.
+    """Raised by `Case.broken` if the answer did something other than the check expected.
 
     Args:
         expected: What should have happened, in words.
@@ -35,7 +35,10 @@ class Broken(Exception):  # noqa: N818  a verdict, not a fault
 
 
 class CannotJudge(Exception):  # noqa: N818  a verdict, not a fault
-    """The check can neither pass nor fail the answer. `reason` is a sentence for the learner."""
+    """Raised if the check can neither pass nor fail the answer.
+
+    `reason` is a sentence for the learner.
+    """
 
     def __init__(self, reason: str, line: SourceLine | None = None, how: str = "") -> None:
         super().__init__(reason)

@@ -1,4 +1,4 @@
-"""Which exercises Python in a browser can check, and which of a teacher's files a site publishes for that."""
+"""Decides which exercises a browser can check, and which of a teacher's files a site publishes for that."""
 
 import json
 import tomllib
@@ -18,7 +18,7 @@ _QUOTES_OF_THE_SOLUTION: dict[str, object] = {
 
 
 def missing_feature(exercise: Exercise) -> str:
-    """Return what an exercise needs and a browser lacks; empty if it can be done there."""
+    """Return the name of a feature that the exercise needs and a browser lacks, or "" if there is none."""
     if exercise.server:
         return "a PostgreSQL server"
     if (origin := exercise.origin) and origin.folder not in folders():  # a teacher's has taken its place there
@@ -31,7 +31,7 @@ def missing_feature(exercise: Exercise) -> str:
 
 
 def without_solution(exercise: Exercise) -> dict[str, str]:
-    """Return the texts that checking and hints need, by file name, with no line of the solution in them."""
+    """Return the text of each file that checks and hints need, by file name, with the solution removed."""
     names = ["task.md", "starter.py", "exercise.toml", *(path.name for path in check_files(exercise.folder))]
     files = {name: exercise.text(name) for name in names}
     files["solution.py"] = _NO_SOLUTION

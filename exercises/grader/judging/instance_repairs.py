@@ -19,13 +19,13 @@ class ClassForObject(NamedTuple):
 
 
 def use_the_objects(tree: ast.Module) -> None:
-    """Replace `Job.status` with `job.status`, and likewise for each class that has an object at hand."""
+    """Replace `Job.status` with `job.status`, and likewise wherever a suitable instance is in scope."""
     for use, meant in list(classes_for_objects(tree)):
         use.value = parse_expression(meant)
 
 
 def classes_for_objects(tree: ast.Module) -> Iterator[ClassForObject]:
-    """Yield each use of a class's attribute in a function that has a suitable object at hand."""
+    """Yield each attribute that is read from a class although a suitable instance is in scope."""
     classes = {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}
     functions: list[tuple[ast.FunctionDef, ast.ClassDef | None]] = [
         (node, None) for node in tree.body if isinstance(node, ast.FunctionDef)
@@ -42,7 +42,7 @@ def classes_for_objects(tree: ast.Module) -> Iterator[ClassForObject]:
 
 
 def _is_shared(use: ast.Attribute, classes: dict[str, ast.ClassDef]) -> bool:
-    """Return whether an attribute is meant for its class: a constant, an enum's member or a static method."""
+    """Return whether an attribute is a constant, an enum member or a static method of the class itself."""
     defined = classes.get(last_name(use.value))
     for statement in defined.body if defined else []:
         match statement:
@@ -54,7 +54,7 @@ def _is_shared(use: ast.Attribute, classes: dict[str, ast.ClassDef]) -> bool:
 def _object_for(
     use: ast.Attribute, function: ast.FunctionDef, owner: ast.ClassDef | None, classes: dict[str, ast.ClassDef]
 ) -> str:
-    """Return the code for the object that a function most likely means; empty if it has none."""
+    """Return the code for the instance that was probably meant instead of the class, or "" if there is none."""
     class_name = last_name(use.value)
     annotations = _variables(function)
     if owner and takes_self(function):
@@ -91,7 +91,7 @@ def _variables(function: ast.FunctionDef) -> dict[str, str]:
 
 
 def _stored_arguments(owner: ast.ClassDef) -> dict[str, str]:
-    """Return what `__init__` assigns to, like `self.policy`, each with its value's annotation."""
+    """Return the attributes that `__init__` sets, such as `self.policy`, each with its value's annotation."""
     stored = {}
     for method in methods_of(owner):
         for node in ast.walk(method) if method.name == "__init__" else ():

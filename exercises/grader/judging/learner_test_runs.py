@@ -1,4 +1,4 @@
-"""Runs the tests that a learner has written, each on one queue at a time, and remembers what they showed.
+"""Runs the tests that a learner has written, on one queue at a time, and caches the results.
 
 The tests run in the answer's process, but their queues run here, so `RemoteObjects` can record each call.
 Replaying those calls on a flawed queue shows whether a test reaches the flaw, without running the test again.
@@ -56,7 +56,7 @@ class Outcome:
 
 @dataclass(slots=True)
 class _Findings:
-    """What is known about the tests so far. All checks of one answer share it."""
+    """The results of the learner's tests so far, which all checks of one answer share."""
 
     reserved_seconds: float  # for the flawed queues: with less time left, no further test is tried
     on_correct_queues: dict[str, dict[str, Outcome]] = field(default_factory=dict)  # by test, then by queue
@@ -65,7 +65,10 @@ class _Findings:
 
 
 class LearnersTests:
-    """The tests in the learner's file. Each is run on the correct queues when it's first needed."""
+    """The tests in the learner's file.
+
+    Each test is run on the correct queues when its result is first needed.
+    """
 
     def __init__(self, case: Case, subjects: Subjects) -> None:
         self._case = case
@@ -77,7 +80,10 @@ class LearnersTests:
         self.first_lines = _tests_in(case.source)
 
     def on_correct_queues(self) -> dict[str, dict[str, Outcome]]:
-        """Return each test's outcome on each correct queue. Tests for which no time was left are missing."""
+        """Return each test's outcome on each correct queue, running the tests that haven't run yet.
+
+        Tests for which no time was left are missing.
+        """
         known = self._findings.on_correct_queues
         for test in self.first_lines:
             if test in known:
@@ -93,7 +99,7 @@ class LearnersTests:
         return known
 
     def sound(self) -> list[str]:
-        """Return the names of the tests that count."""
+        """Return the names of the tests that pass on every correct queue and aren't flaky."""
         sound = []
         for test, outcomes in self.on_correct_queues().items():
             if all(outcome.end is End.PASSED for outcome in outcomes.values()) and not self.is_flaky(test):
@@ -105,11 +111,17 @@ class LearnersTests:
         return test in self._findings.flaky
 
     def calls_the_queue(self, test: str) -> bool:
-        """Return whether a sound test makes any call to its queue."""
+        """Return whether the named test made any call to its queue.
+
+        The test must be sound.
+        """
         return bool(self._recording(test).asked)
 
     def calls_until_difference(self, test: str, make: Maker) -> tuple[Asked, ...] | None:
-        """Return a sound test's calls up to the first that this queue answers wrongly; None if none is."""
+        """Return a test's recorded calls, up to the first call for which this queue gives a wrong result.
+
+        Return None if every result is correct. The test must be sound.
+        """
         if self._case.seconds_left() <= 0:
             raise Undecided(f"The time limit was reached before {test} could run on this queue.")
         return self._recording(test).difference(make)
@@ -118,13 +130,18 @@ class LearnersTests:
         return self._findings.on_correct_queues[test][self._main_queue].queue
 
     def failing_on(self, make: Maker) -> Iterator[str]:
-        """Yield the sound tests that fail on this queue. Only those that see a difference are run."""
+        """Yield the names of the sound tests that fail on the queue that `make` creates.
+
+        A test is run only if one of its recorded calls gives a different result on that queue.
+        """
         for test in self.sound():
             if self.calls_until_difference(test, make) and self.run(test, make).end is not End.PASSED:
                 yield test
 
     def confirm_failure(self, test: str, make: Maker) -> bool:
-        """Return whether a test again passes on the correct queue and fails on this one. If not, it's flaky.
+        """Rerun a test, and return whether it again passes on the correct queue and fails on this queue.
+
+        If it doesn't, the test is recorded as flaky.
 
         A test that has proved repeatable once isn't rerun for later flaws.
         """
@@ -166,7 +183,7 @@ class LearnersTests:
         return Outcome(test, End.PASSED, queue)
 
     def first_line(self, test: str) -> SourceLine | None:
-        """Return the line that a report shows for a test as a whole."""
+        """Return the test's `def` line, which a report shows for the test as a whole."""
         return source_line((self.first_lines[test], test), self._case.source)
 
 

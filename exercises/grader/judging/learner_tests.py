@@ -18,14 +18,17 @@ from exercises.grader.process.remote_objects import Asked
 from exercises.grader.wire import Record
 
 SHOWN_CALLS = 30
-LONGEST_ARGUMENT = 40  # characters, in a trace
+LONGEST_ARGUMENT = 40  # in a trace
 # The two labels for a flaw that isn't caught.
 NOT_MET = "not met"  # no test makes a call at which the flaw shows
 NOT_NOTICED = "not noticed"  # some test does, and passes all the same
 
 
 class Trials:
-    """Judges a learner's tests for one check. `subjects` has the exercise's correct and flawed queues."""
+    """Judges a learner's tests for one check.
+
+    `subjects` has the exercise's correct and flawed queues.
+    """
 
     def __init__(self, case: Case, subjects: Subjects) -> None:
         self._case = case
@@ -80,7 +83,7 @@ class Trials:
         self._case.broken(expected, got, NOT_MET)
 
     def demand_tried(self) -> None:
-        """End the check as undecided if the time did not suffice for every test."""
+        """End the check as undecided if there wasn't enough time to run every test."""
         tried = len(self._tests.on_correct_queues())
         written = len(self._tests.first_lines)
         if tried < written:
@@ -90,12 +93,12 @@ class Trials:
             )
 
     def catches(self, flaw: Flaw) -> bool:
-        """Return whether a sound test fails repeatably on the queue with this flaw."""
+        """Return whether one of the learner's sound tests reliably fails on the queue with this flaw."""
         make = self._subjects.flawed(flaw)
         return any(self._tests.confirm_failure(test, make) for test in self.catching(make))
 
     def catching(self, make: Maker) -> Iterator[str]:
-        """Yield the names of the sound tests that fail on the queue from `make`."""
+        """Yield the names of the learner's sound tests that fail on the queue that `make` creates."""
         return self._tests.failing_on(make)
 
     def end(self, name: str, make: Maker) -> End:
@@ -106,7 +109,10 @@ class Trials:
         return any(self._tests.calls_the_queue(test) for test in self._tests.sound())
 
     def _outcomes(self, ends: Container[End], queues: Container[str] | None = None) -> list[Outcome]:
-        """Return the runs that ended in one of these ways, on these correct queues or else on any."""
+        """Return the test runs on correct queues whose ending is in `ends`.
+
+        If `queues` is given, only runs on those queues are returned.
+        """
         found = []
         for outcomes in self._tests.on_correct_queues().values():
             for queue, outcome in outcomes.items():
@@ -115,7 +121,10 @@ class Trials:
         return found
 
     def _require_no_stub(self, task: int | None = None) -> None:
-        """End the check as not attempted if there is no test, or a stub is left in this task or else in any."""
+        """End the check as not attempted if the file has no test, or if a test is still a stub.
+
+        If `task` is given, only that task's stubs count.
+        """
         for stub in self._outcomes({End.HOLE}):
             if (
                 task is None or f"task {task}:" in stub.message
@@ -138,7 +147,10 @@ class Trials:
         self._case.broken(expected, shown.message + also, shown.how)
 
     def _which_tests_count(self) -> Iterator[str]:
-        """Yield the trace for a flaw that no test reaches: why some tests don't count, and how many do."""
+        """Yield trace lines that say why some tests are ignored, and how many tests remain.
+
+        They are shown for a flaw that no test reaches.
+        """
         sound = self._tests.sound()
         for test, outcomes in self._tests.on_correct_queues().items():
             is_stub = all(outcome.end is End.HOLE for outcome in outcomes.values())
@@ -157,7 +169,7 @@ def _stop_for(outcome: Outcome) -> Stop:
 
 
 def _trace_of(test: str, calls: Sequence[Asked]) -> tuple[str, ...]:
-    """Return the trace of a test: its name, and its last calls."""
+    """Return a trace with a test's name and its last calls to the queue."""
     trace = [f"{test}:"]
     if len(calls) > SHOWN_CALLS:
         trace.append(f"({len(calls) - SHOWN_CALLS} earlier calls)")
@@ -166,7 +178,7 @@ def _trace_of(test: str, calls: Sequence[Asked]) -> tuple[str, ...]:
 
 
 def _format_call(call: Asked) -> str:
-    """Format one call to the queue as a trace line: its time, method, arguments and result.
+    """Format a call to the queue as a trace line with its time, method, arguments and result.
 
     >>> _format_call(Asked(1_500, "submit", ("mail",), "J1"))
     "      1.5 s  submit('mail') -> 'J1'"

@@ -16,7 +16,7 @@ NOT_LOCKS = {"property", "cached_property", "setter", "staticmethod", "classmeth
 
 
 def lock_every_method(tree: ast.Module) -> None:
-    """Give each public method without a guard the one that most others in its class have."""
+    """Add locking to each public method that lacks it, in the way that most methods of its class lock."""
     classes = [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]
     for class_node in classes:
         _lock_methods([node for node in class_node.body if isinstance(node, ast.FunctionDef)])
@@ -47,7 +47,10 @@ def _lock_methods(methods: list[ast.FunctionDef]) -> None:
 
 
 def _guard_of(method: ast.FunctionDef) -> str | None:
-    """Return a method's first decorator or `with`. It may be no lock, but then the repair just won't help."""
+    """Return the text of the decorator or `with` statement by which a method seems to take a lock, or None.
+
+    The guess can be wrong, in which case the repair just doesn't help.
+    """
     for decorator in method.decorator_list:
         if last_name(decorator) not in NOT_LOCKS:
             return f"@{ast.unparse(decorator)}"

@@ -15,7 +15,7 @@ from exercises.grader.judging.check_loop import run_checks
 from exercises.grader.judging.records import CheckResult, Verdict
 
 HEAD_START_SECONDS = 2.0
-"""After this time, the task shares the time with the earlier ones, which the edit can have broken too."""
+"""How long only the learner's task is checked. Then earlier tasks get equal time, as they can be broken too."""
 
 
 class _EarlyResult(NamedTuple):
@@ -24,7 +24,10 @@ class _EarlyResult(NamedTuple):
 
 
 class Lookahead:
-    """Runs one task's checks early, up to the first that doesn't pass. `on_result` gets each result."""
+    """Runs one task's checks early, until one of them doesn't pass.
+
+    `on_result` is called with each result.
+    """
 
     def __init__(
         self,
@@ -43,7 +46,7 @@ class Lookahead:
         self._early: dict[str, _EarlyResult] = {}  # by the check's name
 
     def in_turn(self, check: Check) -> CheckResult | None:
-        """Return the early result of a check whose turn has come; None if the check has to run now.
+        """Return the stored result of a check that was run early, or None if the check still has to run.
 
         Before a check of an earlier task, this first runs some checks early.
         """

@@ -1,4 +1,4 @@
-"""Loads an exercise's known mistakes from mutants.toml: the edits that build each, and its hints.
+"""Loads an exercise's known mistakes from mutants.toml, with their code edits and hints.
 
 An entry of that file builds a mistake into the solution by replacing text, and says what to tell the learner:
 
@@ -10,7 +10,7 @@ An entry of that file builds a mistake into the solution by replacing text, and 
     title = "..."  # and a `sentence`, and three `hints`
 
 Other ways to write the same mistake follow as `[[mutant.form]]`. `jobkit verify --write` runs each form, and
-records in verdicts.toml which checks it fails, and how. `diagnosis.py` recognises the mistake by that record.
+records in verdicts.toml which checks it fails, and how. `diagnosis.py` recognizes the mistake by that record.
 """
 
 import re
@@ -31,7 +31,7 @@ Table = Mapping[str, Any]  # as read from a TOML file
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """The behaviour of one variant of a mistake, as recorded in verdicts.toml.
+    """The behavior of one variant of a mistake, as recorded in verdicts.toml.
 
     `fails` maps each check that it fails to how that check fails. `report` is the start of the learner's
     report; only a mistake's first variant has one.
@@ -42,7 +42,10 @@ class Written:
 
 
 def read_verdicts(folder: Path) -> dict[str, list[Written]]:
-    """Read verdicts.toml: the recorded failures of each mistake's variants, by id. Empty without the file."""
+    """Return the recorded failures of each mistake's variants from verdicts.toml, by the mistake's id.
+
+    The result is empty if the file is missing.
+    """
     path = folder / FILE
     if not path.is_file():
         return {}
@@ -62,7 +65,10 @@ def parse_verdicts(text: str) -> dict[str, list[Written]]:
 
 
 def _read_written(fails: Mapping[str, Sequence[str]] | None = None, report: str = "") -> Written:
-    """Build a `Written` from its table. The file lists the checks by how they fail, so this inverts it."""
+    """Build a `RecordedVerdicts` from its TOML table.
+
+    The file groups the checks by failure label, so this function inverts that mapping.
+    """
     how_by_check: dict[str, str] = {}
     for how, checks in (fails or {}).items():
         how_by_check |= dict.fromkeys(checks, how)
@@ -70,7 +76,7 @@ def _read_written(fails: Mapping[str, Sequence[str]] | None = None, report: str 
 
 
 def edited(text: str, edits: Sequence[tuple[str, str]], name: str) -> str:
-    """Return a text with the old texts replaced by the new ones.
+    """Return `text` after applying each (old, new) replacement in `edits`.
 
     Raises:
         BadExerciseError: An old text is not there exactly once; the message calls the text by `name`.
@@ -95,11 +101,14 @@ class Form:
 
     @property
     def fails(self) -> Mapping[str, str]:
-        """How this variant fails each check that it fails; empty until verdicts.toml records that."""
+        """The failure label for each check that this variant fails, by the check's name.
+
+        It is empty until verdicts.toml has a record for this variant.
+        """
         return self.written.fails
 
     def applied_to(self, solution: str) -> str:
-        """Return the solution with the edits made.
+        """Return the solution's source with this variant's edits applied.
 
         Raises:
             BadExerciseError: An old text is not there exactly once.
@@ -109,9 +118,9 @@ class Form:
 
 @dataclass(frozen=True, slots=True)
 class Misconception:
-    """A known mistake of learners: its explanation and hints, and its variants (`forms`) in code.
+    """A known mistake of learners, with its explanation, hints and variants in code (`forms`).
 
-    The first form is the usual one. It passes the happy path, while the others may fail at once. The sentence
+    The first form is the usual one. It passes the happy path, while the others may fail early. The sentence
     and the hints must be true of every form. If they describe the code itself, that code must match the pattern
     `code_has`, and not match `code_lacks`. If they explain one value, the key check must have got that: `got`.
     """
@@ -128,7 +137,10 @@ class Misconception:
     got: str = ""
 
     def fits(self, code: str) -> bool:
-        """Return whether code, stripped of comments and docstrings, matches `code_has` and not `code_lacks`."""
+        """Return whether the code matches the pattern `code_has` and doesn't match `code_lacks`.
+
+        The code must have no comments or docstrings.
+        """
         flags = re.IGNORECASE | re.DOTALL
         if self.code_lacks and re.search(self.code_lacks, code, flags):
             return False
@@ -136,7 +148,7 @@ class Misconception:
 
     @property
     def killed_by(self) -> str:
-        """The check whose trace best shows this mistake's first variant."""
+        """The name of the check that best demonstrates this mistake's first variant."""
         return self.forms[0].killed_by
 
     def applied_to(self, solution: str) -> str:
@@ -147,7 +159,9 @@ class Misconception:
 def read_misconception(
     entry: Table, verdicts: Mapping[str, Sequence[Written]], shared: Mapping[str, Table]
 ) -> Misconception:
-    """Build a `Misconception` from an entry of mutants.toml. Its own edit comes first; `form` lists others.
+    """Build a `Misconception` from an entry of mutants.toml.
+
+    The entry's own edit is the first variant, and its key `form` lists the others.
 
     Args:
         entry: The entry. With `words`, the title, sentence and hints that it leaves out are in `shared`.

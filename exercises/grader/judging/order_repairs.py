@@ -2,9 +2,9 @@
 
 Each changes a syntax tree in place:
 
-    mend_heaps        heappop(self._ready)          ->  heappop(MEND_HEAP(self._ready))
-    LoopOverTheFront  if due and due[0] <= now:     ->  while due and due[0] <= now:
-    insert_in_order   self._ready.append(job)       ->  insort(self._ready, job)
+    restore_heap_order  heappop(self._ready)          ->  heappop(MEND_HEAP(self._ready))
+    ReplaceIfWithWhile  if due and due[0] <= now:     ->  while due and due[0] <= now:
+    insert_in_order     self._ready.append(job)       ->  insort(self._ready, job)
 
 A repair changes a copy of a learner's code (the *answer*). If a failed check passes afterwards, the report can
 name that mistake. So a repair that guesses wrong only fails to help. `repairs.py` calls them.
@@ -56,7 +56,10 @@ def _mended(heap: ast.expr) -> ast.expr:
 
 
 def _without_keys(node: ast.expr) -> str:
-    """Return an expression's text with empty brackets, so that all heaps in one dict have one name."""
+    """Return an expression's text with its subscripts emptied, as in `self.heaps[]`.
+
+    All heaps in one dict then have the same name.
+    """
     if isinstance(node, ast.Subscript):
         return f"{_without_keys(node.value)}[]"
     return ast.unparse(node)
@@ -72,7 +75,7 @@ class LoopOverTheFront(ast.NodeTransformer):
         self._of_leases = of_leases
 
     def visit_If(self, node: ast.If) -> ast.stmt:
-        """Return a `while` in place of this `if`, or the `if` itself."""
+        """Convert the `if` to a `while` if the repair applies to it, or else return it unchanged."""
         self.generic_visit(node)
         is_about_leases = ABOUT_LEASES.search(ast.unparse(node)) is not None
         if node.orelse or is_about_leases != self._of_leases or not _takes_the_front(node):
@@ -113,7 +116,10 @@ def insert_in_order(tree: ast.Module) -> None:
 
 
 def _in_order(append: ast.Call, target: ast.expr, ordering: ast.Call) -> ast.expr:
-    """Return what takes the place of `append`: the same kind of call as `ordering`, with the same key."""
+    """Return an expression that replaces an `append` call and keeps the list sorted.
+
+    It uses the same kind of call and the same sort key as `ordering`.
+    """
     if last_name(ordering.func) in INSERTING:
         return ast.Call(func=ordering.func, args=[target, *append.args], keywords=ordering.keywords)
     sort = ast.Call(func=ast.Attribute(target, "sort"), args=[], keywords=ordering.keywords)

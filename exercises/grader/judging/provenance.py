@@ -1,6 +1,6 @@
-"""Decides from an answer's text alone whether it is the learner's own work; the answer doesn't run.
+"""Decides whether an answer is the learner's own work, without running it.
 
-It finds what is written plainly: an import that does the task's work, and the kit's own answer copied, also
+It finds only the obvious cases: an import that does the task's work, and the kit's own answer copied, also
 with other names and comments. Anyone who wants to get around it can. It is no sandbox and no search for
 plagiarism; it keeps learners from fooling themselves.
 """
@@ -92,7 +92,7 @@ def _library_names_in(starter: str) -> set[str]:
 
 
 def _imports(tree: ast.AST) -> Iterator[_Import]:
-    """Yield each import that could run during grading, in whatever way it's written."""
+    """Yield each import that could run during grading, including dynamic ones such as `import_module`."""
     for node in _walk_without_main_block(tree):
         match node:
             case ast.Import():  # import jobqueue
@@ -135,7 +135,9 @@ def _walk_without_main_block(tree: ast.AST) -> Iterator[ast.AST]:
 
 
 def _attributes_used(tree: ast.AST, module: str) -> list[str]:
-    """Return the names that the code takes from a module. Any other use, or none, counts as `WHOLE_MODULE`.
+    """Return the attribute names that the code reads from a module.
+
+    Any other use of the module, or no use at all, is returned as `WHOLE_MODULE`.
 
     >>> _attributes_used(parse("clock = jobqueue.ManualClock(); show(jobqueue)"), "jobqueue")
     ['', 'ManualClock']

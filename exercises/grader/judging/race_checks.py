@@ -1,4 +1,4 @@
-"""What a check calls to test an answer with several threads.
+"""The functions that a check calls to test an answer with several threads.
 
     holds       one race test gives right results in every interleaving
     all_hold    the same for several race tests
@@ -41,7 +41,7 @@ def holds(case: Case, story: RaceTest, judge: Judge, bounds: Bounds | None = Non
 
 
 def none_waits(case: Case, stories: Mapping[str, RaceTest]) -> None:
-    """Require that none of these two-call race tests can deadlock. The calls' results are ignored.
+    """Require that none of these two-call race tests can deadlock, whatever the calls return.
 
     First each method races against itself. Two calls can deadlock only if one acquires a lock while it holds
     another; if no method does that, the other race tests are skipped.
@@ -82,7 +82,7 @@ def _calls_one_method(test: RaceTest) -> bool:
 def all_hold(
     case: Case, stories: Mapping[str, RaceTest], judge: Callable[[RaceTest, Seen], Wrong | None], bounds: Bounds
 ) -> None:
-    """Like `holds`, for several named race tests: `judge` must accept every interleaving of each."""
+    """Require that `judge` accepts the results of each named race test in every interleaving that is tried."""
     searches = [RaceSearch(case, story, partial(judge, story), name) for name, story in stories.items()]
     if case.replay is not None:
         _replay_one_of(searches, case.replay)
@@ -93,15 +93,15 @@ def all_hold(
         raise undecided[0]
 
 
-def _search_each(searches: Sequence[RaceSearch], bounds: Bounds, most_undecided: int) -> list[Undecided]:
+def _search_each(searches: Sequence[RaceSearch], bounds: Bounds, max_undecided: int) -> list[Undecided]:
     """Run the searches, and return the exception of each that was undecided.
 
     A later race test may still find a bug, but each undecided one can cost a second of the checks' shared time.
-    So the rest are skipped after `most_undecided` of those.
+    So the rest are skipped after `max_undecided` of those.
     """
     undecided: list[Undecided] = []
     for search in searches:
-        if len(undecided) == most_undecided:
+        if len(undecided) == max_undecided:
             break
         try:
             search.search(bounds)

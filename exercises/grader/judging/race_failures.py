@@ -1,4 +1,4 @@
-"""Explains a failed run of a race test: which kind of failure it is, and which line to blame.
+"""Classifies a failed run of a race test, and finds the line to blame.
 
 `race_search.py` calls these functions with the run's events. The labels that they return are recorded in each
 exercise's verdicts.toml, where they tell known mistakes apart. After changing one, run `jobkit verify --write`.
@@ -53,7 +53,7 @@ def label_with_locking(wrong: Wrong, events: Sequence[Event]) -> str:
 
 
 def _locking_at_switch(events: Sequence[Event], switch: int) -> str:
-    """Describe how the call that is interrupted at index `switch` uses locks before and after that moment."""
+    """Describe how the interrupted call uses locks before and after the thread switch at index `switch`."""
     thread = events[switch].thread
     call_start = max(
         index
@@ -74,7 +74,7 @@ def _locking_at_switch(events: Sequence[Event], switch: int) -> str:
 
 
 def line_that_raised(wrong: Wrong, seen: Seen) -> int:
-    """Return the number of the line that raised the error that a failure quotes; 0 if it quotes none."""
+    """Return the number of the line that raised the error in a failure's text, or 0 if there is none."""
     for thread, index in wrong.calls:
         got = seen.of(thread)[index]
         if got.kind == "raised" and got.line and f"{got.error}: {got.message}" in wrong.got:
@@ -83,7 +83,7 @@ def line_that_raised(wrong: Wrong, seen: Seen) -> int:
 
 
 def line_to_blame(test: RaceTest, seen: Seen, events: Sequence[Event], schedule_id: str) -> int:
-    """Return the number of the line that a report shows for a failed run; 0 if there is none."""
+    """Return the number of the line that a report shows for a failed run, or 0 if there is none."""
     waits = seen.end.get("waits") if seen.end else None
     if waits:
         return int(waits[0]["line"])
@@ -106,7 +106,10 @@ def line_to_blame(test: RaceTest, seen: Seen, events: Sequence[Event], schedule_
 
 
 def _events_despite_lock(events: Sequence[Event]) -> list[Event]:
-    """Return what other threads did while the first interrupted thread held a lock; empty if it held none."""
+    """Return the other threads' events while the first interrupted thread was paused holding a lock.
+
+    The list is empty if that thread held no lock.
+    """
     switch = _index_of_first_switch(events)
     if switch is None:
         return []

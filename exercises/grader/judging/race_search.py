@@ -57,7 +57,10 @@ class RaceSearch:
         self._doubts: list[str] = []  # why finding no failure would prove nothing
 
     def search(self, bounds: Bounds) -> None:
-        """Try all schedules within the bounds, fewest switches first, up to the first that is wrong."""
+        """Try the thread schedules within the bounds until one gives a wrong result.
+
+        Schedules with fewer thread switches are tried first.
+        """
         with _stop_if_unreadable():
             self._begin(asdict(bounds))
             is_finished = False
@@ -106,7 +109,7 @@ class RaceSearch:
         self._report(self._case.meet("retell", simplest.order, simplest.switches))
 
     def _simplify(self, seen: Seen) -> Seen:
-        """Return a failing run with every thread switch removed that the failure doesn't need."""
+        """Return the failing run without the thread switches that aren't needed to make it fail."""
         for index in reversed(range(len(seen.switches))):
             fewer_switches = seen.switches[:index] + seen.switches[index + 1 :]
             rerun = Seen.read(self._case.meet("retell", seen.order, fewer_switches)["outcome"])
@@ -136,7 +139,10 @@ class RaceSearch:
         self._raise_if_in_doubt()
 
     def _failure_in(self, seen: Seen) -> Wrong | None:
-        """Return a run's failure, or None. A run that proves nothing adds to `_doubts` instead."""
+        """Return what is wrong with a run's results, or None.
+
+        If the run is inconclusive, add the reason to `_doubts` and return None.
+        """
         for results in seen.calls.values():
             for got in results:
                 self._raise_unless_ordinary(got)
@@ -155,7 +161,10 @@ class RaceSearch:
         return wrong
 
     def _raise_unless_ordinary(self, got: Got) -> None:
-        """End the check if a call hit unwritten code, exited or broke a limit: none of these is a race."""
+        """End the check if a call reached unwritten code, exited Python or exceeded a limit.
+
+        None of these is a race condition.
+        """
         if got.kind == "too large":
             raise Stop("Your code returned a value that is too large to check.", None)
         reply = {"kind": got.kind, "ancestors": got.ancestors, "message": got.message}
@@ -171,7 +180,10 @@ class RaceSearch:
 
 @contextmanager
 def _stop_if_unreadable() -> Iterator[None]:
-    """Stop the check if a reply is malformed. The answer shares a process with the code that writes them."""
+    """Stop the check if the `with` block reads a malformed reply.
+
+    The answer can corrupt replies, because it shares a process with the code that writes them.
+    """
     try:
         yield
     except (LookupError, TypeError, ValueError):

@@ -1,4 +1,7 @@
-"""The result records of grading an answer. Every report format is built from these alone."""
+"""The records that hold the result of grading an answer.
+
+Every report format is built from these records alone.
+"""
 
 import re
 from dataclasses import asdict, dataclass, field
@@ -20,7 +23,7 @@ CLASS_FOR_OBJECT = re.compile(
 )
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
 CHANGES_A_GIVEN = (
-    "Your code changes an object that it was given: "  # how a cause begins that leaves nothing to guess
+    "Your code changes an object that it was given: "  # a cause with this prefix needs no diagnosis
 )
 TOO_BUSY = "The machine was too busy to run your code"  # how the reason begins at the wall-clock limit
 UNREADABLE = "Python cannot read the file"  # how the reason begins for a syntax error or a wrong encoding
@@ -33,7 +36,10 @@ SEEN_AT_THE_END = "The check detects this problem only when the job ends, so it 
 
 
 class Verdict(StrEnum):
-    """How one check ended. An endless loop and unwritten code have their own verdicts, apart from FAIL."""
+    """How one check ended.
+
+    An endless loop and unwritten code have verdicts of their own, and don't count as FAIL.
+    """
 
     PASS = "pass"  # noqa: S105  a verdict
     FAIL = "fail"
@@ -45,18 +51,21 @@ class Verdict(StrEnum):
 
 
 class How(StrEnum):
-    """The kinds of failure that all exercises share. An exercise's harness can add labels of its own."""
+    """The labels for the kinds of failure that all exercises share.
 
-    ACCEPTED = "accepted"  # a call that must be refused took effect
+    An exercise's harness can add labels of its own.
+    """
+
+    ACCEPTED = "accepted"  # a call that must be rejected took effect
     SILENT = "silent"  # it changed nothing, but it raised nothing either
-    CHANGED = "changed"  # it raised nothing, and did something else than what it is there for
+    CHANGED = "changed"  # it raised nothing, and had an effect other than its usual one
     NO_ERROR = "no error"  # it raised nothing; what it did cannot be seen
-    OTHER_ERROR = "other error"  # it was refused, but not with the agreed error
-    RAISED = "raised"  # a call that must work was refused
-    CRASHED = "crashed"  # the code broke off by an error that no queue means to raise
+    OTHER_ERROR = "other error"  # it was rejected, but not with the agreed error
+    RAISED = "raised"  # a call that must work was rejected
+    CRASHED = "crashed"  # the code raised an error that no queue raises on purpose
     WRONG = "wrong"  # a value is not the promised one; followed by the value's name
     MISSING = "missing"  # the value is None where there should be one; followed by its name
-    WAITS = "waits forever"  # a lock that nobody will give back
+    WAITS = "waits forever"  # a lock that nobody will release
     OWN_LOCK = "waits for its own lock"  # one that the same call has taken already
     DEADLOCK = "deadlock"  # threads wait for each other
     LEFT_HELD = "lock left held"  # by a thread that is done
@@ -64,7 +73,7 @@ class How(StrEnum):
     NO_RECORD = "no record"  # what came back lacks a field
     # These go with other verdicts than FAIL.
     NO_ANSWER = "no answer"  # one call took too long
-    OUT_OF_TIME = "out of time"  # all checks together did
+    OUT_OF_TIME = "out of time"  # all checks together took too long
     OUT_OF_MEMORY = "out of memory"
     STUB_LEFT = "stub left"  # a task has code, and still raises NotImplementedError
     UNDECIDED_RACE = "undecided race"  # a browser can't decide this race, or one that this check waits for
@@ -88,7 +97,10 @@ REPORTED_FIRST = {
 
 @dataclass(frozen=True, slots=True)
 class SourceLine:
-    """One line of the learner's file. If it `is_joined`, its text is a whole statement of several lines."""
+    """One line of the learner's file.
+
+    If `is_joined` is true, `text` is a whole multi-line statement, joined into one line.
+    """
 
     number: int
     function: str
@@ -98,7 +110,10 @@ class SourceLine:
 
 @dataclass(frozen=True, slots=True)
 class RepairedLine:
-    """A line that a repair has changed. `repaired` is its new text; empty if that is no model to copy."""
+    """A line of the answer that an automatic repair has changed.
+
+    `repaired` is the line's new text. It is empty if the learner shouldn't copy that text.
+    """
 
     line: SourceLine
     repaired: str
@@ -118,7 +133,7 @@ class RowKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class RaceRow:
-    """One row of a race's trace. races/two_column_trace.py makes the rows, and prints them.
+    """One row of a race's trace, which races/two_column_trace.py builds and prints.
 
     Attributes:
         words: Its content, without layout and at full length. For `LINE`, that is the code.
@@ -135,7 +150,7 @@ class RaceRow:
 
     @property
     def is_source(self) -> bool:
-        """Whether it stands for one or more lines of the answer."""
+        """Whether this row represents one or more source lines of the answer."""
         return self.kind in {RowKind.LINE, RowKind.GAP}
 
 
@@ -179,22 +194,31 @@ class CheckResult:
 
     @property
     def acts(self) -> tuple[Act, ...]:
-        """Who acted in each step of `trace`, and what happened. A race has `rows` instead."""
+        """The structured fields of each step in `trace`, such as the worker and the call's result.
+
+        A race check has `rows` instead.
+        """
         return tuple(act_of(step) for step in self.trace)
 
     @property
     def is_undecided_race(self) -> bool:
-        """Whether a browser couldn't decide this race. It earns no point, but the learner can go on."""
+        """Whether this is a race check that couldn't be decided in a browser.
+
+        The check earns no points, but the learner can continue.
+        """
         return self.how == How.UNDECIDED_RACE
 
     @property
     def hides_its_script(self) -> bool:
-        """Whether this is a hidden check of which a report shows only the family."""
+        """Whether this check has hidden inputs and its report omits the calls that it made."""
         return self.hidden and not self.expected
 
     @property
     def purpose(self) -> str:
-        """What a failed check is about. A script can fail before it gets to that, or for another reason."""
+        """A description of what this failed check tests.
+
+        A caveat is appended if the script may have failed for another reason.
+        """
         if any(step.startswith(NEW_OBJECT) for step in self.trace[1:]):
             return (
                 f"{self.about} That describes how the check starts, but it fails later, after it has created "
@@ -206,13 +230,19 @@ class CheckResult:
 
     @property
     def blamed_line(self) -> SourceLine | None:
-        """`line`, if the failure is evidence against it. Having run, returned or rejected is none."""
+        """The learner's line that the failure points to, or None if `line` is only context.
+
+        A line is only context if it merely ran, returned or rejected a call.
+        """
         is_only_context = self.note == SEEN_AT_THE_END or self.has_returned or self.has_rejected
         return None if is_only_context else self.line
 
     @property
     def line_label(self) -> str:
-        """What to call `line`. "Your line" would blame a line that has merely run."""
+        """The label that a report prints before `line`, such as "your line" or "returned at".
+
+        "Your line" would wrongly blame a line that merely ran.
+        """
         if self.note == SEEN_AT_THE_END:
             return "context"
         if self.has_rejected:
@@ -221,7 +251,10 @@ class CheckResult:
 
     @property
     def has_rejected(self) -> bool:
-        """Whether `line` is a `raise` that rejected a valid call. The mistake is in whatever led there."""
+        """Whether `line` is a `raise` statement that rejected a valid call.
+
+        The mistake is then in the code that led to that line.
+        """
         if self.line is None or not self.how.startswith((How.RAISED, How.CRASHED)):
             return False
         error, _, _message = self.got.partition(":")
@@ -267,7 +300,10 @@ class Diagnosis:
 
 
 class LineList(NamedTuple):
-    """Some lines of an `Edit`, with their label in a report. `are_present` is False for the removed ones."""
+    """A group of lines from an `Edit`, with the group's label in a report.
+
+    `are_present` is False for removed lines.
+    """
 
     label: str
     lines: tuple[SourceLine, ...]
@@ -291,7 +327,7 @@ class Edit:
 
     @property
     def lists(self) -> list[LineList]:
-        """The lists that aren't empty, in the order of a report."""
+        """The changed, moved and removed lines as labeled groups, without the empty groups."""
         lists = [
             LineList(
                 "Changed lines that ran in this check" if self.knows_what_ran else "Changed lines", self.changed
@@ -304,7 +340,7 @@ class Edit:
 
 @dataclass(frozen=True, slots=True)
 class Undo:
-    """A change since the kept version without which the failed check passes.
+    """A change since the last passing version that makes the failed check pass if it is undone.
 
     Attributes:
         lines: What stands there now; empty if the change is a deletion.
@@ -323,7 +359,7 @@ class Undo:
 
 @dataclass(frozen=True, slots=True)
 class CloserLook:
-    """What a second run of the reported check has shown.
+    """The findings from running the reported check a second time.
 
     Attributes:
         afterwards: What the answer's `view` says after the failing step, for each job that it's about.
@@ -346,12 +382,12 @@ class CloserLook:
 
     @property
     def has_cause(self) -> bool:
-        """Whether one change is known to have caused the setback."""
+        """Whether one specific change is known to have broken a check that passed before."""
         return any(undo.is_cause for undo in self.undos)
 
     @property
     def finding(self) -> list[str]:
-        """The same in a few lines, for `Result.finding`."""
+        """A few lines that summarize these findings, for `Result.finding`."""
         found = [f"afterwards {view}" for view in self.afterwards]
         for listed in self.edit.lists:
             if listed.are_present and not self.has_cause:
@@ -362,7 +398,7 @@ class CloserLook:
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The result of grading one answer: the result of each check, and the diagnosis if there is one.
+    """The result of grading one answer, with each check's result and the diagnosis, if there is one.
 
     Only a learner's own check, which knows their earlier versions, takes a `closer_look`.
     """
@@ -385,7 +421,7 @@ class Result:
 
     @property
     def passed(self) -> bool:
-        """Whether every check passed; an exercise without checks proves nothing."""
+        """Whether there is at least one check and every check passed."""
         return bool(self.checks) and all(check.verdict is Verdict.PASS for check in self.checks)
 
     @property
@@ -395,7 +431,10 @@ class Result:
 
     @property
     def open_task(self) -> int:
-        """The first task that holds the learner up; the last if only races are undecided; 0 if all pass."""
+        """The number of the first task that the answer doesn't pass, or 0 if it passes them all.
+
+        Undecided races don't count as failures. If only they remain, this is the last task.
+        """
         if self._blocking_tasks:
             return min(self._blocking_tasks)
         return self.checks[-1].task if self.undecided_tasks else 0
@@ -407,7 +446,7 @@ class Result:
 
     @property
     def lacks_only_races(self) -> bool:
-        """Whether only undecided races keep the answer from a pass."""
+        """Whether every check passes, except for one or more race checks that couldn't be decided."""
         return bool(self.undecided_tasks) and not self._blocking_tasks
 
     @property
@@ -417,12 +456,15 @@ class Result:
 
     @property
     def setback_in(self) -> int:
-        """The learner's task, if an edit has broken a check that passed before; else 0."""
+        """The learner's current task number if an edit broke a check that passed before, or else 0."""
         return self.closer_look.setback_in if self.closer_look else 0
 
     @property
     def hinted_diagnosis(self) -> Diagnosis | None:
-        """The diagnosis whose hints the learner gets. Once a setback's cause is known, another one can fit."""
+        """The diagnosis whose hints are shown to the learner.
+
+        It can differ from `diagnosis` if the edit that broke an earlier check is known.
+        """
         look = self.closer_look
         return look.mistake if look and look.has_cause else self.diagnosis
 
@@ -453,7 +495,10 @@ class Result:
 
     @property
     def finding(self) -> tuple[str, ...]:
-        """A few lines that summarize the reported check's failure, to be shown again later; empty if none."""
+        """A few lines that summarize the reported check's failure, so that it can be shown again later.
+
+        The tuple is empty if all checks passed.
+        """
         check = self.reported_check
         if check is None:
             return ()
@@ -478,7 +523,7 @@ class Result:
         return tuple(found)
 
     def named(self, verdict: Verdict) -> list[str]:
-        """The names of the checks that ended with this verdict."""
+        """Return the names of the checks that ended with this verdict."""
         return [check.name for check in self.checks if check.verdict is verdict]
 
     def as_json(self) -> dict[str, Any]:
@@ -497,11 +542,15 @@ class Result:
 
 
 class TaskByTaskResult(Result):
-    """A result whose report stays with the open task, since the learner may not have read the later ones."""
+    """A result that reports on the first unfinished task, since the learner may not have read later tasks."""
 
     @property
     def reported_check(self) -> CheckResult | None:
-        """The diagnosis's check, or else the usual choice among the checks of the open task."""
+        """The check that the report shows in detail, chosen from the first unfinished task.
+
+        The choice is among all checks if there is a diagnosis or a grader fault, or if only undecided races
+        remain.
+        """
         if self.diagnosis or self.named(Verdict.GRADER_FAULT) or self.lacks_only_races:
             return super().reported_check
         open_task = self.open_task

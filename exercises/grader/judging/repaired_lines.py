@@ -17,7 +17,7 @@ MOST_TRIES = 12  # each runs the failed check again
 
 
 class _Change(NamedTuple):
-    """Lines of the unparsed answer, from index `start` up to `end`, and what takes their place."""
+    """A replacement of the unparsed answer's lines from index `start` up to `end` with the lines `new`."""
 
     start: int
     end: int
@@ -25,7 +25,9 @@ class _Change(NamedTuple):
 
 
 def repaired_lines(source: str, repaired: str, passes: Callable[[str], bool]) -> tuple[RepairedLine, ...]:
-    r"""Return the changed lines without whose repair the check fails. For added code, its function's head.
+    r"""Return the lines of `source` whose repair is needed to make the check pass.
+
+    Where the repair adds code, the `def` line of the function is returned.
 
     >>> (found,) = repaired_lines("a is b\n\nc is d", "a == b\nc == d", passes=lambda code: "c ==" in code)
     >>> found.line.number, found.line.text, found.repaired
@@ -39,12 +41,12 @@ def repaired_lines(source: str, repaired: str, passes: Callable[[str], bool]) ->
             changes = others
 
     own_lines = lines_of(source)
-    twins = list(zip(statements(tuple(plain)), statements(own_lines), strict=True))
+    statement_pairs = list(zip(statements(tuple(plain)), statements(own_lines), strict=True))
     found: dict[int, RepairedLine] = {}
     for change in changes:
         is_one_line = len(change.new) == change.end - change.start
         number = 1
-        for unparsed, own in twins:
+        for unparsed, own in statement_pairs:
             if unparsed.lineno <= change.start + 1 and (is_one_line or isinstance(own, FUNCTIONS)):
                 number = max(number, own.lineno)
         text = statement_text(own_lines, number)

@@ -35,7 +35,9 @@ class Repair(NamedTuple):
 
 
 def repaired(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str, str]]:
-    """Yield the id of each mistake that a source might have, and the source without that mistake.
+    """Apply each repair to the source separately, and yield its mistake's id and the repaired source.
+
+    A repair that changes nothing is skipped.
 
     >>> list(repaired("ok = token is job.token and job.error is not None", REPAIRS))
     [('compared_with_is', 'ok = token == job.token and job.error is not None')]
@@ -66,21 +68,21 @@ def _is_singleton(node: ast.expr) -> bool:
 
 
 def _refuse_if_either_is_wrong(tree: ast.Module) -> None:
-    """Put `or` into `status != RUNNING and token != job.token`."""
+    """Replace `and` with `or` in a condition like `status != RUNNING and token != job.token`."""
     for node in ast.walk(tree):
         if isinstance(node, ast.BoolOp) and _tests_the_holder(node, (ast.NotEq, ast.IsNot)):
             node.op = ast.Or()
 
 
 def _accept_if_both_are_right(tree: ast.Module) -> None:
-    """Put `and` into `status == RUNNING or token == job.token`."""
+    """Replace `or` with `and` in a condition like `status == RUNNING or token == job.token`."""
     for node in ast.walk(tree):
         if isinstance(node, ast.BoolOp) and _tests_the_holder(node, (ast.Eq, ast.Is)):
             node.op = ast.And()
 
 
 def _tests_the_holder(test: ast.BoolOp, operators: tuple[type[ast.cmpop], ...]) -> bool:
-    """Return whether a condition compares a status with RUNNING, and also a token, by these operators."""
+    """Return whether a condition uses these operators to compare both a status with RUNNING and a token."""
     compared = " ".join(
         ast.unparse(part).lower()
         for part in test.values
@@ -90,7 +92,7 @@ def _tests_the_holder(test: ast.BoolOp, operators: tuple[type[ast.cmpop], ...]) 
 
 
 def _expire_only_running_jobs(tree: ast.Module) -> None:
-    """Test for RUNNING, where a loop over jobs begins with `if now >= job.lease_until`, and no such test."""
+    """Add a missing test for RUNNING to each loop that begins with `if now >= job.lease_until`."""
     for node in ast.walk(tree):
         match node:
             case ast.For(target=ast.Name(job), body=[ast.If(test) as branch, *_]):
@@ -120,7 +122,7 @@ class _AssignInsteadOfComparing(ast.NodeTransformer):
 
 
 class _RaiseAndCall(ast.NodeTransformer):
-    """Completes statements that do nothing: `StaleTokenError(...)` gets its `raise`, `self.sweep` its `()`."""
+    """Adds the missing `raise` to a bare `StaleTokenError(...)`, and `()` to a bare `self.sweep`."""
 
     def visit_Expr(self, node: ast.Expr) -> ast.stmt:
         if _is_an_error(node.value):
@@ -184,7 +186,10 @@ class _UnshareRepeated(ast.NodeTransformer):
 
 
 def _drop_trailing_commas(tree: ast.Module) -> None:
-    """Turn `error = "lease expired",` into an assignment of the text. A tuple in parentheses is meant."""
+    """Remove a stray comma that turns a value into a tuple, as in `error = "lease expired",`.
+
+    A tuple in parentheses is taken to be intended.
+    """
     for node in ast.walk(tree):
         if isinstance(node, ast.Assign | ast.AnnAssign | ast.Return):
             match node.value:

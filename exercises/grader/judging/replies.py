@@ -1,4 +1,4 @@
-"""Interprets the replies of an answer's process: which line they point to, and what kind of error they report.
+"""Interprets the replies of an answer's process to find the source line and the kind of error.
 
 process/loaded_answer.py writes a reply as a dict. Its `kind` says which other keys it has:
 
@@ -26,7 +26,7 @@ Reply = dict[str, Any]
 MOST_PRESENT_NAMES = 6
 MISSING_NAME = "There is no {name} in the file yet."
 # Errors that no answer raises on purpose, so they count as a crash. An error like KeyError can be meant as a
-# refusal, so it counts as a crash only in a call that should have worked.
+# rejection, so it counts as a crash only in a call that should have worked.
 SLIPS = {"AttributeError", "ImportError", "NameError", "RecursionError", "TypeError"}
 SLIPS_WHERE_ALL_IS_WELL = SLIPS | {"ArithmeticError", "LookupError"}
 # In the message of `WaitsForEver`, which races/patched_locks.py raises in place of a hang.
@@ -34,7 +34,11 @@ LOCK_NEVER_RELEASED = re.compile(rf"taken in line (\d{{1,7}}) {NEVER_RELEASED}")
 
 
 def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
-    """Return the `Hole` or `Stop` that a reply calls for; None for a value or an ordinary error."""
+    """Return the exception that must end the check after this reply, or None for a value or an ordinary error.
+
+    That is a `Hole` for missing or forbidden code, and a `Stop` if the answer ran out of memory or tried to
+    exit.
+    """
     if reply.get("peeked"):
         return Hole(
             "Your code opens the exercise's own files or uses jobkit's queue, which isn't allowed. Write "
@@ -58,7 +62,7 @@ def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
 
 
 def missing_name(reason: str) -> str:
-    """Return the name that the answer lacks, if that is the reason from `problem_of`; otherwise "".
+    """Extract the name from a "There is no ... in the file yet" message, or return "" for any other message.
 
     >>> missing_name(problem_of({"kind": "missing", "name": "JobQueue.renew", "present": []}, None).reason)
     'JobQueue.renew'
@@ -68,7 +72,7 @@ def missing_name(reason: str) -> str:
 
 
 def line_that_took_the_lock(message: str) -> int | None:
-    """Return the line that a `WaitsForEver` error blames, if it names one.
+    """Return the number of the line that took the lock, from a `WaitsForEver` error's message, or None.
 
     >>> line_that_took_the_lock("a lock that was taken in line 12 was never released")
     12
@@ -78,7 +82,7 @@ def line_that_took_the_lock(message: str) -> int | None:
 
 
 def source_line(place: Sequence[Any] | None, lines: Sequence[str]) -> SourceLine | None:
-    """Return the learner's source line for a reply's `line`; None if there is no such line.
+    """Return the learner's source line that a reply's `line` field points to, or None if there is no such line.
 
     `place` has the line's number, its function's name, and perhaps earlier lines; see process/answer_lines.py.
 

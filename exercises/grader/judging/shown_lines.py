@@ -12,7 +12,7 @@ from collections.abc import Sequence
 
 from exercises.grader.judging.syntax import FUNCTIONS, spans, statements
 
-LONGEST_TEXT = 2_000  # of quoted code. The mistake can be at its end, so this only stops a flood
+LONGEST_TEXT = 2_000  # generous, because the mistake can be at the end of the quoted code
 BRANCHING = ast.If | ast.For | ast.While | ast.Match | ast.Try
 
 
@@ -52,7 +52,10 @@ def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] =
 def _line_before_cleanup(
     all_statements: Sequence[ast.stmt], number: int, earlier_lines: Sequence[int]
 ) -> int | None:
-    """If line `number` cleans up after a block, return the last line that ran in that block; else None."""
+    """Return the last line that ran in the block that line `number` cleans up after, or None.
+
+    Cleanup code is a `with` line or a `finally` block.
+    """
     blocks = [statement for statement in all_statements if _is_cleanup_of(statement, number)]
     for line in earlier_lines:
         is_cleanup_too = any(_is_cleanup_of(statement, line) for statement in all_statements)
@@ -62,7 +65,10 @@ def _line_before_cleanup(
 
 
 def _outside_branches(all_statements: Sequence[ast.stmt], line: int, cleanup: int) -> int:
-    """Return the line, or the head of the branch or loop around it: only that has run for certain."""
+    """Return the first line of the outermost branch or loop around `line`, or `line` itself if there is none.
+
+    Only that first line has run for certain. Statements that also contain the line `cleanup` are ignored.
+    """
     heads = [
         statement.lineno
         for statement in all_statements
@@ -79,7 +85,7 @@ def _is_cleanup_of(statement: ast.stmt, number: int) -> bool:
 
 
 def statement_text(lines: Sequence[str], number: int) -> str:
-    """Return the text of a line. For a simple statement of several lines, return all of it.
+    """Return the text of a line, or of the whole simple statement if that spans several lines.
 
     >>> statement_text(["x = f(", "    1,", ")", "if x:", "    y = 2"], 1)
     'x = f(1,)'

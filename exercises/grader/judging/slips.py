@@ -1,4 +1,4 @@
-"""Finds a beginner's slip behind an exception, such as a missing `self.`, and its repair in one line.
+"""Finds the one-line mistake (a *slip*) behind an exception, such as a missing `self.`, and repairs it.
 
 The exception and the file suggest a repair, and the failed check runs again with it. Unlike in `repairs.py`,
 the check needn't pass then: a first draft has stubs and further slips. It only has to get past that error.
@@ -31,7 +31,7 @@ from exercises.grader.judging.syntax import (
 )
 
 MOST_TRIES = 4  # for one exception; each runs the failed check again
-MOST_FURTHER_SLIPS = 2  # that are repaired, too, to get past a line
+MOST_FURTHER_SLIPS = 2  # how many more slips may be repaired to get past one line
 STRAIGHT_DOUBLE = str.maketrans(dict.fromkeys("\u201c\u201d\u201e", '"'))
 STRAIGHT_SINGLE = str.maketrans(dict.fromkeys("\u2018\u2019\u201a", "'"))
 CALLED_WITHOUT_ARGUMENTS = {
@@ -62,20 +62,20 @@ _KEY_AS_VALUE = re.compile(r"'(str|int|tuple)' object (has no attribute|does not
 
 
 class Slip(NamedTuple):
-    """A mistake in one line, and that line's text without it."""
+    """A mistake in one line of the answer, with the corrected text of that line."""
 
     mistake_id: str  # its table under [repairable] in misconceptions.toml
     number: int
     text: str
 
     def repair(self, source: str) -> str:
-        """Return the source without this slip."""
+        """Return the source with the faulty line replaced by its corrected text."""
         lines = list(lines_of(source))
         lines[self.number - 1] = self.text
         return "\n".join(lines)
 
     def shown_in(self, source: str) -> RepairedLine:
-        """Return the line and its repair, for a report."""
+        """Return the original line and its corrected text, for a report."""
         line = SourceLine(self.number, "", lines_of(source)[self.number - 1].strip())
         return RepairedLine(line, self.text.strip())
 
@@ -83,7 +83,10 @@ class Slip(NamedTuple):
 def proved_slip(
     source: str, failed: CheckResult, rerun: Callable[[str], CheckResult], further: int = MOST_FURTHER_SLIPS
 ) -> Slip | None:
-    """Return the slip whose repair gets a check past its error, or None. `rerun` runs the check on a source."""
+    """Return a one-line mistake whose repair gets the failed check past its error, or None.
+
+    `rerun` runs the check on a given source.
+    """
     for slip in _suspects(source, failed)[:MOST_TRIES]:
         repaired = slip.repair(source)
         again = rerun(repaired)
@@ -96,7 +99,10 @@ def proved_slip(
 
 
 def _error(check: CheckResult) -> str:
-    """Return what went wrong in a call, or in loading the file. An object's address differs in each run."""
+    """Return the error text of a failed call or a failed import.
+
+    Memory addresses are removed, because they differ in each run.
+    """
     return re.sub(r"0x\w*", "", check.got or check.reason)
 
 
@@ -105,7 +111,10 @@ def _place(check: CheckResult) -> tuple[str, int]:
 
 
 def _is_past(failed: CheckResult, again: CheckResult) -> bool:
-    """Return whether the second run gets further. A wrong repair only trades one error for another."""
+    """Return whether the check gets further after a repair than it did before.
+
+    A wrong repair only replaces one error with another.
+    """
     if again.verdict is not Verdict.FAIL:
         return again.verdict in {Verdict.PASS, Verdict.NOT_ATTEMPTED}
     if _place(again) == _place(failed) or len(again.trace) < len(failed.trace):
@@ -119,7 +128,10 @@ def _is_past(failed: CheckResult, again: CheckResult) -> bool:
 
 
 def _crashes_further_on(failed: CheckResult, again: CheckResult) -> bool:
-    """Compare two crashes in the same call. Once an unknown name is found, any other line is further on."""
+    """Return whether the second of two crashes in the same call happens at a later line.
+
+    If the first crash was an unknown name, any other line counts as later.
+    """
     if failed.line is None or again.line is None:
         return False
     if _UNKNOWN_NAME.search(_error(failed)):
@@ -128,7 +140,7 @@ def _crashes_further_on(failed: CheckResult, again: CheckResult) -> bool:
 
 
 def _suspects(source: str, failed: CheckResult) -> list[Slip]:
-    """Return the slips that would explain a failure, the nearest to its line first."""
+    """Return the one-line mistakes that could explain a failure, nearest to the failing line first."""
     if failed.line is None:
         return []
     error = _error(failed)
@@ -167,7 +179,10 @@ def _curly_quotes(source: str, number: int) -> Iterator[Slip]:
 
 
 class _Code:
-    """An answer's source. Each public method yields the places that could have one kind of slip."""
+    """Searches an answer's source for one-line mistakes.
+
+    Each public method yields the possible slips of one kind.
+    """
 
     def __init__(self, source: str) -> None:
         self._lines = lines_of(source)
@@ -177,7 +192,10 @@ class _Code:
         self._called = {node.func for node in self._nodes if isinstance(node, ast.Call)}
 
     def without_owner(self, name: str, number: int) -> Iterator[Slip]:
-        """`PENDING` for `JobStatus.PENDING`, or `jobs` for `self.jobs`, if only one class has that name."""
+        """Yield repairs that turn a bare `PENDING` into `JobStatus.PENDING`, or `jobs` into `self.jobs`.
+
+        Exactly one class must have an attribute of that name.
+        """
         owners = [owner for owner in self._classes if name in attributes_of(owner)]
         uses = [use for use in _variables(self._tree, name) if use.lineno >= number]
         if len(owners) != 1 or not uses:
@@ -197,13 +215,13 @@ class _Code:
                 yield self._replaced("missing_self", uses, f"self.{name}")
 
     def set_without_self(self, class_name: str, name: str) -> Iterator[Slip]:
-        """`count = 0` for `self.count = 0`, in `__init__`."""
+        """Yield a repair for each `count = 0` in `__init__` that should be `self.count = 0`."""
         for method in self._methods_named(class_name, "__init__"):
             for target in _assignments(method, name):
                 yield self._replaced("missing_self", [target], f"self.{name}")
 
     def defined_without_self(self, class_name: str, name: str) -> Iterator[Slip]:
-        """`def expire():` for `def expire(self):`."""
+        """Yield a repair for a method such as `def expire():` that lacks the parameter `self`."""
         for method in self._methods_named(class_name, name):
             if not takes_self(method) and not method.decorator_list:
                 opening = "(self, " if method.args.args else "(self"
@@ -211,7 +229,7 @@ class _Code:
                 yield Slip("method_without_self", method.lineno, text)
 
     def not_called(self) -> Iterator[Slip]:
-        """`self.time.now` for `self.time.now()`."""
+        """Yield a repair for each method that is used without being called, as in `self.time.now`."""
         names = set(CALLED_WITHOUT_ARGUMENTS)
         for owner in self._classes:
             names |= {method.name for method in methods_of(owner) if _needs_only_self(method)}
@@ -221,7 +239,7 @@ class _Code:
                     yield self._appended("missing_call", node, "()")
 
     def loops_over_keys(self) -> Iterator[Slip]:
-        """`for job in self.jobs` for `for job in self.jobs.values()`."""
+        """Yield a repair for each loop over a dict's keys that may need `.values()` or `.items()`."""
         dicts = set(map(_name_of_new_dict, self._nodes))
         for iterable, target in self._loops():
             is_pair = isinstance(target, ast.Tuple)
@@ -235,7 +253,7 @@ class _Code:
                     yield self._replaced(mistake_id, [iterable], f"{ast.unparse(mapping)}.{method}()")
 
     def class_for_object(self) -> Iterator[Slip]:
-        """`RetryPolicy.max_attempts` for `self.policy.max_attempts`."""
+        """Yield a repair for each class used in place of an instance, as in `RetryPolicy.max_attempts`."""
         names: dict[tuple[int, str], list[ast.expr]] = defaultdict(list)  # by their line, and what they mean
         for use, meant in classes_for_objects(self._tree):
             names[use.value.lineno, meant].append(use.value)
@@ -243,7 +261,7 @@ class _Code:
             yield self._replaced("class_for_object", in_one_line, meant)
 
     def returned_error(self, name: str) -> Iterator[Slip]:
-        """`return UnknownJobError(job_id)` for `raise UnknownJobError(job_id)`."""
+        """Yield a repair for each line like `return UnknownJobError(job_id)` that should use `raise`."""
         for node in self._nodes:
             match node:
                 case ast.Return(ast.Call(error)) if last_name(error) == name:
@@ -296,7 +314,7 @@ def _assignments(method: ast.FunctionDef, name: str) -> list[ast.Name]:
 
 
 def _name_of_new_dict(node: ast.AST) -> str:
-    """Return the name to which a statement assigns a new dict; empty if it doesn't."""
+    """Return the name to which a statement assigns a new dict, or "" for any other statement."""
     match node:
         case ast.Assign([target], value) | ast.AnnAssign(target, _, value):
             is_call = isinstance(value, ast.Call) and last_name(value.func).lower().endswith("dict")
@@ -306,7 +324,10 @@ def _name_of_new_dict(node: ast.AST) -> str:
 
 
 def _is_used_as_a_key(variable: ast.expr, loop: ast.AST) -> bool:
-    """Return whether a loop looks its variable up, or compares it. With values, that could fail silently."""
+    """Return whether a loop uses its variable as a lookup key or in a comparison.
+
+    Changing such a loop to iterate over values could fail silently.
+    """
     keys: list[ast.expr] = []
     for node in ast.walk(loop):
         match node:

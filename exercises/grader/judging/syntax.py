@@ -17,10 +17,12 @@ _LINE_END = re.compile(r"\r\n|\r|\n")
 
 
 def parse(source: str) -> ast.Module:
-    """Parse source into a syntax tree, thread-safely and without warnings; the answer's process shows those.
+    """Parse source into a syntax tree, in a thread-safe way.
+
+    Warnings are suppressed, because the answer's process shows them.
 
     Raises:
-        SyntaxError: It is no Python.
+        SyntaxError: It isn't valid Python.
         ValueError: It has a null character.
         RecursionError, MemoryError: It is nested too deeply.
     """
@@ -46,7 +48,7 @@ def with_inserted(template: str, inner: ast.expr) -> ast.expr:
 
 @lru_cache(maxsize=8)
 def lines_of(source: str) -> tuple[str, ...]:
-    r"""Split source into lines as Python does: form feeds and Unicode line separators don't end a line.
+    r"""Split source into lines as Python does, so that form feeds and Unicode line separators don't end a line.
 
     >>> lines_of("a\u2028b\r\nc\x0c\n")
     ('a\u2028b', 'c\x0c')
@@ -61,7 +63,7 @@ def spans(statement: ast.stmt, number: int) -> bool:
 
 
 def last_name(node: ast.AST) -> str:
-    """Return a variable's name, or the last part of a dotted one; empty for other expressions."""
+    """Return a variable's name or the last part of a dotted name, or "" for any other expression."""
     match node:
         case ast.Name(id=name) | ast.Attribute(attr=name):
             return name
@@ -69,7 +71,10 @@ def last_name(node: ast.AST) -> str:
 
 
 def definitions_in(source: str) -> dict[str, str]:
-    """Return the code of each top-level class and function, by name; nothing if Python can't read the text."""
+    """Return the `ast.dump` of each top-level class and function, by name.
+
+    The result is empty if the source can't be parsed.
+    """
     try:
         nodes = parse(source).body
         return {node.name: ast.dump(node) for node in nodes if isinstance(node, (ast.ClassDef, *FUNCTIONS))}
@@ -102,7 +107,7 @@ def attributes_of(owner: ast.ClassDef) -> set[str]:
 
 
 def bare_code(source: str) -> str:
-    """Return a text without its comments and docstrings; as it is, if Python cannot read it.
+    """Return the source without its comments and docstrings, or unchanged if it can't be parsed.
 
     >>> bare_code("'Not now().'; x = 1  # not now()").split()
     ['pass', 'x', '=', '1']
@@ -120,7 +125,10 @@ class _WithoutDocstrings(ast.NodeTransformer):
 
 @lru_cache(maxsize=8)
 def statements(lines: tuple[str, ...]) -> list[ast.stmt]:
-    """Return all statements in the source, each before those nested in it; empty if it can't be parsed."""
+    """Return all statements in the source, each followed by the statements nested in it.
+
+    The list is empty if the source can't be parsed.
+    """
     try:
         return list(_walk(parse("\n".join(lines)).body))
     except UNREADABLE:

@@ -1,4 +1,6 @@
-"""The repair for an answer that cuts times down to whole seconds. `repairs.py` says how repairs are used.
+"""The repair for an answer that truncates times to whole seconds.
+
+`repairs.py` explains how repairs are used.
 
 Such an answer divides milliseconds by 1,000 and drops the rest. The repair keeps the rest:
 
@@ -23,7 +25,7 @@ def keep_millis_as_fractions(tree: ast.Module) -> None:
 
 
 def keep_millis_as_floats(tree: ast.Module) -> None:
-    """Make divisions by 1,000 give a float. `timedelta` and the databases take no `Fraction`."""
+    """Make divisions by 1,000 give a float, since `timedelta` and the databases don't accept a `Fraction`."""
     _keep_millis(tree, "{} / 1000")
 
 

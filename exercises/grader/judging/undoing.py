@@ -1,4 +1,4 @@
-"""Finds the change behind a setback, by undoing one change at a time and running the failed check again.
+"""Finds the edit that broke a check, by undoing one change at a time and running the check again.
 
 A pass alone doesn't prove a line wrong. If `poll` now rightly waits for `run_at`, and the new backoff sets
 `run_at` wrongly, then undoing either change helps. So a change is the cause only if undoing it loses none of
@@ -19,14 +19,17 @@ from exercises.grader.judging.records import Edit, SourceLine, Undo
 from exercises.grader.judging.syntax import lines_of, statements
 
 MOST_TRIES = 30
-MOST_LINES = 6  # of one change: a longer one leads nowhere
+MOST_LINES = 6  # a longer change wouldn't show the learner where to look
 MOST_SUSPECTS = 3
-LEAST_LIKENESS = 0.8  # of a line and its replacement
+LEAST_LIKENESS = 0.8  # between a line and its replacement
 _NO_VARIABLES = {"self", *keyword.kwlist, *dir(builtins)}
 
 
 class _Change(NamedTuple):
-    """The lines `old` have become `new`. One of them can be empty. Without `new`, `old` stood after `place`."""
+    """A replacement of the lines `old` with the lines `new`, either of which can be empty.
+
+    If `new` is empty, the old lines came after the line `place`.
+    """
 
     old: list[Code]
     new: list[Code]
@@ -34,14 +37,20 @@ class _Change(NamedTuple):
 
     @property
     def adds_work(self) -> bool:
-        """Whether the new lines do more than the old ones, unlike a deletion or another operator."""
+        """Whether the change only adds lines, or uses names that the old lines didn't use.
+
+        A deletion or a changed operator does neither.
+        """
         return not self.old or bool(_variables(self.new) - _variables(self.old))
 
 
 def helpful_undos(
     before: str, after: str, edit: Edit, passes: Callable[[str], bool | None]
 ) -> tuple[Undo, ...]:
-    """Return the changes without which a check passes. `passes` runs it, or returns None if the time is up."""
+    """Return the changes that make the failed check pass when they are undone.
+
+    `passes` runs the check on a source. It returns None if the time is up.
+    """
     if not edit.lists:
         return ()
     old_code = code_of(before)
@@ -73,7 +82,10 @@ def helpful_undos(
 
 
 def _find_new_helper(change: _Change, old_code: list[Code], new_code: list[Code]) -> SourceLine | None:
-    """Return the first line of a new function that is called at a change. It may replace the old lines."""
+    """Return the first line of a newly added function that is called at or next to a change, or None.
+
+    That function may be meant to replace the old lines.
+    """
     helpers = {line.function_name for line in new_code} - {line.function_name for line in old_code}
     position = new_code.index(change.place)
     for line in change.new or reversed(new_code[position : position + 2]):
@@ -113,29 +125,32 @@ def _changes(old_code: list[Code], new_code: list[Code], edit: Edit) -> Iterator
 
 def _changes_in_block(dropped: list[Code], added: list[Code], above: Code) -> Iterator[_Change]:
     """Yield the replaced, the deleted and the new lines of a block that differs, and then the whole block."""
-    twins: dict[Code, Code] = {}
+    replaced_lines: dict[Code, Code] = {}
     for line in added:
         old = max(dropped, key=lambda old: _likeness(old, line), default=None)
         if old and _likeness(old, line) >= LEAST_LIKENESS:
-            twins[line] = old
+            replaced_lines[line] = old
             yield _Change([old], [line], line)
         elif line.function and (line.text.startswith("if ") or not line.text.endswith(":")):
             yield _Change([], [line], line)
 
-    for is_replaced, group in groupby(dropped, key=lambda line: line in twins.values()):
+    for is_replaced, group in groupby(dropped, key=lambda line: line in replaced_lines.values()):
         deleted = [] if is_replaced else list(group)
         # The earliest place first: at a later one, the old line could just overwrite a wrong new one.
-        for place in dict.fromkeys([above, *added[:1], *twins, *added[-1:]]):
+        for place in dict.fromkeys([above, *added[:1], *replaced_lines, *added[-1:]]):
             yield from (_Change([line], [], place) for line in deleted if line.depth <= deleted[0].depth)
             if len(deleted) > 1:
                 yield _Change(deleted, [], place)
-    is_one_replacement = len(dropped) == len(added) == len(twins) == 1
+    is_one_replacement = len(dropped) == len(added) == len(replaced_lines) == 1
     if dropped and added and not is_one_replacement:
         yield _Change(dropped, added, added[0])
 
 
 def _likeness(old: Code, new: Code) -> float:
-    """Return how alike two lines are. Those that assign to the same name, or both return, are alike enough."""
+    """Return a similarity score for two lines of code.
+
+    Lines that start with the same word, such as the same variable or `return`, always reach `MIN_SIMILARITY`.
+    """
     if old.depth != new.depth:
         return 0
     ratio = SequenceMatcher(a=old.key, b=new.key).ratio()
@@ -143,7 +158,7 @@ def _likeness(old: Code, new: Code) -> float:
 
 
 def _without(change: _Change, source: str) -> Iterator[str]:
-    """Yield the source with a change undone, for each indentation that may fit and that Python can read."""
+    """Yield the source with a change undone, once for each plausible indentation that gives valid Python."""
     place = change.place
     start = place.number - 1 if change.new else place.number
     end = change.new[-1].number if change.new else start
@@ -162,6 +177,9 @@ def _undo_of(change: _Change) -> Undo:
 
 
 def _variables(code: list[Code]) -> set[str]:
-    """Return the names in these lines, each attribute with its dot. An enum's member is only a value."""
+    """Return the variable and attribute names in these lines, with a dot before each attribute.
+
+    Enum members are left out, because they are only values.
+    """
     names = re.findall(r"\.[a-z_]\w*|(?<![\w.])[A-Za-z_]\w*", " ".join(line.text for line in code))
     return set(names) - _NO_VARIABLES

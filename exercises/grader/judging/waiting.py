@@ -1,4 +1,4 @@
-"""Gives right work its points, although a check that it waits for has failed.
+"""Retries skipped checks, so that correct code earns its points even if a prerequisite check has failed.
 
 A check's `needs` keep a report on one mistake: in ex04, nothing else is judged until `rest` works. But
 `decorrelated` never calls `rest`, and can be right anyway. So skipped checks get a second try:
@@ -24,7 +24,10 @@ MOST_STOPS = 3  # each costs a whole time limit, and one endless loop can stop e
 def passes_without_waiting(
     session: AnswerSession, results: Sequence[CheckResult], printed: dict[str, str] | None = None
 ) -> Iterator[CheckResult]:
-    """Yield the result of each skipped check that passes on its second try. `run_checks` explains `printed`."""
+    """Run the eligible skipped checks despite their failed prerequisites, and yield the results that pass.
+
+    `run_checks` explains `printed`.
+    """
     passed = {result.name for result in results if result.verdict is Verdict.PASS}
     stops = 0
     for check, result in _independent_first(session.exercise, results):
@@ -57,7 +60,10 @@ def _can_try(check: Check, passed: set[str], exercise: Exercise) -> bool:
 def with_passes(
     exercise: Exercise, results: Sequence[CheckResult], passes: Sequence[CheckResult]
 ) -> tuple[CheckResult, ...]:
-    """Return the results with these passes. A check that waited for one now waits for what that waited for."""
+    """Return the results, with each skipped check that passed on a retry replaced by that pass.
+
+    A check that was waiting for such a check is reported as waiting for that check's own prerequisites.
+    """
     by_name = {result.name: result for result in results}
     passed_later = {result.name: result for result in passes}
     awaited: dict[str, list[str]] = {}

@@ -1,4 +1,4 @@
-"""What a report says about the one check that it explains. The terminal, a notebook and the page show this.
+"""Builds the explanation of a failed check that the terminal, a notebook and the page all show.
 
 A diagnosis is *proved* if repairing the answer made the check pass, or got it past an exception. Only then is
 it stated as a fact. Any other comes from a likeness of failed checks, which many slips share, and is
@@ -29,7 +29,7 @@ from exercises.grader.reports import own_queue_in_ex07
 from exercises.grader.reports.trace import calls_behind
 from jobqueue.installation import argument, is_for_powershell, jobkit, plain_commands, program
 
-LONGEST_VALUE = 160  # characters, in a headline
+LONGEST_VALUE = 160  # in a headline
 MOST_REPAIRED_LINES = 2
 
 # By the kind of failure: advice for when no known mistake explains it.
@@ -71,7 +71,7 @@ _NO_INPUT = "There is no keyboard input during a check, so remove the call to in
 
 @dataclass(frozen=True, slots=True)
 class Explanation:
-    """The sentences about a check that didn't pass. Any can be empty.
+    """The sentences that explain a check that didn't pass, any of which can be empty.
 
     Attributes:
         setback: That the check has passed before. It stands above the headline.
@@ -115,18 +115,21 @@ class Explanation:
 
     @property
     def has_proof(self) -> bool:
-        """Whether `lead` states the cause as a fact, because a repair or an undo has shown it."""
+        """Whether the cause is certain, because the check improved after a repair or after undoing a change."""
         return bool(self.repaired) or any(undo.is_cause for undo in self.undos)
 
     @property
     def task_hint(self) -> str:
-        """The hint for `hinted_task`; empty without one."""
+        """The hint for the task that an edit has broken, or "" if there is no such task."""
         task = self.hinted_task
         return f"Hint for task {task.number}, {task.title}: {setback_hint(task)}" if task else ""
 
 
 def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
-    """Explain a result's reported check. Without `hints`, as in a rehearsal, say only what went wrong."""
+    """Return the explanation of a result's reported check.
+
+    If `hints` is false, as in a timed challenge without hints, the explanation says only what went wrong.
+    """
     if result.closer_look and result.is_emptied:
         return _way_back(result.closer_look, exercise)
     explanation = replace(_what_went_wrong(check, result, exercise), calls=calls_behind(check))
@@ -191,7 +194,10 @@ def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: R
 
 @plain_commands()  # progress.json stores these lines
 def way_on(result: Result, exercise: Exercise) -> list[str]:
-    """Return what `jobkit hint` says after the last hint; nothing for a starter's stub or a proved mistake."""
+    """Return the advice that `jobkit hint` prints after the last hint.
+
+    The list is empty if a repair has proved the mistake, or if all checks pass.
+    """
     check = result.reported_check
     if check is None or (result.diagnosis and result.diagnosis.is_proved):
         return []
@@ -216,22 +222,32 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
 
 
 def if_already_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
-    """Return a way on for a task that only seems not begun: a slip can behave like missing code."""
+    """Return debugging advice for a task that looks unstarted, in case the learner has written it.
+
+    A small mistake can behave just like missing code.
+    """
     return f"Already implemented? {_debugging(replace(check, verdict=Verdict.FAIL), result, exercise)}"
 
 
 def named_cause(title: str, *, is_proved: bool) -> str:
-    """Return the sentence that names a diagnosis."""
+    """Return a sentence that presents a mistake's title as certain or as a common cause."""
     return f"The mistake in your code: {title}." if is_proved else f"A common cause of this failure: {title}."
 
 
 def plain_headline(check: CheckResult) -> str:
-    """Return a check's obvious cause, its promise or its reason. Teachers have recorded it in verdicts.toml."""
+    """Return a check's obvious cause, or else its promise or its reason.
+
+    Teachers' verdicts.toml files have recorded this text.
+    """
     return check.cause or (check.promise if _breaks_its_promise(check) else check.reason)
 
 
 def broken_promise(check: CheckResult, exercise: Exercise) -> str:
-    """Return a failed check's promise. "One of your tests fails on ..." alone would read as a finding."""
+    """Return the requirement that a failed check tests, as a headline.
+
+    In an exercise about tests it gets a prefix, because "One of your tests fails on ..." alone would read as a
+    finding.
+    """
     return f"Not true yet: {check.promise}" if exercise.kind == "tests" else check.promise
 
 
@@ -243,7 +259,7 @@ def can_step_through(exercise: Exercise, check: CheckResult) -> bool:
 
 
 def _what_went_wrong(check: CheckResult, result: Result, exercise: Exercise) -> Explanation:
-    """Return the headline and the rule.
+    """Return an `Explanation` with the headline for a failed check and the rule that the check tests.
 
     A script can fail on something simpler than its promise. So the promise leads only if this is the check
     that was chosen to show the diagnosed mistake.
@@ -351,7 +367,10 @@ def _uses_a_database(exercise: Exercise) -> bool:
 
 
 def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:
-    """Return a way to look into this failure that works here. A browser's Python has no terminal."""
+    """Return advice on how to debug this failure in the current environment.
+
+    For example, Python in a browser has no terminal.
+    """
     has_terminal = not grader.IN_BROWSER
     if check.verdict is Verdict.INCONCLUSIVE:
         return ""
@@ -381,5 +400,5 @@ def _never_ran(check: CheckResult, result: Result) -> bool:
 
 
 def _breaks_its_promise(check: CheckResult) -> bool:
-    """Return whether a check failed with a trace or an expected value, unlike a file that can't load."""
+    """Return whether a check ran and failed, as opposed to failing because the file can't be loaded."""
     return check.verdict is Verdict.FAIL and bool(check.trace or check.expected)

@@ -1,4 +1,4 @@
-"""The record that `jobkit check` hands to a notebook's `%%exercise`, which runs it in another process."""
+"""The record that `jobkit check` passes to a notebook's `%%exercise`, which runs it as a subprocess."""
 
 import json
 from dataclasses import asdict, dataclass, replace
@@ -27,12 +27,15 @@ class Feedback:
         return [*self.task_done, Line(), *self.report] if self.task_done else self.report
 
     def as_json(self) -> str:
-        """Return this record as one line."""
+        """Return this record as one line of JSON."""
         return json.dumps(asdict(self))
 
     @classmethod
     def from_output(cls, output: str) -> Self:
-        """Read the record in a command's output. Any other line, a warning or an error, joins the report."""
+        """Parse the JSON record in a command's output.
+
+        Any other output, such as a warning or an error, is appended to the report.
+        """
         feedback = cls(task_done=[], report=[])
         others = []
         for text in output.splitlines():

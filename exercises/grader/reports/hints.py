@@ -1,4 +1,4 @@
-"""What `jobkit hint` says: the next hint, or what the last check found."""
+"""Builds the output of `jobkit hint`, which is the next hint or the findings of the last check."""
 
 from collections.abc import Iterator
 
@@ -21,7 +21,7 @@ def hint_line(number: int, hints: tuple[str, ...]) -> str:
 
 
 def shown_hints(exercise: Exercise, state: ExerciseProgress, *, changed: bool) -> list[Line]:
-    """Return the output of `jobkit hint`: the hints revealed so far, or else what the last check found.
+    """Return the hints revealed so far, or else the last check's findings, for `jobkit hint` to print.
 
     Args:
         exercise: The exercise.
@@ -30,20 +30,20 @@ def shown_hints(exercise: Exercise, state: ExerciseProgress, *, changed: bool) -
     """
     known = exercise.mistake(state.misconception)
     if state.passed:
-        said = [Line(f"{exercise.short} is done: all checks pass.", "good")]
+        lines = [Line(f"{exercise.short} is done: all checks pass.", "good")]
     elif state.check is None:
         return list(wrapped(f"How to begin: {exercise.tasks[0].first_step}"))
     elif known is None:
-        said = list(_without_hints(exercise, state))
+        lines = list(_without_hints(exercise, state))
     else:
-        said = [
+        lines = [
             *wrapped(named_cause(known.title, is_proved=not state.way_on and not known.forms), "strong"),
             *_hints_so_far(exercise, known.hints, state),
         ]
     if changed:
-        words = "This hint is about the last check, but your file has changed since then."
-        said.append(Line(words, "quiet"))
-    return said
+        message = "This hint is about the last check, but your file has changed since then."
+        lines.append(Line(message, "quiet"))
+    return lines
 
 
 def _hints_so_far(exercise: Exercise, hints: tuple[str, ...], state: ExerciseProgress) -> Iterator[Line]:
@@ -62,14 +62,14 @@ def _hints_so_far(exercise: Exercise, hints: tuple[str, ...], state: ExercisePro
 
 
 def _findings(state: ExerciseProgress) -> Iterator[Line]:
-    for words in state.finding:
-        yield from wrapped(words)
-    for words in state.way_on:
-        yield from wrapped(with_programs(words, after=": "), "strong")
+    for text in state.finding:
+        yield from wrapped(text)
+    for text in state.way_on:
+        yield from wrapped(with_programs(text, after=": "), "strong")
 
 
 def _without_hints(exercise: Exercise, state: ExerciseProgress) -> Iterator[Line]:
-    """Yield the advice for an undiagnosed answer: the task's first step, or what the check found."""
+    """Yield the task's first step or the last check's findings, for an answer without a diagnosis."""
     number = next((check.task for check in exercise.checks if check.name == state.check), None)
     if state.verdict == Verdict.NOT_ATTEMPTED and not state.way_on and number is not None:
         first_step = next(task.first_step for task in exercise.tasks if task.number == number)

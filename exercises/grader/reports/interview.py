@@ -1,4 +1,6 @@
-"""The ungraded interview section after a pass: how a poll's cost scales, a checklist, follow-up questions.
+"""Builds the ungraded interview section that follows a pass.
+
+The section shows how a poll's cost scales, a checklist, and follow-up questions.
 
 The *answer* is the learner's queue, which runs in another process. A `Workload` fills it there and counts the
 steps of a poll. Only a check can reach that process, through its `Case`, so the measurement runs as one.
@@ -40,7 +42,7 @@ def lines(
     helpers: Mapping[str, str],
     wait: Callable[[], object] = lambda: None,
 ) -> Iterator[Line]:
-    """Yield the interviewer's part for an answer that has passed; nothing if the exercise has none.
+    """Yield the lines of the interview section for an answer that has passed, if the exercise has one.
 
     `wait` is called between each follow-up question and its model answer.
     """
@@ -63,7 +65,10 @@ def lines(
 def steps_per_poll(
     exercise: Exercise, answer: bytes, path: PurePath, helpers: Mapping[str, str]
 ) -> tuple[dict[int, int], str]:
-    """Measure a poll's steps at each queue size. Return them by size, and why any size is missing."""
+    """Measure how many steps a poll takes at each queue size.
+
+    Return the step counts by size, and a message that explains any missing size.
+    """
     steps: dict[int, int] = {}
 
     def count(case: Case) -> None:
@@ -126,6 +131,6 @@ def _verdict(times: float) -> str:
 
 
 def _item(mark: str, text: str, tone: str = "plain") -> Iterator[Line]:
-    """Yield the wrapped lines of a list item, with the bullet or number `mark` before the first."""
+    """Yield the wrapped lines of a list item, starting with the bullet or number `mark`."""
     first, *rest = wrapped(text, tone, indent=" " * (len(mark) + 3))
     yield from (Line(f"  {mark} {first.text.lstrip()}", tone), *rest)

@@ -1,4 +1,4 @@
-"""What to tell a learner who has pasted their own queue into ex07, whose interface differs."""
+"""Advice for a learner who has pasted their queue from ex18 into ex07, whose interface differs."""
 
 import re
 

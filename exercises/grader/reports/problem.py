@@ -1,4 +1,4 @@
-"""Formats the middle of a report: the one problem that the learner should work on next.
+"""Formats the part of a report that describes the one problem that the learner should work on next.
 
 For a failed check, that is a headline, the trace, and the diagnosis with a first hint, or else the lines that
 the learner has changed. For a task that isn't begun, it's what to write and how to start. `report.py` says how
@@ -34,7 +34,7 @@ MOST_REMOVED_LINES = 4
 
 
 def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
-    """Return the lines about the first problem, shortened to fit `room`; with None, all of them.
+    """Return the report lines about the first problem, shortened to `room` lines unless `room` is None.
 
     The deciding steps, the learner's changed lines and the hint stay, even if they need more room.
     """
@@ -79,17 +79,23 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
 
 
 def _fitted_trace(check: CheckResult, result: Result, room: int) -> list[Line]:
-    """Return a check's trace, with fewer and fewer steps until it fits or can't be shortened any more."""
+    """Return a check's trace, dropping steps until it fits into `room` lines or can't be shortened any more."""
     lines = list(story(check, result))
     if check.schedule and len(lines) > room:
         check = folded(check)
-    fewest = OPENING_STEPS + 1 if check.deciding else FEWEST_STEPS
+    min_steps = OPENING_STEPS + 1 if check.deciding else FEWEST_STEPS
     check = replace(check, deciding=deciding_steps(check))
-    for most in range(max(len(check.trace), FEWEST_STEPS), fewest - 1, -1):
+    for max_steps in range(max(len(check.trace), FEWEST_STEPS), min_steps - 1, -1):
         if len(lines) <= room:
             break
         lines = list(
-            story(check, result, most=most, printed=PRINTED_LINES_IF_SHORTENED, keeps=FAULT_OR_NEW_OBJECT)
+            story(
+                check,
+                result,
+                max_steps=max_steps,
+                printed=PRINTED_LINES_IF_SHORTENED,
+                keeps=FAULT_OR_NEW_OBJECT,
+            )
         )
     return lines
 
@@ -158,8 +164,8 @@ def _undo_lines(explanation: Explanation, path: str) -> Iterator[Line]:
 def _edit_lines(explanation: Explanation, *, is_whole: bool) -> Iterator[Line]:
     yield Line(explanation.since, "strong")
     for listed in explanation.edit.lists:
-        most = MOST_CHANGED_LINES if listed.are_present else MOST_REMOVED_LINES
-        shown = listed.lines if is_whole else listed.lines[:most]
+        max_lines = MOST_CHANGED_LINES if listed.are_present else MOST_REMOVED_LINES
+        shown = listed.lines if is_whole else listed.lines[:max_lines]
         yield Line(f"  {listed.label}:")
         for line in shown:
             yield Line(f"{line.number if listed.are_present else '-':>6}  {excerpt(line.text, LONGEST_TEXT)}")

@@ -1,4 +1,4 @@
-"""What `jobkit progress` prints: the points in each exercise, and the mistakes that the learner has made."""
+"""Builds the output of `jobkit progress`, with each exercise's points and the learner's past mistakes."""
 
 from collections.abc import Collection, Iterator, Mapping
 from itertools import chain
@@ -13,7 +13,10 @@ from jobqueue.installation import jobkit
 def progress_table(
     groups: Mapping[str, list[Exercise]], progress: Progress, rehearsed: Collection[str] = ()
 ) -> list[Line]:
-    """Return the table of exercises under their headings, with totals. Mistakes in `rehearsed` aren't named."""
+    """Return the table of exercises under their headings, with totals and the learner's past mistakes.
+
+    Mistakes are left out for the exercise ids in `rehearsed`, which the learner is doing without hints.
+    """
     exercises = list(chain(*groups.values()))
     names = {exercise.id: f"{exercise.short} {exercise.title}" for exercise in exercises}
     width = max(map(len, ["exercise", *names.values()])) + 1
@@ -61,4 +64,4 @@ def _mistakes_so_far(exercises: list[Exercise], progress: Progress) -> Iterator[
             f"{len(mistakes)}.",
             "strong",
         )
-        yield from (Line(f"  {words}") for words in mistakes)
+        yield from (Line(f"  {text}") for text in mistakes)

@@ -1,4 +1,4 @@
-"""Formats a failed check for the report: its steps, the step that failed, and the learner's source line.
+"""Formats a failed check's steps and the learner's source line for the report.
 
      0.0 s  A polls -> J1
     ... 4 more steps, see --all
@@ -43,7 +43,7 @@ AGAIN = "  again      "
 PRINTED_LINES = 10
 VALUE_LINES = 3  # an expected or actual value is wrapped if it fits into this many
 FEWEST_REPEATS = 3  # this many equal calls in a row become one line
-OPENING_STEPS = 2  # a shortened trace keeps them, since they set the scene
+OPENING_STEPS = 2  # a shortened trace keeps them, since they show the starting state
 MOST_FAULTS = 2  # it also keeps the last steps that inject a fault, since later steps depend on them
 STEPS_OF_A_JOB = 3  # and the latest calls for each job that the failure names
 MOST_JOBS = 2
@@ -68,19 +68,19 @@ def story(
     check: CheckResult,
     result: Result,
     where: str = HERE,
-    most: int | None = None,
+    max_steps: int | None = None,
     printed: int = PRINTED_LINES,
     *,
     keeps: re.Pattern[str] = FAULT,
 ) -> Iterator[Line]:
-    """Yield the report lines of a failed check: its steps, expected and actual result, source line and output.
+    """Yield the report lines for a failed check's steps, expected and actual result, source line and output.
 
-    `most` limits the number of steps and `printed` the lines of output. `where` marks the failing step.
+    `max_steps` limits the number of steps and `printed` the lines of output. `where` marks the failing step.
     A shortened trace still has the check's `deciding` steps, and the last ones that match `keeps`.
     """
     if check.trace:
         yield Line()
-        yield from _step_lines(check, where, most, keeps)
+        yield from _step_lines(check, where, max_steps, keeps)
     if check.expected:
         yield Line()
         yield from value_lines("  expected   ", check.expected)
@@ -97,14 +97,22 @@ def story(
 
 
 def value_lines(label: str, value: str) -> list[Line]:
-    """Return a value with its label. It's wrapped, so that a report doesn't cut off an error's message."""
+    """Return a label and a value as report lines.
+
+    A long value is wrapped, so that a report doesn't cut off an error's message.
+    """
     line = Line(label + value)
     texts = textwrap.wrap(line.text, WIDTH, subsequent_indent=" " * len(label), break_on_hyphens=False)
     return [Line(text) for text in texts] if 1 < len(texts) <= VALUE_LINES else [line]
 
 
-def _step_lines(check: CheckResult, marker: str, most: int | None, keeps: re.Pattern[str]) -> Iterator[Line]:
-    """Yield a line for each step of a trace, or for about `most` of them with a note at each gap."""
+def _step_lines(
+    check: CheckResult, marker: str, max_steps: int | None, keeps: re.Pattern[str]
+) -> Iterator[Line]:
+    """Yield a report line for each step of a trace.
+
+    If `max_steps` is given, show about that many steps, with a note wherever steps are left out.
+    """
     # The step after "time passes" shows the new time anyway.
     steps = [step for step in _steps_of(check) if step.is_failing or not step.text.endswith(TIME_PASSES)]
     is_race = bool(check.schedule)
@@ -112,11 +120,11 @@ def _step_lines(check: CheckResult, marker: str, most: int | None, keeps: re.Pat
         steps = list(_collapse_repeats(steps))
 
     shown = set(range(len(steps)))
-    if most is not None and len(steps) > most:
+    if max_steps is not None and len(steps) > max_steps:
         failing = next(index for index, step in enumerate(steps) if step.is_failing)
         kept = [index for index in range(failing) if keeps.search(steps[index].text)]
         opening = 0 if is_race else OPENING_STEPS  # in a race test, the setup steps matter least
-        shown = _choose_steps(len(steps), failing, most, opening, kept[-MOST_FAULTS:])
+        shown = _choose_steps(len(steps), failing, max_steps, opening, kept[-MOST_FAULTS:])
     if check.deciding:
         shown |= {index for index, step in enumerate(steps) if step.is_deciding}
         # The note on a gap of one step would take as much room as the step.
@@ -135,7 +143,7 @@ def _step_lines(check: CheckResult, marker: str, most: int | None, keeps: re.Pat
 
 
 def deciding_steps(check: CheckResult) -> tuple[int, ...]:
-    """Return the indexes of the steps that decide a failure.
+    """Return the indexes of the trace steps that matter most for understanding a failure.
 
     A job's crash test names them. In a race, they're the thread switches. In a script, they're the latest
     calls for the jobs that the failure names.
@@ -156,10 +164,11 @@ def deciding_steps(check: CheckResult) -> tuple[int, ...]:
 
 
 def calls_behind(check: CheckResult) -> str:
-    """Return a sentence that names the call at which a script fails, and the calls whose effect that shows.
+    """Return a sentence that names the failing call and the earlier calls that may have caused the failure.
 
-    Those are the latest calls for the jobs that the failure names. Any call can change another job too, so a
-    method that only reads also gets the call just before it. Empty if the failing step is no call.
+    The earlier calls are the latest ones for the jobs that the failure names. Any call can change another job
+    too, so if the failing method only reads, the last call that could change anything is included.
+    Return "" if the failing step isn't a call.
     """
     acts = check.acts if check.here is None else check.acts[: check.here + 1]
     if not acts or not acts[-1].method or not check.expected:
@@ -228,7 +237,7 @@ def _steps_of(check: CheckResult) -> list[Step]:
 
 
 def _collapse_repeats(steps: Sequence[Step]) -> Iterator[Step]:
-    """Collapse each run of steps that differ only in their result into one. The failing step stays apart.
+    """Merge consecutive steps that differ only in their result, except for the failing step.
 
     >>> list(_collapse_repeats([Step("poll -> J1"), Step("poll -> J2"), Step("poll -> J3")]))
     [Step(text='poll, 3 times -> J1 ... J3', is_failing=False, is_deciding=False)]
@@ -249,34 +258,39 @@ def _collapse_repeats(steps: Sequence[Step]) -> Iterator[Step]:
         yield Step(f"{call.text}, {len(repeats)} times -> {results}", is_deciding=is_deciding)
 
 
-def _choose_steps(count: int, failing: int, most: int, opening: int, required: Sequence[int] = ()) -> set[int]:
-    """Return the indexes of the steps to show: the `opening` ones, and those that lead up to the failing one.
+def _choose_steps(
+    count: int, failing: int, max_steps: int, opening: int, required: Sequence[int] = ()
+) -> set[int]:
+    """Return the indexes of the first `opening` steps and of the steps that lead up to the failing step.
 
-    There are `count` steps, and about `most` lines for them. The steps in `required` are always shown.
+    There are `count` steps, and about `max_steps` lines for them. The steps in `required` are always shown.
 
-    >>> sorted(_choose_steps(9, failing=8, most=5, opening=2))
+    >>> sorted(_choose_steps(9, failing=8, max_steps=5, opening=2))
     [0, 1, 6, 7, 8]
-    >>> sorted(_choose_steps(9, failing=3, most=5, opening=2))
+    >>> sorted(_choose_steps(9, failing=3, max_steps=5, opening=2))
     [0, 1, 2, 3, 4]
-    >>> sorted(_choose_steps(12, failing=11, most=5, opening=2, required=[4]))
+    >>> sorted(_choose_steps(12, failing=11, max_steps=5, opening=2, required=[4]))
     [0, 4, 10, 11]
     """
     opening = min(opening, failing)
-    end = min(count, max(failing + 1, most))  # past the failing step only if there is room to spare
-    start = max(opening, end - (most - opening))
+    end = min(count, max(failing + 1, max_steps))  # past the failing step only if there is room to spare
+    start = max(opening, end - (max_steps - opening))
     chosen = {*range(opening), *range(start, end)}
     if chosen.issuperset(required):
         return chosen
 
     # Make room. Each required step costs two lines: its own, and the note for the gap behind it.
     opening = min(opening, 1)
-    room = max(1, most - opening - 2 * len(required))
+    room = max(1, max_steps - opening - 2 * len(required))
     start = max(0, failing + 1 - room)
     return {*range(opening), *required, *range(start, failing + 1)}
 
 
 def own_line(line: SourceLine | None, path: str, *, label: str = "your line") -> Iterator[Line]:
-    """Yield two report lines: the location of a line in the learner's file, and its text. Nothing for None."""
+    """Yield two report lines with the location and the text of a line in the learner's file.
+
+    Yield nothing if `line` is None.
+    """
     if line is not None:
         inside = f", in {line.function}" if line.function not in {"", "<module>"} else ""
         aligned = label.removesuffix(" at").ljust(len("expected  ")) + (" at" if label.endswith(" at") else "")
