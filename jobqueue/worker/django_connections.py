@@ -18,7 +18,7 @@ def close_old_connections() -> None:
 
 
 async def with_own_connections(job: Awaitable[object]) -> object:
-    """Await an `async` handler, with a thread of its own for its queries, and close that thread's connections.
+    """Await an `async` handler with its own thread for Django queries, then close that thread's connections.
 
     Django runs the queries of all `async` code in one shared thread, which `close_old_connections` can't reach.
     """

@@ -1,4 +1,4 @@
-"""Calls a handler, plain or `async`, and describes how it ended in plain values: an `Ending`.
+"""Calls a plain or `async` handler, and records the outcome as an `Ending`.
 
 Start at `run_handler`, which a worker's thread calls for each job. `finished` awaits what an `async` handler
 returned, and `failure_from` turns an error into text and a traceback.
@@ -23,11 +23,11 @@ if TYPE_CHECKING:
     from asyncio import Task
 
 LONGEST_TRACEBACK = 16_000
-"""The most characters of a traceback to store. A longer one loses its beginning."""
+"""The maximum length of a stored traceback. A longer traceback loses its beginning."""
 
 
 class Ending(NamedTuple):
-    """How a handler ended, in plain values.
+    """The outcome of a handler call, as plain values that are safe to pass between threads.
 
     Attributes:
         result: what to store, if it returned.
@@ -67,24 +67,24 @@ def run_handler(function: Handler, context: Context, on_task: OnTask | None = No
         if issubclass(type(returned), str):
             return Ending(result=check_text("result", cast("str", returned)))
         return Ending(result=json_text("result", returned))
-    except BaseException as error:  # the work is done, so whatever is wrong with the result is no failure
+    except BaseException as error:  # the work is done, so an unstorable result doesn't fail the job
         return Ending(warning=error_text(error))
 
 
 def _drop_tracebacks(error: BaseException) -> None:
-    """Free a failed handler's variables at once.
+    """Clear the tracebacks of an error and its related errors, to free the failed handler's variables.
 
     An error that is kept in a variable, or in an `asyncio` task, forms a cycle with its traceback's frames.
     Python's collector can leave that cycle, and all the handler's data, in memory for many jobs.
     """
     seen = {id(error)}
-    waiting = [error]
-    with suppress(BaseException):  # it runs the errors' own code
-        for current in waiting:  # it grows meanwhile
+    errors = [error]
+    with suppress(BaseException):  # reading an error's attributes can run the user's code
+        for current in errors:  # the loop appends to this list
             for related in (current.__cause__, current.__context__, *_members(current)):
                 if related is not None and id(related) not in seen:
                     seen.add(id(related))
-                    waiting.append(related)
+                    errors.append(related)
             BaseException.with_traceback(current, None)
 
 
@@ -93,7 +93,7 @@ def finished(
     on_task: OnTask | None = None,
     around: Callable[[Awaitable[object]], Coroutine[Any, Any, object]] | None = None,
 ) -> object:
-    """Return a handler's final result: if it returned an awaitable, run that to its end first.
+    """Return a handler's final result, by running the returned value to completion if it's awaitable.
 
     Args:
         returned: what the call returned.
@@ -115,7 +115,7 @@ def finished(
 
 
 def _unstarted_generator_name(value: object) -> str | None:
-    """Return the name of a generator whose body has yet to run; None for any other value."""
+    """Return a generator's name if its body hasn't started, or None for any other value."""
     if type(value) is GeneratorType and inspect.getgeneratorstate(value) == inspect.GEN_CREATED:
         return value.gi_code.co_name
     if type(value) is AsyncGeneratorType and value.ag_frame is not None:
@@ -124,35 +124,40 @@ def _unstarted_generator_name(value: object) -> str | None:
 
 
 async def _awaited(result: Any, on_task: OnTask | None) -> object:
-    """Await until the result isn't awaitable: a decorator that forgets `await` returns a coroutine."""
+    """Await a result repeatedly, until it's no longer awaitable.
+
+    Once isn't always enough, because a decorator that forgets `await` returns another coroutine.
+    """
     import asyncio  # noqa: PLC0415 - as in `finished`
 
     if on_task is not None and (task := asyncio.current_task()) is not None:
         on_task(task)
     awaited = None
-    while issubclass(type(result), Awaitable) and result is not awaited:  # some clients await to themselves
+    while issubclass(type(result), Awaitable) and result is not awaited:  # some clients' `await` returns self
         awaited, result = result, await result
     return result
 
 
 def deciding_error(error: BaseException) -> BaseException:
-    """Return the error that decides about the retry.
+    """Return the error that determines whether and when the job is retried.
 
-    In a group, such as a `TaskGroup`'s, that's a `PermanentError`, or else the longest `RetryAfter`.
+    In an exception group, that's a `PermanentError`, or else the longest `RetryAfter`. Otherwise it's `error`.
     """
-    with suppress(BaseException):  # it runs the errors' own code
+    with suppress(BaseException):  # reading an error's attributes can run the user's code
         members = list(_members(error))
         for member in members:
             if issubclass(type(member), PermanentError):
                 return member
-        waits = [cast("RetryAfter", member) for member in members if issubclass(type(member), RetryAfter)]
-        if waits:
-            return max(waits, key=lambda wait: wait.millis)
+        retry_errors = [
+            cast("RetryAfter", member) for member in members if issubclass(type(member), RetryAfter)
+        ]
+        if retry_errors:
+            return max(retry_errors, key=lambda retry: retry.millis)
     return error
 
 
 def _members(error: BaseException) -> Iterator[BaseException]:
-    """Yield an error, and if it's a group, every error inside it at any depth."""
+    """Yield an error and, if it's an exception group, every error inside it at any depth."""
     yield error
     if issubclass(type(error), BaseExceptionGroup):
         for member in cast("BaseExceptionGroup[BaseException]", error).exceptions:
@@ -162,20 +167,20 @@ def _members(error: BaseException) -> Iterator[BaseException]:
 def failure_from(error: BaseException) -> Ending:
     """Return the `Ending` for a handler that raised this error."""
     deciding = deciding_error(error)
-    # Ask the type, because an object can lie about its class.
+    # Use `type()`, because an object can override `__class__`.
     ending = Ending(error=error_text(deciding), permanent=issubclass(type(deciding), PermanentError))
-    with suppress(BaseException):  # both run the error's own code
+    with suppress(BaseException):  # reading `millis` and formatting the traceback run the user's code
         if issubclass(type(deciding), RetryAfter):
             millis = check_integer("millis", cast("RetryAfter", deciding).millis, low=0)
             ending = ending._replace(retry_after_millis=millis)
-            if deciding is error:  # it's no fault, so it needs no traceback; a group can have faults too
+            if deciding is error:  # a lone `RetryAfter` is intentional, so it needs no traceback
                 return ending
         return ending._replace(traceback=traceback_of(error))
     return ending
 
 
 def traceback_of(error: BaseException) -> str:
-    """Return a caught error's traceback, without the frames that caught it and ran its event loop."""
+    """Format a caught error's traceback, without the worker's and the event loop's own frames."""
     # Start after the frame that caught it, or for an `async` handler after the last frame of `_awaited`.
     first = None if error.__traceback__ is None else error.__traceback__.tb_next
     frame = first
@@ -189,7 +194,7 @@ def traceback_of(error: BaseException) -> str:
 
 
 def _storable(text: str) -> str:
-    """Return the end of a traceback, as text that every store can keep."""
+    """Trim a traceback to its last `MAX_TRACEBACK_CHARS` characters, and make it safe for every store."""
     cut = text if len(text) <= LONGEST_TRACEBACK else f"[cut]\n{text[-LONGEST_TRACEBACK:]}"
     return error_text(cut.rstrip())
 
@@ -203,7 +208,7 @@ def stack_of(innermost: FrameType | None, task: "Task[Any] | None") -> str:
 
     # The handler's own frames begin after the last of ours.
     ours = {run_handler.__code__, _awaited.__code__}
-    first = max((place for place, frame in enumerate(frames, 1) if frame.f_code in ours), default=0)
+    first = max((position for position, frame in enumerate(frames, 1) if frame.f_code in ours), default=0)
     stack = traceback.StackSummary.extract((frame, frame.f_lineno) for frame in frames[first:])
     return _storable("".join(["Stack (most recent call last):\n", *stack.format()]))
 

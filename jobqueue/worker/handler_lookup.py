@@ -28,9 +28,9 @@ Handlers = Mapping[str, Handler] | Iterable[Handler | tuple[str, Handler]]
 
 
 def handlers_in(names: Mapping[str, Any]) -> dict[str, Handler]:
-    """Return the handlers of a module, by type: those in its mapping `handlers`, and the marked callables.
+    """Return a module's handlers by job type, from its `handlers` mapping and its `@handler` callables.
 
-    Of two for one type the later one wins, with a warning; the mapping counts as the first.
+    If a type has two handlers, the later one is used, with a warning. The mapping counts as earlier.
 
     Args:
         names: what the module defines, as `vars(module)` has it.
@@ -43,7 +43,10 @@ def handlers_in(names: Mapping[str, Any]) -> dict[str, Handler]:
 
 
 def listed_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]] | None:
-    """Return the pairs in a module's `handlers`, a mapping or a list of pairs; None if it is neither."""
+    """Return the (job type, handler) pairs in a module's `handlers` variable.
+
+    Return None if that variable is invalid. It should be a mapping or a list of pairs.
+    """
     listed = names.get("handlers", {})
     with suppress(TypeError, ValueError):
         if isinstance(listed, Mapping | list | tuple):
@@ -54,7 +57,10 @@ def listed_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]] | None:
 
 
 def _named_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]]:
-    """Return the (type, handler) pairs in a module's namespace: its `handlers`, then marked callables."""
+    """Return the (job type, handler) pairs that a module's namespace defines.
+
+    Those in its `handlers` variable come first, and then its `@handler` callables.
+    """
     marked = [value for value in names.values() if marked_types(value)]
     pairs = listed_in(names) or []
     for value in marked:
@@ -89,7 +95,7 @@ def by_type(handlers: Handlers) -> dict[str, Handler]:
 
 
 def _pairs_in(handlers: Handlers) -> Iterator[tuple[str, Handler]]:
-    """Yield each type with its handler; a callable that has several types comes once for each."""
+    """Yield a (job type, handler) pair for each type of each handler."""
     for item in handlers.items() if isinstance(handlers, Mapping) else handlers:
         if not callable(item):
             yield item
@@ -114,7 +120,10 @@ def _two_handlers(type_: str, loser: Handler, winner: Handler) -> str:
 
 
 def _body_of(function: Handler) -> object:
-    """Return the function behind a handler: unwrap any `partial`, and take `__call__` of a callable object."""
+    """Return the function that runs when a handler is called.
+
+    This unwraps any `partial`, and takes the `__call__` method of a callable object.
+    """
     while isinstance(function, partial):
         function = function.func
     return function if inspect.isroutine(function) else type(function).__call__
@@ -131,11 +140,11 @@ def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
     warnings = []
     for type_, function in marks:
         reached = []  # the module's handlers for this type, and the functions that they wrap
-        for its_type, named_function in named:
-            if its_type == type_:
+        for other_type, named_function in named:
+            if other_type == type_:
                 reached += _layers(named_function)
-        # If it's the only one marked for its type, a handler that isn't it is taken to be its wrapper.
-        has_rivals = any(its_type == type_ and other is not function for its_type, other in marks)
+        # If no other callable is marked for this type, assume that the module's handler wraps this one.
+        has_rivals = any(other_type == type_ and other is not function for other_type, other in marks)
         if not reached or (has_rivals and function not in reached):
             warnings.append(
                 f"{_name_of(function)} is marked for type {type_!a}, but won't run, because no name in the "
@@ -147,7 +156,7 @@ def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
 
 
 def _layers(function: Handler) -> list[Handler]:
-    """Return a callable, and from the outside in, those that it wraps with `functools.wraps`."""
+    """Return a callable, followed by the callables that it wraps with `functools.wraps`, outermost first."""
     layers = [function]
     while (inner := inspect.getattr_static(layers[-1], "__wrapped__", None)) and inner not in layers:
         layers.append(inner)

@@ -1,7 +1,7 @@
 """A worker's handler threads, and the `Run` that each of them works on.
 
 The poller makes a `Run` for each leased job, and queues it in `HandlerThreads`. A free thread takes it to
-`Worker._work`, which calls `Run.go`. That calls the handler (see `handler_calls.py`), and stores an `Ending`.
+the `Worker`, which calls `Run.go`. That calls the handler (see `handler_calls.py`), and stores an `Ending`.
 
 Python can't kill a thread. So if a handler takes too long, the worker ends its run with `time_out`, and
 `take_over` starts a new thread. The old one leaves the pool when its handler returns, if it ever does.
@@ -28,7 +28,9 @@ if TYPE_CHECKING:
 
 
 class Run:
-    """One run of a handler. It ends once: when the handler does, or when its time is up.
+    """One execution of a handler for one leased job.
+
+    A run ends only once, either when the handler finishes or when it times out.
 
     Attributes:
         is_alone: no other job can run or wait in this worker meanwhile.
@@ -57,7 +59,10 @@ class Run:
         return self.held.lease
 
     def go(self, now: int) -> bool:
-        """Run the handler to its end; return False if its time was up before that."""
+        """Call the handler, and store its outcome in `ending`.
+
+        Return False if the run timed out before the handler finished.
+        """
         self._thread_id = threading.get_ident()
         self.started_at = now
         close_old_connections()
@@ -73,11 +78,14 @@ class Run:
 
     def _note_task(self, task: "Task[Any]") -> None:
         self._task = task
-        if self._is_cancelled:  # its time was up before it had a task to cancel
+        if self._is_cancelled:  # `cancel` was called before the task existed
             task.cancel()
 
     def time_out(self, millis: int) -> bool:
-        """End the run as failed, and stop or cancel the handler; return False if it has ended already."""
+        """Fail the run with a timeout error, and stop or cancel its handler.
+
+        Return False if the run has already ended.
+        """
         stack = stack_of(sys._current_frames().get(self._thread_id), self._task)  # noqa: SLF001 - the documented way
         error = f"TimeoutError: the handler was still running after {millis} ms"
         if not self._end(Ending(error=error, traceback=stack)):
@@ -87,12 +95,15 @@ class Run:
         return True
 
     def stop(self) -> None:
-        """Tell the handler that the worker stops. If it then raises, its job is released."""
+        """Tell the handler that the worker is stopping.
+
+        If the handler then raises an exception, its job is released.
+        """
         self._is_stopped = True
         self.context.stop()
 
     def cancel(self) -> bool:
-        """Cancel an `async` handler at its `await`; return whether there was a task to cancel."""
+        """Cancel an `async` handler's task, and return whether there was such a task."""
         self._is_cancelled = True
         if (task := self._task) is not None:
             with suppress(RuntimeError):  # its event loop has just closed
@@ -100,7 +111,7 @@ class Run:
         return task is not None
 
     def _end(self, ending: Ending) -> bool:
-        """Store the ending, unless the run has ended already; return whether this call ended it."""
+        """Store the run's outcome unless it already has one, and return whether this call stored it."""
         if is_first := self._ended.acquire(blocking=False):
             self.ending = ending
         return is_first
@@ -129,7 +140,10 @@ class HandlerThreads:
             threading.Thread(target=self._thread_loop, name=f"handler {number}", daemon=True).start()
 
     def take_over(self, run: Run) -> None:
-        """Start a thread to replace one whose handler hangs; it first reports that handler's job."""
+        """Start a thread to replace the one whose handler has timed out.
+
+        The new thread first reports that handler's job.
+        """
         threading.Thread(target=self._thread_loop, args=(run,), name="handler", daemon=True).start()
 
     def close(self) -> None:
@@ -139,7 +153,7 @@ class HandlerThreads:
             self._change.notify_all()
 
     def add(self, runs: list[Run], *, wakes: bool = True) -> list[Run]:
-        """Queue jobs for the handler threads, in order; return the jobs that weren't accepted.
+        """Queue runs for the handler threads in order, and return the runs that weren't accepted.
 
         No job is accepted after `close`, or while a job with `is_alone` is queued or running. Such a job is
         suspected of crashing workers, so it has to run by itself.
@@ -149,17 +163,17 @@ class HandlerThreads:
             wakes: False if the calling thread is about to take the job itself.
         """
         with self._change:
-            left = deque(runs)
+            remaining = deque(runs)
             is_open = not self._is_closed and not self._has_job_that_runs_alone()
-            while left and is_open:
-                is_open = not left[0].is_alone
-                self._waiting.append(left.popleft())
+            while remaining and is_open:
+                is_open = not remaining[0].is_alone
+                self._waiting.append(remaining.popleft())
             if wakes:
                 self._change.notify_all()
-            return list(left)
+            return list(remaining)
 
     def take_back(self) -> list[Run]:
-        """Take out and return the jobs that no thread has begun."""
+        """Remove and return the queued runs that no thread has started."""
         with self._change:
             waiting = list(self._waiting)
             self._waiting.clear()
@@ -167,12 +181,15 @@ class HandlerThreads:
             return waiting
 
     def running(self) -> list[Run]:
-        """Return the jobs that have begun and not ended."""
+        """Return the runs that the threads are working on."""
         with self._change:
             return self._running.copy()
 
     def can_go_on(self) -> bool:
-        """Return whether a thread can poll for its next job: none is queued, and none must run alone."""
+        """Return whether a handler thread may poll for its own next job.
+
+        It may if no run is queued, and no job that must run alone is running.
+        """
         with self._change:
             return not self._waiting and not self._has_job_that_runs_alone()
 
@@ -182,18 +199,21 @@ class HandlerThreads:
             return not self._can_begin()
 
     def wait_for_free(self, millis: int) -> int:
-        """Wait up to `millis` for a free thread; return how many jobs could start now."""
+        """Wait up to `millis` for a free thread, and return how many jobs could start now."""
         with self._change:
             self._change.wait_for(lambda: self._free() > 0, millis / 1000)
             return max(0, self._free())
 
     def wait_for_end(self, millis: int) -> bool:
-        """Wait up to `millis` for all queued and running jobs to end; return whether they have."""
+        """Wait up to `millis` for all queued and running jobs to end, and return whether they did."""
         with self._change:
             return self._change.wait_for(lambda: not self._running and not self._waiting, millis / 1000)
 
     def _free(self) -> int:
-        """Return how many more jobs could start now; it's negative if a batch is waiting."""
+        """Return how many more jobs could start now.
+
+        The number is negative if the pool holds more jobs than it has threads.
+        """
         return 0 if self._has_job_that_runs_alone() else self._threads - len(self._running) - len(self._waiting)
 
     def _has_job_that_runs_alone(self) -> bool:
@@ -207,11 +227,14 @@ class HandlerThreads:
             run = self._next(ended=run)
 
     def _next(self, ended: Run | None) -> Run | None:
-        """Remove the run that has ended, and wait for the next one; None once the pool is closed."""
+        """Remove the run that has ended, then wait for the next run and return it.
+
+        Return None once the pool is closed and no run can start.
+        """
         with self._change:
             if ended is not None:
                 self._running.remove(ended)
-                # Waking the others costs a short job much of its time, so only if it matters to them.
+                # Waking other threads is slow compared with a short job, so do it only if they can proceed.
                 if not self._waiting or self._free() > 0:
                     self._change.notify_all()
             self._change.wait_for(lambda: self._can_begin() or self._is_closed)
@@ -221,12 +244,15 @@ class HandlerThreads:
             return self._running[-1]
 
     def _can_begin(self) -> bool:
-        """Return whether a run is waiting and can start: one that must be alone waits for all others."""
+        """Return whether there is a queued run that can start now.
+
+        A job that must run alone can start only after all running jobs have ended.
+        """
         return bool(self._waiting) and not (self._waiting[0].is_alone and self._running)
 
 
 def _keep_decimal_context(variables: Variables) -> None:
-    """Make a `decimal` context that a job has set apply to the later jobs of its thread too.
+    """Copy the `decimal` context that a job has set to its thread, so that later jobs use it too.
 
     Each job has its own context variables, but Python documents the `decimal` context as per thread.
     """

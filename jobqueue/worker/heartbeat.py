@@ -1,10 +1,10 @@
-"""Keeps leases alive: when to renew each one, and how long it's certainly ours.
+"""Renews a worker's leases, and tracks how long each lease is certain to be valid.
 
 It measures durations on the worker's own clock, and never compares that clock with the queue's. A lease lasts
 at least its length from the moment it was requested, whatever either clock says.
 
 `Worker` adds each lease that it gets, and drops it when it's done with the job. In between, the heartbeat's
-thread renews it. A lease counts as lost once the queue refuses a renewal, or none is confirmed in time.
+thread renews it. A lease counts as lost once the queue rejects a renewal, or none is confirmed in time.
 """
 
 import logging
@@ -38,9 +38,9 @@ class HeldLease:
         lease: the `Lease` from the latest poll or renewal.
         confirmed_until: until when, on the worker's clock, it is sure to be ours.
         renew_at: when it is renewed next.
-        is_refused: the queue has refused a renewal, so the lease is lost.
+        is_refused: the queue has rejected a renewal, so the lease is lost.
         asked_at: when the renewal that is under way was sent; None if there is none.
-        waited_millis: how long the renewals since the last successful one have waited for their answers.
+        waited_millis: how long the renewals since the last successful one have waited for responses.
         lock: held during a renewal, since both the heartbeat and a handler's checkpoint renew the lease.
     """
 
@@ -59,13 +59,13 @@ class Heartbeat:
     Args:
         queue: a queue, or a client of one.
         lease_millis: how long a lease is asked to last from each renewal.
-        margin_millis: how long before its end an unconfirmed lease counts as lost.
+        margin_millis: how long before its expiry time an unconfirmed lease counts as lost.
         time: the worker's clock.
         tell: a callback that gets an event name, such as "renewed" or "refused", the lease, and a message.
 
     Attributes:
-        denied: the error if the last request was refused because of our credentials; otherwise None.
-        is_unanswered: whether a request has got no answer since the last poll that got one.
+        denied: the error if the last request was rejected because of our credentials; otherwise None.
+        is_unanswered: whether a request has got no response since the last poll that got one.
     """
 
     def __init__(
@@ -96,7 +96,10 @@ class Heartbeat:
         return held
 
     def drop(self, held: HeldLease) -> bool:
-        """Stop renewing a lease that was reported, released or lost. Return False if that already happened."""
+        """Stop renewing a lease that was reported, released or lost.
+
+        Return False if the lease had already been dropped.
+        """
         with self._lock:
             if self._held.get(held.lease.job_id) is not held:
                 return False
@@ -104,31 +107,34 @@ class Heartbeat:
             return True
 
     def is_lost(self, held: HeldLease) -> bool:
-        """Return whether a lease may be lost; then the worker must not use it any more."""
+        """Return whether a lease may be lost, in which case the worker must stop using it."""
         # Ask the clock, not the renewing thread: that one may hang in a request that never ends.
         return held.is_refused or self._time.now() >= held.confirmed_until - self._margin_millis
 
     def was_held_up(self, held: HeldLease) -> bool:
-        """Return whether a lease's renewals have waited for answers for a third of its length or more."""
+        """Return whether a lease's renewals have waited for responses for at least a third of the lease."""
         asked_at = held.asked_at
         waiting_millis = 0 if asked_at is None else self._time.now() - asked_at
         return held.waited_millis + waiting_millis >= self._interval_millis
 
-    # -- beating -----------------------------------------------------------------------------------------
+    # -- renewing ----------------------------------------------------------------------------------------
 
     def run(self, is_over: Callable[[], bool]) -> None:
-        """Keep renewing due leases until `is_over()` is true. An error is logged, and the loop continues."""
-        rest = threading.Event()
+        """Keep renewing the leases that are due, until `is_over()` is true.
+
+        If a renewal raises an exception, it's logged and the loop continues.
+        """
+        never_set = threading.Event()
         while not is_over():
             millis = LOOK_MILLIS
             try:
                 millis = min(self.beat(), LOOK_MILLIS)
             except Exception:
                 _logger.exception("a renewal failed; the worker will try again")
-            rest.wait(millis / 1000)
+            never_set.wait(millis / 1000)
 
     def beat(self) -> int:
-        """Renew the leases that are due; return the milliseconds until the next renewal."""
+        """Renew the leases that are due, and return the milliseconds until the next renewal."""
         with self._beating:
             with self._lock:
                 alive = [held for held in self._held.values() if not self.is_lost(held)]
@@ -138,11 +144,13 @@ class Heartbeat:
                 self._renew_together(
                     [held for held in alive if now >= held.renew_at - self._interval_millis // 2]
                 )
-            coming = [held.renew_at for held in alive if not self.is_lost(held)]
-            return max(1, min(coming, default=self._time.now() + self._interval_millis) - self._time.now())
+            renewal_times = [held.renew_at for held in alive if not self.is_lost(held)]
+            return max(
+                1, min(renewal_times, default=self._time.now() + self._interval_millis) - self._time.now()
+            )
 
     def _renew_together(self, due: list[HeldLease]) -> None:
-        """Renew some leases in one call."""
+        """Renew these leases, in a single call if the queue has `renew_many`."""
         queue = self._queue
         if len(due) == 1 or not renews_many(queue):
             for held in due:
@@ -155,19 +163,19 @@ class Heartbeat:
             asked_at = self._time.now()
             for held in locked:
                 held.asked_at = asked_at
-            answers: Sequence[Lease | Exception]
+            results: Sequence[Lease | Exception]
             try:
-                answers = queue.renew_many(items, self._lease_millis) if items else []
+                results = queue.renew_many(items, self._lease_millis) if items else []
             except (StoreError, PermissionError) as error:
-                answers = [error] * len(locked)
-            for held, answer in zip(locked, answers, strict=True):
-                self._record_answer(held, asked_at, answer)
+                results = [error] * len(locked)
+            for held, result in zip(locked, results, strict=True):
+                self._record_answer(held, asked_at, result)
         finally:
             for held in locked:
                 held.lock.release()
 
     def renew(self, held: HeldLease, checkpoint: str | None = None) -> bool:
-        """Renew one lease now; return False if it could not be done."""
+        """Renew one lease now, and return whether that succeeded."""
         with held.lock:
             if self.is_lost(held):
                 return False
@@ -175,45 +183,48 @@ class Heartbeat:
             lease = held.lease
             held.asked_at = asked_at
             # Pass a checkpoint only if there is one: a learner's queue may not take that argument.
-            more = () if checkpoint is None else (checkpoint,)
-            answer: Lease | Exception
+            extra_args = () if checkpoint is None else (checkpoint,)
+            result: Lease | Exception
             try:
-                answer = self._queue.renew(lease.job_id, lease.token, self._lease_millis, *more)
+                result = self._queue.renew(lease.job_id, lease.token, self._lease_millis, *extra_args)
             except (JobQueueError, PermissionError) as error:
-                answer = error
-            return self._record_answer(held, asked_at, answer)
+                result = error
+            return self._record_answer(held, asked_at, result)
 
-    def _record_answer(self, held: HeldLease, asked_at: int, answer: Lease | Exception) -> bool:
-        """Update a held lease with a renewal's result or error; return whether the lease was renewed."""
+    def _record_answer(self, held: HeldLease, asked_at: int, result: Lease | Exception) -> bool:
+        """Update a held lease with a renewal's new lease or error, and return whether it was renewed."""
         before = held.lease
-        if isinstance(answer, Exception):
+        if isinstance(result, Exception):
             held.waited_millis += self._time.now() - asked_at
         else:
             held.waited_millis = 0
         held.asked_at = None
-        if isinstance(answer, StoreError | PermissionError):
-            # Neither is a refusal of this lease, so it is tried again for as long as the lease lasts.
+        if isinstance(result, StoreError | PermissionError):
+            # Neither error means that the lease is lost, so retry for as long as the lease lasts.
             held.renew_at = asked_at + max(1, self._interval_millis // RENEW_PARTS)
-            self.unanswered(before, answer)
+            self.unanswered(before, result)
             return False
-        if isinstance(answer, Exception):
+        if isinstance(result, Exception):
             held.is_refused = True
             if self._held.get(before.job_id) is held:  # else the worker has just released or reported it
-                self._emit("refused", before, str(answer))
+                self._emit("refused", before, str(result))
             return False
         self.denied = None
-        held.lease = answer
+        held.lease = result
         # `max_run_millis` can cap a renewal. So trust the lease only for as much longer as it has really grown.
-        grown = held.confirmed_until + answer.lease_until - before.lease_until
+        grown = held.confirmed_until + result.lease_until - before.lease_until
         held.confirmed_until = max(held.confirmed_until, min(asked_at + self._lease_millis, grown))
         held.renew_at = asked_at + self._interval_millis
-        self._emit("renewed", answer, "")
+        self._emit("renewed", result, "")
         return True
 
     # -- handlers and reports ----------------------------------------------------------------------------
 
     def keep(self, held: HeldLease, checkpoint: str) -> bool:
-        """Renew one lease now and store a checkpoint with it; return False, and never raise, if that failed."""
+        """Save a checkpoint by renewing the lease now, and return whether that succeeded.
+
+        This method never raises.
+        """
         try:
             return self.renew(held, check_text("checkpoint", checkpoint))
         except Exception as error:  # it is called inside a handler, whose work must not end because of it
@@ -221,7 +232,7 @@ class Heartbeat:
             return False
 
     def unanswered(self, lease: Lease | None, error: StoreError | PermissionError) -> None:
-        """Record that a request got no answer, or was refused because of our credentials."""
+        """Record that a request got no response, or was rejected because of the worker's credentials."""
         self.denied = error if isinstance(error, PermissionError) else None
         self.is_unanswered = self.denied is None
         self._emit("unanswered", lease, str(error))

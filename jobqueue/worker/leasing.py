@@ -1,4 +1,4 @@
-"""What a worker asks of its queue: five calls that it needs, and others that it uses if they're there.
+"""The five queue methods that a worker requires, and the optional ones that it uses if they exist.
 
 The checks use `hasattr` and not `isinstance`, which from Python 3.12 on misses what a wrapper passes on with
 `__getattr__`.
@@ -25,7 +25,7 @@ class PollSettings:
 
 
 class LeasingQueue(Protocol):
-    """What a worker needs of a queue: a `JobQueue`, a `QueueClient`, or a learner's own.
+    """The methods that a worker requires of a `JobQueue`, a `QueueClient`, or a learner's own queue.
 
     The protocols below it are optional: a worker uses each where a queue has it.
     """
@@ -45,39 +45,39 @@ class LeasingQueue(Protocol):
         """Report a failure."""
 
     def release(self, job_id: str, token: str, /) -> None:
-        """Give a job back; its attempt doesn't count."""
+        """Return a job to the queue without counting the attempt."""
 
 
 class RenewsMany(Protocol):
     """A queue that renews all of a worker's leases in one call."""
 
     def renew_many(self, items: list[tuple[str, str]], lease_millis: int, /) -> Sequence[Lease | Exception]:
-        """Extend the lease of each (job id, token); return the leases, or the errors that refused them."""
+        """Extend the lease of each (job id, token), and return the new lease or an error for each."""
 
 
 class CompletesMany(Protocol):
     """A queue that takes several successes in one call."""
 
     def complete_many(self, items: list[tuple[str, str, str | None]], /) -> Sequence[Exception | None]:
-        """Complete each (job id, token, result); return for each None, or the error that refused it."""
+        """Complete each (job id, token, result), and return None or an error for each."""
 
 
 class Notifies(Protocol):
     """A queue that wakes an idle worker when there is work."""
 
     def listening(self, is_over: Callable[[], bool], /) -> AbstractContextManager[Callable[[int], object]]:
-        """Yield the function that an idle worker waits with."""
+        """Yield a sleep function for an idle worker, which returns early when there is work."""
 
 
 class KeepsHistory(Protocol):
     """A queue that knows a job's earlier attempts."""
 
     def history(self, job_id: str, /) -> list[Attempt]:
-        """Return one record for each time the job was handed out, oldest first."""
+        """Return one record for each delivery of the job, oldest first."""
 
 
 class SavesCommits(Protocol):
-    """A queue for which one commit with a completion and a poll is faster than two."""
+    """A queue that is faster if a completion and the next poll share one commit."""
 
     def complete_and_poll(
         self, done: Lease, result: str | None, lease_millis: int, types: Iterable[str], /
@@ -86,7 +86,10 @@ class SavesCommits(Protocol):
 
 
 def check_queue(queue: object) -> None:
-    """Reject a queue that polls one job at a time, as those of the exercises do, and name what it lacks."""
+    """Raise `TypeError` for a queue that has `poll` but no `poll_many`, as the exercises' queues do.
+
+    The message lists the missing methods.
+    """
     if hasattr(queue, "poll") and not hasattr(queue, "poll_many"):
         missing = [name for name in vars(LeasingQueue) if not name.startswith("_") and not hasattr(queue, name)]
         raise TypeError(
@@ -96,22 +99,22 @@ def check_queue(queue: object) -> None:
 
 
 def renews_many(queue: object) -> TypeGuard[RenewsMany]:
-    """Return whether a queue has `renew_many`."""
+    """Return whether a queue has a `renew_many` method."""
     return getattr(queue, "renew_many", None) is not None
 
 
 def completes_many(queue: object) -> TypeGuard[CompletesMany]:
-    """Return whether a queue has `complete_many`."""
+    """Return whether a queue has a `complete_many` method."""
     return getattr(queue, "complete_many", None) is not None
 
 
 def notifies(queue: object) -> TypeGuard[Notifies]:
-    """Return whether a queue has `listening`."""
+    """Return whether a queue can notify an idle worker of new jobs, through a `listening` method."""
     return hasattr(queue, "listening")
 
 
 def keeps_history(queue: object) -> TypeGuard[KeepsHistory]:
-    """Return whether a queue has `history`."""
+    """Return whether a queue has a `history` method."""
     return hasattr(queue, "history")
 
 
@@ -127,9 +130,9 @@ def polls_wait(queue: object) -> bool:
 
 
 def max_attempts_of(queue: object) -> int | None:
-    """Return how many attempts a queue gives a job; None if it doesn't say."""
-    most = getattr(queue, "max_attempts", None)
-    return most if isinstance(most, int) else None
+    """Return the maximum number of attempts that a queue allows a job, or None if that's unknown."""
+    max_attempts = getattr(queue, "max_attempts", None)
+    return max_attempts if isinstance(max_attempts, int) else None
 
 
 def has_yet_to_learn_max_attempts(queue: object) -> bool:
@@ -138,11 +141,14 @@ def has_yet_to_learn_max_attempts(queue: object) -> bool:
 
 
 def active_limits_of(queue: object) -> ActiveLimits | None:
-    """Return the state of a queue's limits; None if this process has none, as with an HTTP client."""
+    """Return a queue's `ActiveLimits`, or None if they aren't in this process, as with an HTTP client."""
     active = getattr(queue, "_active_limits", None)
     return active if isinstance(active, ActiveLimits) else None
 
 
 def why_writes_wait(queue: object) -> str:
-    """Return the likely cause and cure when a renewal waits for long; "" if the queue knows none."""
+    """Return the queue's explanation of why a write can block for long, and how to fix that.
+
+    Return "" if the queue offers no explanation.
+    """
     return getattr(queue, "why_writes_wait", "")

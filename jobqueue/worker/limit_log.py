@@ -1,4 +1,4 @@
-"""Logs that a dispatch limit has fallen or recovered, which explains a worker that idles beside ready jobs."""
+"""Logs when a dispatch limit falls or recovers, to explain why a worker is idle while jobs are ready."""
 
 import logging
 import threading
@@ -9,23 +9,23 @@ from jobqueue.worker import leasing
 _logger = logging.getLogger("jobqueue.worker")
 
 QUIET_MILLIS = 60_000
-"""For this long after a logged fall, only a deeper one is logged. Under an overload, it falls all the time."""
+"""After a logged drop, only a new low is logged for this long. Under overload, the limit drops constantly."""
 
 
 class LimitLog:
-    """Logs a type's limit when it's lower than the log last said, and once when it's back at its ceiling."""
+    """Logs when a job type's dispatch limit drops, and once more when it's back at its ceiling."""
 
     def __init__(self, queue: leasing.LeasingQueue, types: list[str], time: TimeSource) -> None:
         self._queue = queue
         self._types = types
         self._time = time
-        self._logged: dict[str, int] = {}  # by type, the limit in its latest line
-        self._fell_to: dict[str, int] = {}  # by type, the limit in its latest line about a fall
+        self._logged: dict[str, int] = {}  # by type, the limit that was logged last
+        self._fell_to: dict[str, int] = {}  # by type, the limit in the latest message about a drop
         self._quiet_until: dict[str, int] = {}
         self._lock = threading.Lock()  # handler threads poll too
 
     def update(self) -> None:
-        """Log what has changed. It sends nothing to the store."""
+        """Log any change in the dispatch limits of the worker's job types, without querying the store."""
         active = leasing.active_limits_of(self._queue)
         if active is None or active.dispatch is None:
             return

@@ -1,8 +1,8 @@
-"""Gets a worker its jobs: polls the queue whenever a handler thread is free, and backs off while it's empty.
+"""Polls the queue whenever a handler thread is free, and backs off while the queue is empty.
 
 `Worker` runs `Poller.poll_until_stopped` in a thread of its own. `hand_over` starts renewing each lease, and
-queues a `Run` for the handler threads. It releases at once what the worker shouldn't keep: everything after a
-stop or a very slow poll, and the jobs that a possible poison job could take down (see `poison.py`).
+queues a `Run` for the handler threads. It immediately releases the jobs that the worker shouldn't keep: all of
+them after a stop or a very slow poll, and those that could crash with a possible poison job (see `poison.py`).
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -21,9 +21,9 @@ from jobqueue.worker.reports import Polled, Reporter
 from jobqueue.worker.timers import StopSignal
 
 LONGEST_CLAIM_MILLIS = 1000
-"""How long one poll over HTTP may wait for work at most."""
+"""The maximum time that one poll over HTTP waits for a job."""
 _LONG_POLL_PARTS = 10
-"""Nor does it wait for more than a tenth of a lease: the worker counts a lease's time from when it asked."""
+"""A poll also waits at most a tenth of a lease, because the worker times a lease from its request."""
 
 
 class Poller:
@@ -66,14 +66,16 @@ class Poller:
         self._limit_log = LimitLog(queue, settings.types, time)
         # With one job at a time, a poison job can't take others with it.
         self._guard = PoisonGuard(queue) if settings.threads > 1 or settings.batch > 1 else None
-        self._takes_batches = True  # False while the latest jobs include one that the guard keeps apart
+        self._takes_batches = True  # False while the latest poll's jobs include a possible poison job
         self._was_slow = False  # the latest poll with a job took half a lease or more
         self._long_poll_millis = 0  # how long the queue may wait for work before it answers a poll
         if leasing.polls_wait(queue):
             self._long_poll_millis = min(LONGEST_CLAIM_MILLIS, settings.lease_millis // _LONG_POLL_PARTS)
 
     def poll_until_stopped(self, threads: HandlerThreads, rest_millis: Callable[[int], int]) -> None:
-        """Poll whenever a thread is free. After `n` polls in a row without a job, wait for `rest_millis(n)`.
+        """Poll for jobs whenever a handler thread is free, until the worker is stopped.
+
+        After `n` consecutive polls without a job, wait for `rest_millis(n)`.
 
         Raises:
             PermissionError: the queue doesn't accept the worker's token.
@@ -93,15 +95,15 @@ class Poller:
                 should_rest = self._try_to_poll(threads, free)
                 idle_polls = idle_polls + 1 if should_rest else 0
                 if should_rest and self._heart.denied is None:
-                    # A store that is down can't wake anybody, and asking it when to wake only fails again.
+                    # A store that is down sends no notifications, and waiting for one would only fail again.
                     is_down = self._heart.is_unanswered and self._wait is None
                     wait = self._stop.sleep if is_down else wait_for_work
                     wait(rest_millis(idle_polls))
 
     def _try_to_poll(self, threads: HandlerThreads, free: int) -> bool:
-        """Poll for jobs; return whether the worker should rest now.
+        """Poll for jobs, and return whether the worker should sleep before it polls again.
 
-        That is after an error, or after an empty poll in which the server didn't already wait.
+        It should after an error, or after an empty poll in which the server didn't already wait.
         """
         asked_at = self._time.now()
         try:
@@ -117,7 +119,10 @@ class Poller:
         return True
 
     def poll(self, threads: HandlerThreads, free: int, *, wait_millis: int = 0) -> int:
-        """Poll for `free` jobs, or a whole batch, and pass them to the threads; return how many were kept."""
+        """Lease jobs, pass them to the handler threads, and return how many the worker kept.
+
+        The poll asks for one job per `free` thread, or for a whole batch if that is larger.
+        """
         was_slow = self._was_slow
         kept = self.hand_over(threads, self._ask(free, wait_millis), free=free)
         if self._was_slow and not was_slow and not self._stop.is_set():  # its jobs were released
@@ -125,7 +130,7 @@ class Poller:
         return kept
 
     def _ask(self, free: int, wait_millis: int) -> Polled:
-        """Send one poll."""
+        """Send one poll request to the queue, and return the leases with the time of the request."""
         settings = self._settings
         asked_at = self._time.now()
         limit = max(free, settings.batch) if self._takes_batches else free
@@ -139,20 +144,22 @@ class Poller:
         return Polled(leases, asked_at)
 
     def hand_over(self, threads: HandlerThreads, polled: Polled, *, free: int, wakes: bool = True) -> int:
-        """Pass newly leased jobs to the handler threads, and return how many were kept; release the others.
+        """Pass newly leased jobs to the handler threads, and return how many the worker kept.
 
-        `wakes` is False if the calling thread is about to take the job itself.
+        The other jobs are released. `wakes` is False if the calling thread is about to take the job itself.
         """
         held_leases = [self._heart.add(lease, polled.asked_at) for lease in polled.leases]
-        cares = [Care() if self._guard is None else self._guard.care_for(lease) for lease in polled.leases]
+        precautions = [
+            Care() if self._guard is None else self._guard.care_for(lease) for lease in polled.leases
+        ]
         runs = [
             Run(held, self._heart, self._handlers[held.lease.type], is_alone=care.is_alone)
-            for held, care in zip(held_leases, cares, strict=True)
+            for held, care in zip(held_leases, precautions, strict=True)
         ]
         for run in runs:
             self._emit("leased", run.lease, "")
         if runs:
-            self._takes_batches = not any(care.no_batch for care in cares)
+            self._takes_batches = not any(care.no_batch for care in precautions)
 
         # The worker counts a lease from when it asked. After a slow poll, as behind a backlog, too little is
         # left to renew it in time. But if every poll is slow, asking again wouldn't help.
@@ -160,15 +167,18 @@ class Poller:
         kept = [] if is_slow and not self._was_slow else self._runs_to_keep(runs, free)
         if runs:
             self._was_slow = is_slow
-        # Release the others before any handler starts: it could crash the process at once.
+        # Release the others before any handler starts: it could crash the process immediately.
         self._reporter.release(runs[len(kept) :])
-        refused = threads.add(kept, wakes=wakes)
-        self._reporter.release(refused)
+        rejected = threads.add(kept, wakes=wakes)
+        self._reporter.release(rejected)
         self._limit_log.update()
-        return len(kept) - len(refused)
+        return len(kept) - len(rejected)
 
     def _runs_to_keep(self, runs: list[Run], free: int) -> list[Run]:
-        """Return as many of these jobs as the worker can hold, and none behind one that must run alone."""
+        """Return the newly leased runs that the worker should keep instead of releasing.
+
+        The list ends at the first job that must run alone. It's empty once the worker is stopping.
+        """
         if self._stop.is_set():
             return []
         kept = []
@@ -180,7 +190,10 @@ class Poller:
 
     @contextmanager
     def _idle_wait(self) -> Iterator[Callable[[int], object]]:
-        """Yield the function that an idle worker waits with; new work wakes it, if the queue can notify."""
+        """Yield the sleep function that an idle worker calls between polls.
+
+        If the queue sends notifications, the function returns early when a job arrives.
+        """
         if self._wait is not None:
             yield self._wait
         elif leasing.notifies(self._queue):

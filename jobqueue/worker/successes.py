@@ -27,7 +27,7 @@ class Successes:
         self._sending = threading.Lock()
 
     def add(self, run: Run) -> None:
-        """Keep a run for the next `send`."""
+        """Add a successful run to those that the next `send` reports."""
         with self._lock:
             self._runs.append(run)
 
@@ -43,7 +43,7 @@ class Successes:
                 self._report(runs)
 
     def send_until(self, handlers_ended: threading.Event) -> None:
-        """Send every `LONGEST_DELAY_MILLIS`, and a last time once the event is set."""
+        """Report the collected runs every `MAX_DELAY_MILLIS`, and a last time once `handlers_ended` is set."""
         while not handlers_ended.wait(LONGEST_DELAY_MILLIS / 1000):
             self.send()
         self.send()
