@@ -1,4 +1,4 @@
-"""Scheduling: the order in which ready jobs are handed out, and the limits that hold jobs back.
+"""The order in which ready jobs are delivered, and the limits that hold jobs back.
 
 strict.py        strict priority, and `PlainSchedule`, which a queue with default options uses; start here
 interface.py     what a store asks of a schedule

@@ -1,7 +1,9 @@
-"""Weighted bands: high, normal and low share the slots of a cycle; a job that waits long moves up a band.
+"""Weighted scheduling, in which the high, normal and low bands share the slots of a repeating cycle.
 
-A band is a priority class. With the cycle "HHHNNL", three of every six hand-outs go to the high band, two to
-normal and one to low. `WeightedBands` is the setting, and `BandTurns` is one queue's place in the cycle.
+A band is a priority class. With the cycle "HHHNNL", three of every six deliveries go to the high band, two to
+normal and one to low. With aging, a job that waits long moves up a band.
+
+`WeightedBands` is the setting, and `BandTurns` is one queue's position in the cycle.
 `LaneSchedule` asks it for each pick; it chooses the band, and leaves the choice of tenant to `tenants.py`.
 """
 
@@ -37,7 +39,10 @@ class WeightedBands:
     aging_millis: int | None = None
 
     def __post_init__(self) -> None:
-        """Validate the arguments: the cycle must have 1 to `LONGEST_CYCLE` slots, each H, N or L."""
+        """Validate the arguments.
+
+        The cycle must have 1 to `MAX_CYCLE_SLOTS` slots, each H, N or L.
+        """
         if not isinstance(self.cycle, str):
             raise TypeError(f"cycle: expected a str such as 'HHHNNL', found {type(self.cycle).__name__}")
         if not 1 <= len(self.cycle) <= LONGEST_CYCLE:
@@ -98,7 +103,7 @@ class BandTurns:
         self._tenants: dict[str, TenantTurns[Any]] = {band: config.tenants.begin() for band in BANDS}
 
     def pick(self, lanes: Lanes, open_groups: Mapping[str, Sequence[Group]]) -> Ticket | None:
-        """Return the next job and advance the cycle; None, without advancing, if no band has a job.
+        """Return the next job and advance the cycle, or return None without advancing if no band has a job.
 
         Args:
             lanes: the ready jobs.
@@ -108,7 +113,7 @@ class BandTurns:
         return None if band is None else self._tenants[band].pick(band, lanes, open_groups[band])
 
     def slots_away(self, band: str, open_groups: Mapping[str, Sequence[Group]]) -> int | None:
-        """Return how many slots of other bands with work come before the next one of this band.
+        """Return how many slots of other bands with ready jobs come before this band's next slot.
 
         None if this band has no slot, and has to wait until others have no work.
         """
@@ -133,7 +138,7 @@ class BandTurns:
         self._tenants[band].changed(tenant)
 
     def last_served(self) -> Mapping[str, str | None] | None:
-        """Return the tenant that each band served last; None unless tenants take turns by round robin."""
+        """Return the tenant that each band served last, or None unless tenants use round robin."""
         served = {
             band: turns.last for band, turns in self._tenants.items() if isinstance(turns, RoundRobinTurns)
         }
@@ -150,18 +155,21 @@ class BandTurns:
             turns.load(snapshot.tenants[band])
 
     def _take_slot(self, open_groups: Mapping[str, Sequence[Group]]) -> str | None:
-        """Return the band of the next slot that has work, and move past that slot; None if no band has work."""
+        """Return the next band in the cycle that has an eligible job, and advance past its slot.
+
+        Return None if no band has such a job.
+        """
         for step in range(len(self._cycle)):
-            place = (self._slot + step) % len(self._cycle)
-            if open_groups.get(self._cycle[place]):
-                self._slot = (place + 1) % len(self._cycle)
-                return self._cycle[place]
+            slot = (self._slot + step) % len(self._cycle)
+            if open_groups.get(self._cycle[slot]):
+                self._slot = (slot + 1) % len(self._cycle)
+                return self._cycle[slot]
         # A band without a slot is served when no band that has one could be.
         return next((band for band in BANDS if open_groups.get(band)), None)
 
 
 def band_at(band: str, ready_since: int, now: int, aging_millis: int | None) -> str:
-    """Return a job's effective band: one band higher for each full `aging_millis` that it has been ready.
+    """Return a job's effective band, which is one higher for each full `aging_millis` that it has been ready.
 
     >>> [band_at("L", 0, now, 60_000) for now in (59_999, 60_000, 120_000, 900_000)]
     ['L', 'N', 'H', 'H']
@@ -173,7 +181,7 @@ def band_at(band: str, ready_since: int, now: int, aging_millis: int | None) -> 
 
 
 def next_age_at(band: str, ready_since: int, now: int, aging_millis: int | None) -> int | None:
-    """Return the next instant at which the job gains a band; None if it gains none any more.
+    """Return when aging next moves a job up a band, or None if it never will.
 
     >>> next_age_at("L", 0, 61_000, 60_000), next_age_at("L", 0, 120_000, 60_000)
     (120000, None)

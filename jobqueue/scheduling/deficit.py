@@ -1,9 +1,10 @@
-"""Deficit round robin: each tenant gets the same amount of work, not the same number of jobs.
+"""Deficit round robin, which gives each tenant the same total job cost instead of the same number of jobs.
 
 Each turn of a tenant adds a quantum to its credit, and its jobs are paid from that. With a quantum of 10, a job
-that costs 25 is handed out in its tenant's third turn, and leaves a credit of 5.
+that costs 25 is delivered in its tenant's third turn, and leaves a credit of 5.
 
-`DeficitTurns` is the algorithm, for one band. `Race` only speeds it up, and picks the same jobs.
+`DeficitTurns` is the algorithm, for one band. `Race` is an optimization that picks the same jobs. It skips
+the turns in which no tenant can afford its next job. In a round, every tenant has one turn.
 """
 
 from collections.abc import Sequence
@@ -35,7 +36,7 @@ class DeficitRoundRobin:
     quantum: int = 10
 
     def __post_init__(self) -> None:
-        """Refuse a quantum that would never pay for a job."""
+        """Reject a quantum that isn't a positive integer."""
         check_integer("quantum", self.quantum, low=1)
 
     def begin(self) -> "DeficitTurns":
@@ -67,15 +68,15 @@ class DeficitTurns:
         """Return the next job that its tenant has enough credit for, and deduct the job's cost."""
         if self._race is not None and not self._race.goes_on_with(groups):
             self._end_race()
-        walked = 0
+        turns_taken = 0
         while (ticket := self._paid_job(lanes, groups)) is None:
-            walked += 1
-            self._turn = self._next_turn(lanes, groups, walked)
+            turns_taken += 1
+            self._turn = self._next_turn(lanes, groups, turns_taken)
         self._credit[ticket.tenant] -= ticket.cost
         return ticket
 
     def emptied(self, tenant: str) -> None:
-        """Reset the credit of a tenant that has no ready jobs left: idle tenants don't keep credit."""
+        """Reset the credit of a tenant that has no ready jobs left, so that idle tenants can't save credit."""
         if self._race is not None:
             self._race.withdraw(tenant)
             self._race.stale.discard(tenant)
@@ -98,13 +99,16 @@ class DeficitTurns:
         self._race = None
 
     def _paid_job(self, lanes: Lanes, groups: Sequence[Group]) -> Ticket | None:
-        """Return the next job of the tenant whose turn it is, if its credit covers that."""
+        """Return the next job of the tenant whose turn it is, or None if its credit doesn't cover the cost."""
         ticket = None if self._turn is None else lanes.best_of(self._turn, groups)
         return ticket if ticket is not None and ticket.cost <= self._credit.get(ticket.tenant, 0) else None
 
-    def _next_turn(self, lanes: Lanes, groups: Sequence[Group], walked: int) -> str:
-        """Give the next tenant its turn and a quantum; after a long walk, jump to the first that can pay."""
-        if self._race is None and walked <= LONGEST_WALK:
+    def _next_turn(self, lanes: Lanes, groups: Sequence[Group], turns_taken: int) -> str:
+        """Add a quantum to the next tenant's credit, and return that tenant.
+
+        After `MAX_SINGLE_TURNS` turns without a pick, skip to the first tenant that can afford its job.
+        """
+        if self._race is None and turns_taken <= LONGEST_WALK:
             tenant = lanes.next_tenant(groups, self._turn)
             self._credit[tenant] = self._credit.get(tenant, 0) + self._quantum
             return tenant
@@ -119,7 +123,7 @@ class DeficitTurns:
 
 
 class Race:
-    """The tenants of a band in the order in which they will be able to pay: by round, then by name.
+    """Orders a band's tenants by the round in which each can afford its next job, and then by name.
 
     The rounds are computed instead of played one by one. Every tenant gets one quantum per round, so the round
     in which a tenant can afford its job is known when the tenant is added. Its credit at any moment follows
@@ -139,7 +143,7 @@ class Race:
         self.stale = {name for group in groups for name in group.names}
 
     def goes_on_with(self, groups: Sequence[Group]) -> bool:
-        """Replace the groups that can be served; return False if the race must be rebuilt instead.
+        """Switch to these eligible groups, or return False if the tenant order must be rebuilt instead.
 
         That's the case if the groups that were added or removed have more than `FEW_TENANTS` lanes.
         """
@@ -152,7 +156,10 @@ class Race:
         return True
 
     def first(self, lanes: Lanes, groups: Sequence[Group]) -> str:
-        """Skip to the first turn in which a tenant can afford its job; credit that tenant and return it."""
+        """Skip to the first turn in which a tenant can afford its job, and return that tenant.
+
+        The quanta that the tenant earned in the skipped rounds are added to its credit.
+        """
         for name in self.stale:
             self.withdraw(name)
             if (ticket := lanes.best_of(name, groups)) is not None:
@@ -166,7 +173,7 @@ class Race:
         return tenant
 
     def withdraw(self, tenant: str) -> None:
-        """Remove a tenant from the race, and add the quanta that it earned there to its credit."""
+        """Remove a tenant from the order, and add the quanta that it has earned meanwhile to its credit."""
         joined = self._joined.pop(tenant, None)
         if joined is not None:
             earned = (self._turns_of(tenant) - joined) * self._quantum
@@ -174,19 +181,22 @@ class Race:
             self._order.drop(tenant)
 
     def end(self) -> None:
-        """Remove all tenants from the race, and bring their credits up to date."""
+        """Remove all tenants from the order, and bring their credits up to date."""
         for tenant in list(self._joined):
             self.withdraw(tenant)
 
-    def _join(self, tenant: str, price: int) -> None:
-        """Enter a tenant at the round in which it can pay this price."""
-        missing = price - self._credit.get(tenant, 0)
+    def _join(self, tenant: str, cost: int) -> None:
+        """Insert a tenant into the order, at the round in which its credit will cover `cost`."""
+        missing = cost - self._credit.get(tenant, 0)
         quanta = -(-missing // self._quantum)  # the division, rounded up
         turns = max(1, quanta)  # even with enough credit, it has to wait for its turn
         self._joined[tenant] = self._turns_of(tenant)
         self._order.put(tenant, (self._joined[tenant] + turns, tenant))
 
     def _turns_of(self, tenant: str) -> int:
-        """Return how many turns a tenant has had: one per round, counting this round only after its turn."""
+        """Return how many turns a tenant has had.
+
+        That's one per round. The current round counts only once the tenant's turn in it has come.
+        """
         is_to_come = self._turn is None or tenant > self._turn
         return self._round - 1 if is_to_come else self._round

@@ -1,4 +1,4 @@
-"""A heap that can also remove items from its middle; the smallest key comes first.
+"""A min-heap that can also remove any item, not only the smallest.
 
 To remove an item from the middle of a heap, you would have to search for it. Instead the heap forgets its
 key, and skips the stale entry when it reaches the top. Stale entries never outnumber the others by more than
@@ -15,7 +15,7 @@ _STALE_ALLOWED = 16
 
 
 class IndexedHeap(Generic[T]):
-    """Items with comparable keys, smallest key first; O(log n) for each operation, averaged over many.
+    """A min-heap of items with comparable keys, in which each operation takes amortized O(log n) time.
 
     `keys` has the key of each item in it. `heap` may have stale entries, too, none smaller than its first.
 
@@ -37,19 +37,19 @@ class IndexedHeap(Generic[T]):
         return len(self.keys)
 
     def put(self, item: T, key: Any) -> None:
-        """Add an item, or move it to the place of its new key."""
+        """Add an item with this key, or change its key if it's already in the heap."""
         self.keys[item] = key
         heappush(self.heap, (key, item))
         if len(self.heap) > 2 * len(self.keys) + _STALE_ALLOWED:
             self._rebuild()
 
     def drop(self, item: T) -> None:
-        """Remove an item; if it isn't in the heap, nothing happens."""
+        """Remove an item if it's in the heap."""
         if self.keys.pop(item, None) is not None and (len(self.heap) > 2 * len(self.keys) + _STALE_ALLOWED):
             self._rebuild()
 
     def key_of(self, item: T) -> Any:
-        """Return the key of an item; None if it isn't in the heap."""
+        """Return an item's key, or None if the item isn't in the heap."""
         return self.keys.get(item)
 
     def items(self) -> Iterable[tuple[Any, T]]:
@@ -62,34 +62,37 @@ class IndexedHeap(Generic[T]):
         No entry of a heap is smaller than its parent, so whole subtrees are skipped. An item that was removed
         and added again is yielded only once.
         """
-        places = [0]
+        indexes = [0]
         yielded = set()
-        while places:
-            place = places.pop()
-            if place >= len(self.heap) or not self.heap[place][0] < key:
+        while indexes:
+            index = indexes.pop()
+            if index >= len(self.heap) or not self.heap[index][0] < key:
                 continue
-            found, item = self.heap[place]
-            if item not in yielded and self.keys.get(item) == found:
+            entry_key, item = self.heap[index]
+            if item not in yielded and self.keys.get(item) == entry_key:
                 yielded.add(item)
                 yield item
-            places += [2 * place + 1, 2 * place + 2]  # its two children
+            indexes += [2 * index + 1, 2 * index + 2]  # its two children
 
     def ordered(self) -> Iterator[tuple[Any, T]]:
-        """Yield the items in order with their keys; the first few cost little, however many there are."""
+        """Yield (key, item) pairs in ascending order.
+
+        The first few are cheap, however large the heap is.
+        """
         # A second heap has the entries whose parents have been yielded, each with its place in the first.
-        coming = [(*self.heap[0], 0)] if self.heap else []
+        candidates = [(*self.heap[0], 0)] if self.heap else []
         yielded = set()
-        while coming:
-            key, item, place = heappop(coming)
+        while candidates:
+            key, item, index = heappop(candidates)
             if item not in yielded and self.keys.get(item) == key:
                 yielded.add(item)
                 yield key, item
-            for below in (2 * place + 1, 2 * place + 2):
-                if below < len(self.heap):
-                    heappush(coming, (*self.heap[below], below))
+            for child in (2 * index + 1, 2 * index + 2):
+                if child < len(self.heap):
+                    heappush(candidates, (*self.heap[child], child))
 
     def first(self) -> tuple[Any, T] | None:
-        """Return the smallest key with its item, without removing them; None if the heap is empty."""
+        """Return the smallest key and its item without removing them, or None if the heap is empty."""
         heap = self.heap
         # An entry is (key, item). It's stale if the item was dropped, or has another key now.
         while heap and self.keys.get(heap[0][1]) != heap[0][0]:
@@ -97,6 +100,9 @@ class IndexedHeap(Generic[T]):
         return heap[0] if heap else None
 
     def _rebuild(self) -> None:
-        """Rebuild the heap once most of it is stale: n steps, after at least n changes."""
+        """Rebuild the heap without its stale entries.
+
+        This takes n steps, but happens only after at least n changes.
+        """
         self.heap = [(key, item) for item, key in self.keys.items()]
         heapify(self.heap)

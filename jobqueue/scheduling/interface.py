@@ -1,4 +1,4 @@
-"""What a store asks of a schedule, and what `LaneSchedule` asks of its turns.
+"""The protocols `Schedule`, which a store calls, and `Turns`, which `LaneSchedule` calls.
 
 A schedule holds the ready jobs and says which one is next. It knows nothing about leases: the store calls `add`
 when a job becomes ready, and for a poll `pick`, `remove` and `started`, in this order. The implementations are
@@ -25,7 +25,7 @@ class Schedule(Protocol):
 
     @property
     def aging_millis(self) -> int | None:
-        """How long a job must be ready to move up one band; None if there is no aging."""
+        """How long a job must be ready to move up one band, or None if there is no aging."""
         ...
 
     def save(self) -> Snapshot:
@@ -37,11 +37,11 @@ class Schedule(Protocol):
         ...
 
     def add(self, job: Job, now: int) -> None:
-        """Add a ready job, or move it to its new place."""
+        """Add a ready job, or update its position if it was already added."""
         ...
 
     def remove(self, job: Job) -> None:
-        """Remove a job from the ready jobs; do nothing if it isn't among them."""
+        """Remove a job from the ready jobs, if it's among them."""
         ...
 
     def begin_instant(self, at: int) -> None:
@@ -53,11 +53,17 @@ class Schedule(Protocol):
         ...
 
     def next_age_at(self, job: Job, now: int) -> int | None:
-        """Return the instant at which a ready job next moves up a band, to be added again; or None."""
+        """Return when aging next moves a ready job up a band, or None if it never will.
+
+        The store must call `add` for the job again at that time.
+        """
         ...
 
     def pick(self, types: NameFilter, tenants: NameFilter) -> int | None:
-        """Return the next job's number, or None, and advance the turns; the caller hands the job out."""
+        """Return the number of the next job to deliver, or None if no job is eligible.
+
+        This advances the bands' and tenants' turns. The caller delivers the job.
+        """
         ...
 
     def started(self, job: Job) -> None:
@@ -81,7 +87,10 @@ class Schedule(Protocol):
         ...
 
     def why_not(self, job: Job, now: int, is_exhausted: IsExhausted) -> str | None:
-        """Return what holds a ready job back, or how far it is from being next; None if unknown."""
+        """Return a message that says what holds a ready job back, or how far it is from being next.
+
+        Return None if no reason is known.
+        """
         ...
 
     def blocked_by_budget(self, job: Job) -> bool:
@@ -89,16 +98,19 @@ class Schedule(Protocol):
         ...
 
     def promised_share(self) -> Mapping[str, float]:
-        """Return each band's target share of the hand-outs while all bands have work."""
+        """Return each band's target share of the deliveries while all bands have work."""
         ...
 
     def actual_share(self) -> Mapping[str, float]:
-        """Return each band's share of the hand-outs so far; empty before the first one."""
+        """Return each band's share of the deliveries so far, or an empty mapping before the first delivery."""
         ...
 
 
 class Turns(Protocol):
-    """Chooses among the jobs that nothing holds back: `BandTurns`, or `StrictTurns` under strict priority."""
+    """The scheduler state that chooses the next job among those that no limit holds back.
+
+    The implementations are `BandTurns`, and `StrictTurns` for strict priority.
+    """
 
     def pick(self, lanes: Lanes, open_groups: Mapping[str, Sequence[Group]]) -> Ticket | None:
         """Return the next job among these groups, which are listed by band, and advance the turns."""

@@ -1,11 +1,12 @@
-"""Ready jobs in lanes: one heap for each (band, tenant, type, first attempt or retry).
+"""Holds the ready jobs in lanes, which are heaps with one (band, tenant, type, first attempt or retry) each.
 
 A pause, a limit or a budget holds back a whole lane, so there's never a search.
 Lanes of the same band, type and kind form a group, and each poll checks the group's limits. A tenant at its
-limit leaves its groups at once, and returns when one of its leases ends.
+limit leaves its groups immediately, and returns when one of its leases ends.
 
 For example, the group ("N", "mail", first attempts) has one lane for each tenant with such jobs. A lane's head
-is its best job. `LaneSchedule` keeps a `Lanes` up to date, and the schedulers read it to pick a job.
+is its best job, the one with the smallest rank (sort key). `LaneSchedule` keeps a `Lanes` up to date, and the
+schedulers read it to pick a job.
 """
 
 from bisect import bisect_right, insort
@@ -28,7 +29,7 @@ NameFilter = frozenset[str] | None
 
 
 class GroupKey(NamedTuple):
-    """What all jobs of a group have in common, apart from their tenants."""
+    """The band, job type and retry flag that all jobs in a `Group` share."""
 
     band: str
     type: str
@@ -37,7 +38,10 @@ class GroupKey(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Ticket:
-    """A ready job as the scheduler sees it. The smallest `rank` goes first; it ends in the job's number."""
+    """The scheduler's record of one ready job.
+
+    The job with the smallest `rank` goes first. The last element of a rank is the job's number.
+    """
 
     number: int
     group: GroupKey
@@ -58,7 +62,10 @@ class Group:
         self.heads: IndexedHeap[str] = IndexedHeap()
 
     def show(self, tenant: str) -> None:
-        """Index a tenant under the rank of its best job; remove the tenant if its lane is empty."""
+        """Make a tenant available to picks, indexed by the rank of its first job.
+
+        If the tenant's lane is empty, remove the tenant instead.
+        """
         head = self.lanes[tenant].first() if tenant in self.lanes else None
         if head is None:
             self.hide(tenant)
@@ -82,14 +89,16 @@ class Group:
         return part
 
     def hide(self, tenant: str) -> None:
-        """Remove a tenant from `names` and `heads`, so that picks skip it; its lane stays."""
+        """Remove a tenant from the indexes so that picks skip it, but keep its jobs."""
         if self.heads.key_of(tenant) is not None:
             self.heads.drop(tenant)
             self.names.pop(bisect_right(self.names, tenant) - 1)
 
 
 class Lanes:
-    """All ready jobs. It knows nothing about time, limits or turns: its caller closes and opens tenants.
+    """All ready jobs of a queue, sorted into lanes.
+
+    This class doesn't track time, limits or turns. Its caller closes and opens tenants.
 
     Args:
         uses_summaries: whether many polls will come, so that summaries of many groups pay off.
@@ -117,14 +126,14 @@ class Lanes:
             self._show(ticket.group, ticket.tenant)
 
     def remove(self, number: int) -> Ticket | None:
-        """Remove a job from its lane and return its ticket; None if the job is in no lane."""
+        """Remove a job from its lane and return its ticket, or None if the job is in no lane."""
         ticket = self.tickets.pop(number, None)
         if ticket is None:
             return None
-        place = (ticket.group.band, ticket.tenant)
-        self.ready[place] -= 1
-        if not self.ready[place]:
-            del self.ready[place]
+        band_and_tenant = (ticket.group.band, ticket.tenant)
+        self.ready[band_and_tenant] -= 1
+        if not self.ready[band_and_tenant]:
+            del self.ready[band_and_tenant]
         group = self._groups[ticket.group]
         lane = group.lanes[ticket.tenant]
         lane.drop(number)
@@ -135,14 +144,14 @@ class Lanes:
         return ticket
 
     def close(self, tenant: str) -> None:
-        """Hide a tenant's jobs until it is opened again."""
+        """Exclude a tenant's jobs from picks until `open` is called."""
         self._closed.add(tenant)
         for key in self._groups_of.get(tenant, ()):
             self._groups[key].hide(tenant)
             self._update_summary(key, tenant)
 
     def open(self, tenant: str) -> None:
-        """Make a tenant's jobs visible again."""
+        """Make a closed tenant's jobs available to picks again."""
         if tenant not in self._closed:
             return
         self._closed.remove(tenant)
@@ -150,7 +159,7 @@ class Lanes:
             self._show(key, tenant)
 
     def _show(self, key: GroupKey, tenant: str) -> None:
-        """Index a tenant under the rank of its best job, in the group and in the band's summary."""
+        """Index a tenant by the rank of its first job, in the group and in the band's merged group."""
         self._groups[key].show(tenant)
         self._update_summary(key, tenant)
 
@@ -169,13 +178,16 @@ class Lanes:
     # -- finding -----------------------------------------------------------------------------------------
 
     def all(self) -> Iterator[tuple[GroupKey, str]]:
-        """Yield the group and the tenant of each lane, also of the hidden ones."""
+        """Yield the group key and the tenant of every lane, including those of closed tenants."""
         for key, group in self._groups.items():
             for tenant in group.lanes:
                 yield key, tenant
 
     def groups(self, types: NameFilter = None) -> list[tuple[GroupKey, Group]]:
-        """Return the groups of some types, or of all, in which a tenant can be served."""
+        """Return the groups that have jobs of an open tenant, with their keys.
+
+        If `types` is given, return only the groups of those job types.
+        """
         found: Iterable[tuple[GroupKey, Group]] = self._groups.items()
         # Look up the groups that these types could have, if that's less work than checking every group.
         if types is not None and len(types) * len(_KINDS) < len(self._groups):
@@ -184,7 +196,10 @@ class Lanes:
         return [(key, group) for key, group in found if group.names and (types is None or key.type in types)]
 
     def summaries(self) -> Mapping[str, Group] | None:
-        """Return one merged group per band, for fast picks; None while summaries aren't worth keeping."""
+        """Return one merged group per band, which makes picks faster when there are many groups.
+
+        Return None if `uses_summaries` is off, or until there are more than `MANY_GROUPS` groups.
+        """
         if self._summaries is None and self._uses_summaries and len(self._groups) > MANY_GROUPS:
             self._summaries = {}
             for key, group in self._groups.items():
@@ -198,20 +213,20 @@ class Lanes:
         following = []
         first = []
         for group in groups:
-            place = 0 if after is None else bisect_right(group.names, after)
-            if place < len(group.names):
-                following.append(group.names[place])
+            index = 0 if after is None else bisect_right(group.names, after)
+            if index < len(group.names):
+                following.append(group.names[index])
             first.append(group.names[0])
         return min(following or first)
 
     def best(self, groups: Iterable[Group]) -> Ticket:
-        """Return the best job of these groups; there must be one."""
+        """Return the job that ranks first in these groups, which must contain a job."""
         heads = [head for group in groups if (head := group.heads.first()) is not None]
         best_rank, _tenant = min(heads)
         return self.tickets[best_rank[-1]]  # a rank ends in the job's number
 
     def best_of(self, tenant: str, groups: Iterable[Group]) -> Ticket | None:
-        """Return the best job of a tenant in these groups; None if it can't be served in any of them."""
+        """Return the tenant's job that ranks first in these groups, or None if none is available."""
         ranks = [rank for group in groups if (rank := group.heads.key_of(tenant)) is not None]
         return self.tickets[min(ranks)[-1]] if ranks else None
 
@@ -222,8 +237,8 @@ class Lanes:
         del group.lanes[ticket.tenant]
         if not group.lanes:
             del self._groups[ticket.group]
-        places = self._groups_of[ticket.tenant]
-        places.discard(ticket.group)
-        if not places:
+        group_keys = self._groups_of[ticket.tenant]
+        group_keys.discard(ticket.group)
+        if not group_keys:
             del self._groups_of[ticket.tenant]
             self._closed.discard(ticket.tenant)  # adding a job of this tenant closes it again if necessary

@@ -13,7 +13,7 @@ from jobqueue.errors import AdmissionError
 from jobqueue.model import band_of
 
 RETRY_AFTER_MILLIS = 1000
-"""The wait that an `AdmissionError` suggests to the producer. It's a guess: room can free up at any time."""
+"""The delay that an `AdmissionError` suggests to the producer. It's a guess: room can free up at any time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +33,7 @@ class Limits:
     max_queued_per_band: Mapping[str, int] | None = None
 
     def __post_init__(self) -> None:
-        """Refuse limits that aren't numbers, and unknown bands."""
+        """Reject unknown bands, and limits that aren't non-negative integers."""
         for name in ("max_queued", "max_queued_per_tenant", "max_running_per_tenant"):
             if getattr(self, name) is not None:
                 check_integer(name, getattr(self, name), low=0)
@@ -43,7 +43,7 @@ class Limits:
 
     @property
     def limits_submits(self) -> bool:
-        """Whether a submit can be refused because too many jobs are waiting."""
+        """Whether a submit can be rejected because too many jobs are waiting."""
         return (
             self.max_queued is not None
             or self.max_queued_per_tenant is not None
@@ -51,7 +51,7 @@ class Limits:
         )
 
     def admit(self, tenant: str, queued: Callable[[str | None], int]) -> None:
-        """Refuse a submit if the queue or its tenant already has as many waiting jobs as allowed.
+        """Raise `AdmissionError` if the queue or the tenant already has its maximum of waiting jobs.
 
         Args:
             tenant: whose job it is.
@@ -70,24 +70,24 @@ class Limits:
             queued: returns how many jobs of a band are waiting.
         """
         band = band_of(priority)
-        most = (self.max_queued_per_band or {}).get(band)
-        if most is not None and (waiting := queued(band)) >= most:
-            raise _too_many(f"band {band}", waiting, most)
+        limit = (self.max_queued_per_band or {}).get(band)
+        if limit is not None and (waiting := queued(band)) >= limit:
+            raise _too_many(f"band {band}", waiting, limit)
 
 
 def _checked_by_band(name: str, limits: Mapping[str, int]) -> Mapping[str, int]:
-    """Return a read-only copy of limits by band, since the caller can go on using the dict."""
+    """Validate per-band limits, and return a read-only copy that the caller's later changes can't affect."""
     check_instance(name, limits, Mapping)
-    for band, most in limits.items():
+    for band, limit in limits.items():
         if band not in {"H", "N", "L"}:
             raise ValueError(f"{name}: {band!a} is not a band, expected H, N or L")
-        check_integer(f"{name}[{band}]", most, low=0)
+        check_integer(f"{name}[{band}]", limit, low=0)
     return MappingProxyType(dict(limits))
 
 
-def _too_many(owner: str, waiting: int, most: int) -> AdmissionError:
+def _too_many(owner: str, waiting: int, limit: int) -> AdmissionError:
     return AdmissionError(
-        f"cannot submit: {owner} has {waiting} of {most} allowed jobs waiting; try again later",
+        f"cannot submit: {owner} has {waiting} of {limit} allowed jobs waiting; try again later",
         retry_after_millis=RETRY_AFTER_MILLIS,
     )
 
@@ -117,7 +117,7 @@ class DispatchLimit:
     tolerant: bool = field(default=False, kw_only=True)
 
     def __post_init__(self) -> None:
-        """Refuse a floor above the ceiling, or one at which nothing would run."""
+        """Reject a floor that is below 1 or above the ceiling."""
         check_integer("floor", self.floor, low=1)
         check_integer("ceiling", self.ceiling, low=1)
         check_instance("tolerant", self.tolerant, bool)
@@ -126,7 +126,10 @@ class DispatchLimit:
 
 
 def _unpickle(limit: Limits | DispatchLimit, values: list[object]) -> None:
-    """Set the fields from a pickle. An older pickle lacks the last ones, which get their defaults."""
+    """Restore a limit's fields from a pickle.
+
+    An older pickle lacks the last fields, which get their defaults.
+    """
     for index, setting in enumerate(fields(limit)):
         value = values[index] if index < len(values) else setting.default
         object.__setattr__(limit, setting.name, value)

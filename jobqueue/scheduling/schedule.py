@@ -1,7 +1,8 @@
-"""`LaneSchedule`: the schedule of a queue with bands, tenants, aging, limits or a retry budget.
+"""The schedule of a queue with bands, tenants, aging, limits or a retry budget.
 
 A queue without any of these gets the simpler `PlainSchedule` of `strict.py`; `schedule_for` chooses. Both
-follow the `Schedule` in `interface.py`. `LaneSchedule` connects three parts:
+follow the `Schedule` in `interface.py`. A lane is one heap of ready jobs (see `lanes.py`). `LaneSchedule`
+connects three parts:
 
     Lanes           holds the ready jobs, each as a `Ticket`
     ActiveLimits    says which of them are held back
@@ -45,7 +46,7 @@ class LaneSnapshot(NamedTuple):
 
 
 class LaneSchedule:
-    """Ready jobs in lanes, the limits in force, and a scheduler that takes turns among the open lanes."""
+    """A schedule that keeps ready jobs in lanes (heaps), and picks from those that no limit holds back."""
 
     def __init__(self, scheduler: Scheduler, active: ActiveLimits) -> None:
         self.active = active
@@ -75,8 +76,8 @@ class LaneSchedule:
         ticket = ticket_for(job, now, self.aging_millis)
         self._lanes.add(ticket)
         if moved is not None:
-            self._notify_job_left(moved)  # it may have aged out of a band, and been its tenant's last there
-        if self.active.is_full(job.tenant):  # also a limit of 0, which nobody ever reaches by starting
+            self._notify_job_left(moved)  # aging may have moved its tenant's last job out of a band
+        if self.active.is_full(job.tenant):  # needed for a limit of 0, which `started` never sees
             self._lanes.close(job.tenant)
         self._turns.changed(ticket.group.band, job.tenant)
 
@@ -87,13 +88,17 @@ class LaneSchedule:
             self._notify_job_left(ticket)
 
     def begin_instant(self, at: int) -> None:
-        """Defer resetting tenants that run out of jobs: another job can become ready at this instant."""
+        """Start a group of changes that all happen at the time `at`.
+
+        Until `end_instant`, a tenant that runs out of ready jobs keeps its credit, because another of its jobs
+        can become ready at the same time.
+        """
         if at != self._instant:
             self.end_instant()
             self._instant = at
 
     def end_instant(self) -> None:
-        """Reset the credit of each tenant that ran out of ready jobs in this instant and still has none."""
+        """Reset the credit of tenants that ran out of ready jobs since `begin_instant` and still have none."""
         for band, tenant in self._maybe_emptied:
             if not self._lanes.ready[band, tenant]:
                 self._turns.emptied(band, tenant)
@@ -101,13 +106,16 @@ class LaneSchedule:
         self._instant = None
 
     def next_age_at(self, job: Job, now: int) -> int | None:
-        """Return the instant at which the job next moves up a band; None if it never will."""
+        """Return when aging next moves the job up a band, or None if it never will."""
         return next_age_at(band_of(job.priority), job.ready_since, now, self.aging_millis)
 
-    # -- handing out -------------------------------------------------------------------------------------
+    # -- delivering --------------------------------------------------------------------------------------
 
     def pick(self, types: NameFilter, tenants: NameFilter) -> int | None:
-        """Return the next eligible job's number, or None; advance the turns and charge the job's cost."""
+        """Return the number of the next job to deliver, or None if no job is eligible.
+
+        This advances the bands' and tenants' turns, and charges the job's cost to its tenant.
+        """
         ticket = self._turns.pick(self._lanes, self._open_groups(types, tenants))
         if ticket is None:
             return None
@@ -116,7 +124,7 @@ class LaneSchedule:
 
     def started(self, job: Job) -> None:
         """Count a job as running, and hide its tenant's lanes if the tenant has reached its limit."""
-        # There is no ticket when a store rebuilds its indexes. `attempts` already counts this hand-out.
+        # There is no ticket when a store rebuilds its indexes. `attempts` already counts this delivery.
         ticket = self._picked.pop(job.number, None)
         group = ticket.group if ticket else GroupKey(band_of(job.priority), job.type, job.attempts > 1)
         self._handed_out[group.band] += 1
@@ -139,17 +147,20 @@ class LaneSchedule:
         return self._lanes.tickets
 
     def next_up(self, most: int, is_exhausted: IsExhausted) -> list[int]:
-        """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
+        """Return the numbers of up to `most` jobs that would be delivered next.
+
+        It finds them by making real picks and then undoing them.
+        """
         turns_at_start = self._turns.save()
         turns_before_pick = turns_at_start
         taken: list[Ticket] = []
-        passed: list[Ticket] = []  # jobs with no attempts left: they would die, and use up no turn
+        skipped: list[Ticket] = []  # jobs with no attempts left: they would die, and use up no turn
         while len(taken) < most and (number := self.pick(None, None)) is not None:
             ticket = self._picked.pop(number)
             self._lanes.remove(number)
             if ticket.group.is_retry and is_exhausted(number):
                 self._turns.load(turns_before_pick)
-                passed.append(ticket)
+                skipped.append(ticket)
                 self._notify_job_left(ticket)
                 continue
             taken.append(ticket)
@@ -160,13 +171,13 @@ class LaneSchedule:
                 self._notify_tenant_changed(ticket.tenant)
             turns_before_pick = self._turns.save()
 
-        self._put_back(taken, passed)
+        self._put_back(taken, skipped)
         self._turns.load(turns_at_start)
         return [ticket.number for ticket in taken]
 
-    def _put_back(self, taken: list[Ticket], passed: list[Ticket]) -> None:
-        """Return the jobs of a trial run to their lanes, and stop counting the `taken` ones as running."""
-        for ticket in passed:
+    def _put_back(self, taken: list[Ticket], skipped: list[Ticket]) -> None:
+        """Return the jobs that `next_up` picked to their lanes, and stop counting `taken` as running."""
+        for ticket in skipped:
             self._lanes.add(ticket)
         for ticket in reversed(taken):
             self.active.undo(ticket.number)
@@ -182,49 +193,59 @@ class LaneSchedule:
         return set(filter(None, reasons))
 
     def why_not(self, job: Job, now: int, is_exhausted: IsExhausted) -> str | None:
-        """Return what holds a job back, or else how far its band, its tenant or the job is from being next."""
-        ticket = ticket_for(job, now, self.aging_millis)
-        kept_back = self.active.reason(ticket.group) or self.active.tenant_reason(ticket.tenant)
-        if kept_back is not None:
-            return kept_back
-        label = band_of(job.priority)
-        band = ticket.group.band
-        shown = band if label == band else f"{label}, aged to {band}"
-        return self._slot_reason(band, shown) or self._line_reason(ticket, shown, is_exhausted)
+        """Return a message that explains why a ready job isn't delivered next.
 
-    def _slot_reason(self, band: str, shown: str) -> str | None:
-        """Return a message on how long a band must wait for its slot; None if it's next or has no cycle."""
+        It names the pause or limit that holds the job back, or else says how far its band, its tenant or the
+        job itself is from being next.
+        """
+        ticket = ticket_for(job, now, self.aging_millis)
+        limit_reason = self.active.reason(ticket.group) or self.active.tenant_reason(ticket.tenant)
+        if limit_reason is not None:
+            return limit_reason
+        original_band = band_of(job.priority)
+        band = ticket.group.band
+        band_label = band if original_band == band else f"{original_band}, aged to {band}"
+        return self._slot_reason(band, band_label) or self._line_reason(ticket, band_label, is_exhausted)
+
+    def _slot_reason(self, band: str, label: str) -> str | None:
+        """Return a message that says how far a band is from its turn in the cycle of bands.
+
+        Return None if the band is next, or if the scheduler has no cycle.
+        """
         if not isinstance(self._turns, BandTurns):
             return None
         away = self._turns.slots_away(band, self._open_groups(None, None))
         if away is None:
-            return f"band {shown} has no slot, and others have work"
+            return f"band {label} has no slot, and others have work"
         slots = "slot" if away == 1 else "slots"
-        return f"band {shown}: {away} {slots} away" if away else None
+        return f"band {label}: {away} {slots} away" if away else None
 
-    def _line_reason(self, ticket: Ticket, shown: str, is_exhausted: IsExhausted) -> str | None:
-        """Return a message on what is ahead of a job in its band: other jobs, or other tenants' turns."""
+    def _line_reason(self, ticket: Ticket, label: str, is_exhausted: IsExhausted) -> str | None:
+        """Return a message that says how many jobs are ahead of a job, or that other tenants go first."""
         before = counted(self._before(ticket, is_exhausted))
         if before or self.is_strict:
             return place_in_line(before, "" if self.is_strict else f" of tenant {ticket.tenant}")
-        return f"it is the next of tenant {ticket.tenant} in band {shown}; other tenants have their turn first"
+        return f"it is the next of tenant {ticket.tenant} in band {label}; other tenants have their turn first"
 
     def blocked_by_budget(self, job: Job) -> bool:
         """Return whether a ready job waits for the retry budget of its type."""
         return job.attempts > 0 and self.active.blocked_by_budget(job.type)
 
     def promised_share(self) -> Mapping[str, float]:
-        """Return each band's target share of the hand-outs; empty under strict priority."""
+        """Return each band's target share of the deliveries, or an empty mapping under strict priority."""
         return self._promised
 
     def actual_share(self) -> Mapping[str, float]:
-        """Return each band's share of the hand-outs so far; aged jobs count in their new band."""
+        """Return each band's share of the deliveries so far.
+
+        An aged job counts toward its new band.
+        """
         return shares(self._handed_out)
 
     # -- for a database, which keeps the ready jobs itself ---------------------------------------------------
 
     def reload(self, tickets: Iterable[Ticket]) -> None:
-        """Replace the ready jobs with these from the store; turns and credits stay."""
+        """Replace the ready jobs with these from the store, and keep the turns and credits."""
         if self.keeps_credit:  # saving ends a `Race` (see `deficit.py`), which refers to the old lanes
             self._turns.load(self._turns.save())
         self._lanes = Lanes(uses_summaries=False)
@@ -235,7 +256,7 @@ class LaneSchedule:
                 self._lanes.close(ticket.tenant)
 
     def take_turns(self, most: int) -> list[Ticket]:
-        """Pick up to `most` jobs and count their hand-outs, for a store that claims them afterwards.
+        """Pick up to `most` jobs and count them as delivered, for a store that claims them afterward.
 
         It doesn't count them as running, so it's only for a schedule without limits.
         """
@@ -249,11 +270,11 @@ class LaneSchedule:
         return picked
 
     def last_served(self) -> Mapping[str, str | None] | None:
-        """Return the tenant that each band served last; None unless tenants take turns by round robin."""
+        """Return the tenant that each band served last, or None unless tenants use round robin."""
         return self._turns.last_served() if isinstance(self._turns, BandTurns) else None
 
     def emptied(self, band: str, tenant: str) -> None:
-        """Called when a tenant has no ready jobs left in a band."""
+        """Record that a tenant has no ready jobs left in a band, which resets its credit there."""
         self._turns.emptied(band, tenant)
 
     def save(self) -> LaneSnapshot:
@@ -269,20 +290,23 @@ class LaneSchedule:
     # -- shared steps ------------------------------------------------------------------------------------
 
     def _notify_tenant_changed(self, tenant: str) -> None:
-        """Tell the turns that a tenant's lanes were closed or opened, in each band where it has ready jobs."""
+        """Tell the scheduler that a tenant reached or left its limit, in each band where it has ready jobs."""
         for band in BANDS:
             if self._lanes.ready[band, tenant]:
                 self._turns.changed(band, tenant)
 
-    def _notify_job_left(self, gone: Ticket) -> None:
-        """Tell the turns that a job left its band. If it was its tenant's last, the tenant loses its credit."""
-        place = gone.group.band, gone.tenant
-        if self._lanes.ready[place]:
-            self._turns.changed(*place)
+    def _notify_job_left(self, ticket: Ticket) -> None:
+        """Tell the scheduler that a ready job has left its band.
+
+        If that was its tenant's last job in the band, the tenant loses its credit.
+        """
+        band_and_tenant = ticket.group.band, ticket.tenant
+        if self._lanes.ready[band_and_tenant]:
+            self._turns.changed(*band_and_tenant)
         elif self._instant is None:
-            self._turns.emptied(*place)
+            self._turns.emptied(*band_and_tenant)
         else:
-            self._maybe_emptied.add(place)
+            self._maybe_emptied.add(band_and_tenant)
 
     def _before(self, ticket: Ticket, is_exhausted: IsExhausted) -> Iterator[int]:
         """Yield the numbers of the jobs ahead of `ticket`.
@@ -299,7 +323,7 @@ class LaneSchedule:
                 yield from (number for number in earlier if not (key.is_retry and is_exhausted(number)))
 
     def _open_groups(self, types: NameFilter, tenants: NameFilter) -> Mapping[str, list[Group]]:
-        """Return the groups that can be served now, by band.
+        """Return the groups of lanes that match the filters and that no pause or limit holds back, by band.
 
         Their number grows with the types, not with jobs or tenants. If there are many and no limit depends on
         the type, each band has one merged group instead.
@@ -325,12 +349,12 @@ class LaneSchedule:
 
 
 def ticket_for(job: Job, now: int, aging_millis: int | None) -> Ticket:
-    """Return a ready job's ticket: its lane at the instant `now`, after aging, and its rank there."""
-    label = band_of(job.priority)
-    band = band_at(label, job.ready_since, now, aging_millis)
+    """Build a ready job's `Ticket`, with its lane and its sort key at the time `now`, after aging."""
+    original_band = band_of(job.priority)
+    band = band_at(original_band, job.ready_since, now, aging_millis)
     # Aged jobs come first in their tenant's lane, the longest ready first: else an old one would still wait
     # behind its own tenant's flood of new ones.
-    is_aged = band != label
+    is_aged = band != original_band
     # Both kinds of key have four integers, which a database keeps as rank0, rank1, rank2 and number.
     key = (0, job.ready_since, 0, job.number) if is_aged else (1, *rank(job.priority, job.run_at, job.number))
     return Ticket(job.number, GroupKey(band, job.type, job.attempts > 0), job.tenant, job.cost, key)

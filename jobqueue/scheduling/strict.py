@@ -1,4 +1,4 @@
-"""Strict priority: the best ready job is always next, no matter who has to wait. It ignores tenants.
+"""Strict priority, which always delivers the highest-priority ready job next and ignores tenants.
 
 `rank` is the order, and `PlainSchedule` keeps the ready jobs of a queue with default options in it. Neither
 knows about time or leases: the store adds a job when it becomes ready, and removes it when it no longer is.
@@ -20,7 +20,7 @@ Key = tuple[int, int, int, Job]
 
 
 def rank(priority: int, run_at: int, number: int) -> Rank:
-    """Return a job's place among ready ones: highest priority, then earliest run_at, then submission order.
+    """Return a ready job's sort key, for highest priority, then earliest run_at, then submission order.
 
     >>> rank(5, 900, 2) < rank(0, 100, 1), rank(0, 100, 1) < rank(0, 100, 2)
     (True, True)
@@ -35,7 +35,7 @@ class StrictPriority:
     aging_millis: None = None
 
     def begin(self) -> "StrictTurns":
-        """Return the object that picks jobs for one queue; under strict priority it has no state."""
+        """Return the stateless object that picks jobs for one queue."""
         return StrictTurns()
 
     def promised_share(self) -> Mapping[str, float]:
@@ -50,11 +50,11 @@ MOST_COUNTED = 1000
 """How many jobs ahead of a job `why_not` counts at most, so that a long line doesn't make it slow."""
 
 IsExhausted = Callable[[int], bool]
-"""Takes a ready job's number; returns whether the job has no attempts left, and so won't be handed out."""
+"""Takes a ready job's number; returns whether the job has no attempts left, and so won't be delivered."""
 
 
 class PlainSchedule:
-    """Strict priority; the only thing that keeps a job back is that its type is paused.
+    """A strict-priority schedule without limits, in which only a paused type holds a job back.
 
     All ready jobs are in one heap. Extra heaps ("lines") by type, or by tenant and type, are built at their
     first use, such as a filtered poll or a poll during a pause. Most queues never need them.
@@ -72,7 +72,7 @@ class PlainSchedule:
         self.handed_out = dict.fromkeys(BANDS, 0)
 
     def add(self, job: Job, now: int) -> None:  # noqa: ARG002
-        """Add a ready job: highest priority first, then earliest run_at, then submission order."""
+        """Add a ready job, ordered by highest priority, then earliest run_at, then submission order."""
         key = (*rank(job.priority, job.run_at, job.number), job)  # ranks differ, so jobs are never compared
         self._ready.put(job.number, key)
         if self._by_type is not None:
@@ -92,7 +92,7 @@ class PlainSchedule:
         """Do nothing: under strict priority, the order of simultaneous changes doesn't matter."""
 
     def end_instant(self) -> None:
-        """Do nothing: `begin_instant` deferred no work."""
+        """Do nothing, because `begin_instant` defers no work in this schedule."""
 
     def next_age_at(self, job: Job, now: int) -> int | None:  # noqa: ARG002
         """Return None: strict priority has no aging."""
@@ -125,16 +125,16 @@ class PlainSchedule:
         return self._by_tenant
 
     def started(self, job: Job) -> None:
-        """Count the hand-out for the job's band."""
+        """Count a delivery for the job's band."""
         self.handed_out[band_of(job.priority)] += 1
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
         """Do nothing: this schedule doesn't count running jobs."""
 
     def save(self) -> None:
-        """Return the state to restore after a rollback. That's None, as strict priority takes no turns.
+        """Return None, because strict priority has no state to restore after a rollback.
 
-        The counts for the statistics aren't restored, so they include a hand-out that was rolled back.
+        The counts for the statistics aren't restored, so they include a delivery that was rolled back.
         """
 
     def load(self, snapshot: object) -> None:
@@ -149,7 +149,7 @@ class PlainSchedule:
         return {}
 
     def actual_share(self) -> Mapping[str, float]:
-        """Return each band's share of the hand-outs so far."""
+        """Return each band's share of the deliveries so far."""
         return shares(self.handed_out)
 
     def ready(self) -> Iterable[int]:
@@ -166,7 +166,10 @@ class PlainSchedule:
         return set()
 
     def why_not(self, job: Job, now: int, is_exhausted: IsExhausted) -> str | None:  # noqa: ARG002
-        """Return a message: the job's type is paused, or how many jobs are ahead. None if it's next."""
+        """Return a message that says the job's type is paused, or how many jobs are ahead of it.
+
+        Return None if the job is next.
+        """
         if job.type in self.paused:
             return f"type {job.type} is paused"
         before = self._lines_by_type().before(job.number, job.type, self.paused)
@@ -174,18 +177,18 @@ class PlainSchedule:
 
 
 def shares(handed_out: Mapping[str, int]) -> dict[str, float]:
-    """Return each band's share of the hand-outs; empty before the first one."""
+    """Return each band's share of the deliveries, or an empty dict before the first delivery."""
     total = sum(handed_out.values())
     return {band: handed_out.get(band, 0) / total for band in BANDS} if total else {}
 
 
 def counted(numbers: Iterable[int]) -> int:
-    """Count the job numbers, stopping at `MOST_COUNTED` + 1."""
+    """Return how many job numbers there are, but stop counting at `MAX_COUNTED_JOBS` + 1."""
     return sum(1 for _ in islice(numbers, MOST_COUNTED + 1))
 
 
 def place_in_line(before: int, whose: str = "") -> str | None:
-    """Return a message that says how many jobs are ahead of a job; None if `before` is 0.
+    """Return a message that says how many jobs are ahead of a job, or None if `before` is 0.
 
     >>> place_in_line(2), place_in_line(1001, " of tenant acme")
     ('2 jobs come before it', 'more than 1000 jobs of tenant acme come before it')
@@ -200,10 +203,10 @@ def place_in_line(before: int, whose: str = "") -> str | None:
 
 
 class StrictTurns:
-    """Strict priority for a `LaneSchedule`: it picks the best job of all open groups, and has no state."""
+    """The stateless job picker for a `LaneSchedule` under strict priority."""
 
     def pick(self, lanes: Lanes, open_groups: Mapping[str, Sequence[Group]]) -> Ticket | None:
-        """Return the best job; None if there is none."""
+        """Return the job that ranks first in the open groups, or None if there is no job."""
         groups = [group for band in open_groups.values() for group in band]
         return lanes.best(groups) if groups else None
 
@@ -237,7 +240,7 @@ class StrictLines(Generic[Name]):
         self._lines.setdefault(name, IndexedHeap()).put(number, key)
 
     def remove(self, number: int, name: Name) -> None:
-        """Remove a job that was handed out, cancelled, or is no longer ready for another reason."""
+        """Remove a job that was delivered or canceled, or isn't ready for another reason."""
         line = self._lines.get(name)
         if line is not None:
             line.drop(number)
@@ -245,11 +248,14 @@ class StrictLines(Generic[Name]):
                 del self._lines[name]
 
     def names(self) -> Iterable[Name]:
-        """Return the names of the lines in which a job is ready."""
+        """Return the names of the heaps that contain a ready job."""
         return self._lines.keys()
 
     def pick(self, names: Iterable[Name]) -> int | None:
-        """Return the number of the best ready job, left in place; None if no job of these lines is ready."""
+        """Return the number of the job that ranks first in the named heaps, without removing it.
+
+        Return None if these heaps have no ready job.
+        """
         heads = [self._lines[name].first() for name in names if name in self._lines]
         best = min((head for head in heads if head is not None), default=None)
         if best is None:
@@ -258,7 +264,7 @@ class StrictLines(Generic[Name]):
         return number
 
     def best(self, paused: Iterable[Name]) -> Iterator[int]:
-        """Yield the ready jobs of types that are not paused, best first."""
+        """Yield the numbers of the ready jobs in priority order, skipping paused types."""
         lines = (line.ordered() for name, line in self._lines.items() if name not in paused)
         return (number for _, number in heapq.merge(*lines))
 

@@ -1,4 +1,4 @@
-"""Decides which tenant of a band is next: the interface, and round robin.
+"""The interface for choosing a band's next tenant, and its round robin implementation.
 
 A `TenantOrder` is the setting that a user passes to `WeightedBands`. Its `begin` returns the `TenantTurns`, the
 changing state of one band in one queue. `deficit.py` has the second implementation.
@@ -17,7 +17,10 @@ class TenantTurns(Protocol[Snapshot]):
     """The state that decides which tenant is served next, in one band of one queue."""
 
     def pick(self, band: str, lanes: Lanes, groups: Sequence[Group]) -> Ticket:
-        """Return the next tenant's best job, and advance the turn. `groups` must contain a job."""
+        """Return the next tenant's job that ranks first, and advance the turn.
+
+        `groups` must contain a job.
+        """
         ...
 
     def emptied(self, tenant: str) -> None:
@@ -61,14 +64,14 @@ class RoundRobinTurns:
         self.last: str | None = None
 
     def pick(self, band: str, lanes: Lanes, groups: Sequence[Group]) -> Ticket:  # noqa: ARG002
-        """Return the best job of the next tenant."""
+        """Advance to the next tenant, and return its job that ranks first."""
         self.last = lanes.next_tenant(groups, self.last)
         ticket = lanes.best_of(self.last, groups)
         assert ticket is not None, "a listed tenant has a job"  # noqa: S101 - for the type checker
         return ticket
 
     def emptied(self, tenant: str) -> None:
-        """Nothing to do: round robin keeps no credit."""
+        """Do nothing, because round robin keeps no credit."""
 
     def changed(self, tenant: str) -> None:
         """Do nothing: each pick reads the tenants from the groups again."""
