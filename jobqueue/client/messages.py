@@ -44,7 +44,7 @@ _ERROR_OF_STATUS: dict[int, type[Exception]] = {
 
 
 def failure_fields(report: Report, reports: int) -> dict[str, Any]:
-    """Return the JSON fields for one failure, cut to fit a request that carries `reports` failures.
+    """Return the JSON fields for one failure report, truncated to fit a request with `reports` such reports.
 
     An older server knows only `error` and `permanent`.
     """
@@ -61,12 +61,12 @@ def failure_fields(report: Report, reports: int) -> dict[str, Any]:
     return fields
 
 
-def _cut_to_fit(error: str, parts: int) -> str:
-    """Return an error's text, cut if its JSON would overflow its share of a request with `parts` errors.
+def _cut_to_fit(error: str, error_count: int) -> str:
+    """Truncate an error's text so that `error_count` such texts fit in one request.
 
     Reporting a failure must not fail because its text is long.
     """
-    room = _LARGEST_ERROR // parts
+    room = _LARGEST_ERROR // error_count
     if len(json.dumps(error)) <= room:
         return error
     note = f" [cut: {len(error)} characters in total]"
@@ -74,7 +74,7 @@ def _cut_to_fit(error: str, parts: int) -> str:
 
 
 def generation_of(job_id: str, token: str) -> int:
-    """Return the generation in a token; if it isn't this job's token, a number too large to match any.
+    """Return a lease token's generation, or a number that no lease has if the token isn't this job's.
 
     >>> generation_of("J1", "J1:4")
     4
@@ -87,10 +87,10 @@ def generation_of(job_id: str, token: str) -> int:
 
 
 def path_of(job_id: str, place: str, *verb: str) -> str:
-    """Return the URL path of a job. `place` is the part before its id, and `verb` has any parts after it.
+    """Build the URL path `/place/job_id/verb` for a job.
 
     Raises:
-        UnknownJobError: no URL can hold the id, because proxies and servers decode and normalise paths.
+        UnknownJobError: no URL can hold the id, because proxies and servers decode and normalize paths.
 
     >>> path_of("J1", "jobs", "cancel")
     '/jobs/J1/cancel'
@@ -100,7 +100,7 @@ def path_of(job_id: str, place: str, *verb: str) -> str:
     return "/".join(["", place, quote(job_id, safe=""), *verb])
 
 
-# -- reading answers -----------------------------------------------------------------------------------------
+# -- reading responses ---------------------------------------------------------------------------------------
 
 
 def about_token(refusal: errors.StaleTokenError, job_id: str, token: str) -> None:
@@ -115,14 +115,14 @@ def about_token(refusal: errors.StaleTokenError, job_id: str, token: str) -> Non
 
 
 def row_of(row: Mapping[str, Any]) -> Submission | errors.JobQueueError | ValueError:
-    """Parse one row of a batch response into a `Submission`, or into the error that refused the item."""
+    """Parse one row of a batch response into a `Submission`, or into the error that rejected the item."""
     problem = row["problem"]
     if problem is None:
         return from_wire(Submission, row)
-    refusal = refusal_of(int(problem["status"]), problem)
-    if isinstance(refusal, errors.StoreError) or not isinstance(refusal, errors.JobQueueError | ValueError):
-        raise refusal
-    return refusal
+    error = refusal_of(int(problem["status"]), problem)
+    if isinstance(error, errors.StoreError) or not isinstance(error, errors.JobQueueError | ValueError):
+        raise error
+    return error
 
 
 def refusal_of(status: int, problem: Mapping[str, Any]) -> Exception:
@@ -136,8 +136,8 @@ def refusal_of(status: int, problem: Mapping[str, Any]) -> Exception:
     }
     match problem.get("error"):
         case "StaleTokenError":
-            lost = {"token": str(problem.get("token", "")), "reason": str(problem.get("reason", ""))}
-            return errors.StaleTokenError(message, **state, **lost)
+            lease_details = {"token": str(problem.get("token", "")), "reason": str(problem.get("reason", ""))}
+            return errors.StaleTokenError(message, **state, **lease_details)
         case "RequestKeyConflictError":
             return errors.RequestKeyConflictError(message, **state)
         case "IllegalStateError":
@@ -158,6 +158,9 @@ def lease_of(row: Mapping[str, Any]) -> Lease:
 
 
 def payload_of(row: Mapping[str, Any]) -> str:
-    """Return the payload as the queue stores it; an external payload is stored as a reference."""
-    where = row["payloadRef"]
-    return str(row["payload"]) if where is None else reference(where)
+    """Return the payload in a response, in the form in which the queue stores it.
+
+    For a `payloadRef`, that's an encoded reference.
+    """
+    location = row["payloadRef"]
+    return str(row["payload"]) if location is None else reference(location)

@@ -1,6 +1,6 @@
 """Converts the queue's records to JSON values and back, for both the HTTP API and its client.
 
-Names are in camelCase; everything else is as it is. It knows no HTTP and no queue.
+Field names become camelCase, and values are unchanged. This module makes no requests and uses no queue.
 """
 
 import re
@@ -16,9 +16,9 @@ from jobqueue.errors import PERHAPS_DONE, StoreError
 T = TypeVar("T")
 
 LARGEST_BODY = 256 * 1024
-"""The most bytes that a request may have."""
+"""The maximum size of a request's body."""
 LARGEST_ANSWER = 64 * 1024 * 1024
-"""The most bytes that an answer has, and that its reader accepts."""
+"""The maximum size of a response that the server sends and the client accepts."""
 
 _REFERENCE = "payload-ref\n"
 
@@ -48,7 +48,7 @@ def optional_fields(record: Any) -> tuple[str, ...]:
 
 
 def to_wire(value: Any) -> Any:
-    """Return a record, or several, as JSON values.
+    """Convert a dataclass, or a collection of them, to JSON values with camelCase field names.
 
     >>> from jobqueue.submission import Submission
     >>> to_wire(Submission("J1", replayed=False))
@@ -75,16 +75,19 @@ class JsonObject(dict[str, Any]):
         raise _bad_answer(f"has no field {name!a}")
 
     def rows(self, name: str, of: type = dict) -> list[Any]:
-        """Return a field that must be a list of `of` values; raise `StoreError` if it isn't."""
+        """Return the list in the field `name`.
+
+        Raise `StoreError` unless the field is a list whose items all have the type `of`.
+        """
         found = self[name]
         if not isinstance(found, list) or not all(isinstance(row, of) for row in found):
             raise _bad_answer(f"has no valid list in its field {name!a}")
         return found
 
 
-def _bad_answer(what: str) -> StoreError:
+def _bad_answer(problem: str) -> StoreError:
     """Return the error for a response that isn't the API's, such as a proxy's."""
-    return StoreError(f"the response {what}; check that the URL points to a board; {PERHAPS_DONE}")
+    return StoreError(f"the response {problem}; check that the URL points to a board; {PERHAPS_DONE}")
 
 
 def from_wire(kind: type[T], value: Any) -> T:
@@ -104,7 +107,7 @@ def from_wire(kind: type[T], value: Any) -> T:
 
 
 def _read(hint: Any, value: Any) -> Any:
-    """Return one JSON value as the type that a record wants."""
+    """Convert a JSON value to the type `hint` of a dataclass field."""
     if value is None:
         return None
     if isinstance(hint, UnionType):  # a record's only unions are `X | None`, so take the X
@@ -129,7 +132,9 @@ def _hints(kind: Any) -> dict[str, Any]:
 
 
 def reference(where: str) -> str:
-    """Return the text that is stored for a payload that the worker fetches itself.
+    """Encode the location of an external payload as the text that the queue stores in its place.
+
+    The worker fetches such a payload itself.
 
     >>> reference_of(reference("s3://bucket/key"))
     's3://bucket/key'
@@ -138,5 +143,5 @@ def reference(where: str) -> str:
 
 
 def reference_of(payload: str) -> str | None:
-    """Return the location in a stored payload reference; None if the text is an ordinary payload."""
+    """Return the location in a stored payload reference, or None if the text is an ordinary payload."""
     return payload.removeprefix(_REFERENCE) if payload.startswith(_REFERENCE) else None
