@@ -1,9 +1,9 @@
-"""The words for one job in a queue's picture.
+"""The text on one job's card in a queue's display.
 
 A debugger can ask in the middle of an operation, so a job can be half changed: any of its instants can be None.
 """
 
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from jobqueue.display.markup import excerpt
 from jobqueue.display.snapshot import Snapshot
@@ -15,21 +15,30 @@ _DEATHS = {PERMANENT: "failed permanently", DEADLINE: "missed its deadline"}
 _UNNOTICED = "the next call will notice"
 
 
-class State(NamedTuple):
-    """Where a job stands. `colour` is a key of `markup.COLOURS`, and `lease_left` a share from 0 to 1."""
+CardColor = Literal["wait", "ready", "run", "ok", "dead", "ghost"]
 
-    colour: str
+
+class State(NamedTuple):
+    """A job's status, as its card shows it.
+
+    `colour` is a key of `markup.COLOURS`, and `lease_left` is the remaining fraction of the lease, from 0 to 1.
+    """
+
+    colour: CardColor
     words: str
     note: str = ""
     lease_left: float | None = None
 
 
 def facts_of(job: Job, snapshot: Snapshot) -> str:
-    """Return a job's priority, its attempts, and its tenant unless that's the default one."""
+    """Format a job's priority, attempts and tenant as one line.
+
+    The default tenant is left out.
+    """
     facts = [f"priority {job.priority}"]
     if job.attempts:
-        most = snapshot.max_attempts_of(job)
-        attempts = str(job.attempts) if most is None else f"{job.attempts} of {most}"
+        max_attempts = snapshot.max_attempts_of(job)
+        attempts = str(job.attempts) if max_attempts is None else f"{job.attempts} of {max_attempts}"
         facts.append(f"tried {attempts}" if job.status is PENDING else f"attempt {attempts}")
     if job.tenant != "default":
         facts.append(f"tenant {excerpt(job.tenant, 24)}")
@@ -37,7 +46,7 @@ def facts_of(job: Job, snapshot: Snapshot) -> str:
 
 
 def state_of(job: Job, snapshot: Snapshot) -> State:
-    """Return where a job stands at the snapshot's instant."""
+    """Return the color and the status text for a job's card, at the time of the snapshot."""
     now = snapshot.now
     if job.status is PENDING:
         return _pending_state(job, now, is_paused=job.type in snapshot.paused)

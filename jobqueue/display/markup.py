@@ -1,4 +1,4 @@
-"""The parts of every display: elements in the board's colours, and users' text that is safe to show."""
+"""Builds HTML elements in the board's colors, and makes users' text safe to show."""
 
 import re
 from html import escape
@@ -23,7 +23,7 @@ COLOURS = {
     "dead-bg": ("#fbe5e3", "#421d1a"),
     "ghost-bg": ("#f0e8fb", "#2d2240"),
 }
-"""Each colour on light and on dark, as in the board's `tokens.css`."""
+"""Each color in the light and the dark theme, as in the board's `tokens.css`."""
 
 READ_CHARACTERS = 2000
 """How much of a user's text is searched for passwords. No display shows more."""
@@ -41,7 +41,7 @@ _WEB_HOST_AND_PORT = re.compile(r"(https?://[\w.-]+:\d+/)")
 
 
 def without_passwords(text: str) -> str:
-    """Return the start of a user's text, without what looks like a password.
+    """Return the first `MAX_SEARCHED_CHARS` characters of a text, with likely passwords masked.
 
     >>> without_passwords("https://shop:8443/ada@example.org refused password: secret")
     'https://shop:8443/ada@example.org refused password: ***'
@@ -56,32 +56,35 @@ def excerpt(text: str, most: int) -> str:
     >>> excerpt("no route to\npostgresql://ada:secret@db/shop", 35)
     'no route to postgresql://ada:***@d…'
     """
-    # Masked before the cut, which could take the @ that gives a password away.
+    # Mask first, because truncating could remove the @ by which a URL's password is recognized.
     safe = without_passwords(text)
     line = "".join(char if char.isprintable() else ascii(char)[1:-1] for char in " ".join(safe.split()))
     return line if len(line) <= most else line[: most - 1] + "…"
 
 
 def escaped(text: str) -> str:
-    """Return text as HTML."""
+    """Escape text for HTML, so that Jupyter doesn't typeset it as math either."""
     # Without the spans, Jupyter typesets "$5 or $6" as a formula.
     return re.sub(r"[$\\]", r"<span>\g<0></span>", escape(text, quote=False))
 
 
 def tag(name: str, html: str, style: str = "", **colours: str) -> str:
-    """Return an element. Each keyword is a CSS property, with a key of `COLOURS`."""
+    """Return an HTML element that contains `html`.
+
+    Each keyword argument is a CSS color property, and its value is a key of `COLOURS`.
+    """
     rules = [style] if style else []
     for keyword, colour in colours.items():
         light, dark = COLOURS[colour]
         css_name = keyword.replace("_", "-")
-        # Twice: where `light-dark` is unknown or removed, all colours stay light.
+        # The first rule is a fallback for where `light-dark` is unsupported or removed.
         rules += [f"{css_name}:{light}", f"{css_name}:light-dark({light},{dark})"]
     attribute = f' style="{";".join(rules)}"' if rules else ""
     return f"<{name}{attribute}>{html}</{name}>"
 
 
 def panel(title: str, html: str = "") -> str:
-    """Return the box around a display."""
+    """Return the HTML of a bordered box with this title and content."""
     style = (
         "box-sizing:border-box;max-width:900px;margin:4px 0;padding:10px 14px 12px;border:1px solid;"
         "border-radius:14px;font-size:13px;line-height:1.4;overflow-wrap:anywhere"

@@ -1,6 +1,7 @@
-"""A job's past as events, rebuilt from its records, for drawing a queue that has no log.
+"""Rebuilds a job's events from its stored records, for drawing a queue that has no event log.
 
-The records tell less than a log: they have no renewals and no refusals, and only the job's latest `run_at`.
+The records have less detail than a log. They lack renewals and rejections, and have only the job's latest
+`run_at`.
 """
 
 from collections.abc import Iterator, Sequence
@@ -20,7 +21,9 @@ _ENDINGS = {
 
 
 def stored_events(job: Job, attempts: Sequence[Attempt], redrives: Sequence[Redrive] = ()) -> Iterator[Event]:
-    """Yield a job's events, oldest first, each with `seq` 0. One whose instant isn't known is left out.
+    """Yield a job's events as rebuilt from its stored records, oldest first.
+
+    Each event has `seq` 0. An event whose time is unknown is left out.
 
     A submit, a retry and a redrive have a `run_at`, which is None if it isn't known any more. An earlier
     attempt's `lease_until` is that attempt's end.
@@ -28,7 +31,7 @@ def stored_events(job: Job, attempts: Sequence[Attempt], redrives: Sequence[Redr
     Args:
         job: the job, as its store has it.
         attempts: its history.
-        redrives: its audit. Without that, only the last redrive is known, and only until the next retry.
+        redrives: its redrives. Without them, only the last redrive is known, and only until the next retry.
     """
     events = [_submitted(job)]
     for era in range(job.redrive_count + 1):
@@ -61,7 +64,7 @@ def _submitted(job: Job) -> Event:
         cost=job.cost,
         deadline_millis=job.deadline,
         run_at=run_at,
-        run_at_millis=run_at,  # as a log calls it, where None means "at once"
+        run_at_millis=run_at,  # the event log's name for it; there, None means "immediately"
     )
 
 

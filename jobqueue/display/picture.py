@@ -1,4 +1,4 @@
-"""A queue's four columns: pending, running, dead and done. A notebook gets HTML, and a terminal text."""
+"""Shows a queue as the columns pending, running, dead and done, in HTML or as plain text."""
 
 import re
 from collections.abc import Mapping
@@ -17,21 +17,24 @@ _EMPTY = "No jobs yet. The jobs that you submit will appear here."
 
 
 def as_line(counts: Mapping[JobStatus, int], expired: int) -> str:
-    """Return the columns' headings. They have no text of any job, so they're safe in a log."""
+    """Format the job counts of the four columns as one line.
+
+    The line has no text from any job, so it's safe to log.
+    """
     return ", ".join(f"{counts[status]:,} {_label(status, counts, expired)}" for status in _NAMES)
 
 
 def as_text(name: str, snapshot: Snapshot) -> str:
-    """Return the columns one below the other, with a line for each job."""
+    """Format a queue as plain text, with one section per status and one line per job."""
     lines = [f"{name} at {instant(snapshot.now)}"]
     for status, jobs in snapshot.columns.items():
         lines.append(f"{snapshot.counts[status]:,} {_label(status, snapshot.counts, snapshot.expired)}")
         for job in jobs:
             state = state_of(job, snapshot)
-            words = f"{state.words}; {state.note}" if state.note else state.words
-            lines.append(f"  {job.id} {excerpt(job.type, 40)} ({facts_of(job, snapshot)}): {words}")
-        if rest := _rest(status, snapshot):
-            lines.append(f"  {rest}")
+            status_text = f"{state.words}; {state.note}" if state.note else state.words
+            lines.append(f"  {job.id} {excerpt(job.type, 40)} ({facts_of(job, snapshot)}): {status_text}")
+        if hidden_count := _rest(status, snapshot):
+            lines.append(f"  {hidden_count}")
         if status is RUNNING and (longest := snapshot.longest_running):
             running_for = duration(max(0, snapshot.now - (longest.started_at or 0)))
             lines.append(f"  longest running: {longest.id} {excerpt(longest.type, 40)}, for {running_for}")
@@ -39,7 +42,9 @@ def as_text(name: str, snapshot: Snapshot) -> str:
 
 
 def as_html(name: str, snapshot: Snapshot, order: str) -> str:
-    """Return the columns side by side. Without their styles, they're four lists with headings.
+    """Render a queue as HTML, with one column per status.
+
+    Without their styles, the columns are four lists with headings.
 
     `order` says which job goes first. It's shown if several are pending.
     """
@@ -53,14 +58,14 @@ def as_html(name: str, snapshot: Snapshot, order: str) -> str:
 
 
 def order_of(scheduler: Scheduler) -> str:
-    """Describe the order in which a scheduler hands out ready jobs."""
+    """Describe the order in which a scheduler delivers ready jobs."""
     if isinstance(scheduler, StrictPriority):
         return "highest priority first"
     return "priority bands and tenants take turns, so the top job isn't always next"
 
 
 def _label(status: JobStatus, counts: Mapping[JobStatus, int], expired: int) -> str:
-    """Return the words after a column's count."""
+    """Return the label that follows the job count in a column's heading."""
     if status is RUNNING and expired:
         return f"running ({expired:,} expired but not yet noticed)"
     if status is SUCCEEDED and counts[CANCELLED]:
@@ -69,7 +74,7 @@ def _label(status: JobStatus, counts: Mapping[JobStatus, int], expired: int) -> 
 
 
 def _rest(status: JobStatus, snapshot: Snapshot) -> str:
-    """Return the line about a column's jobs that aren't shown; an empty one if all are."""
+    """Return "and N more" for a column's jobs that aren't shown, or "" if all are shown."""
     hidden = snapshot.counts[status] - len(snapshot.columns[status])
     if status is SUCCEEDED:
         hidden += snapshot.counts[CANCELLED]
@@ -80,19 +85,19 @@ def _column(status: JobStatus, snapshot: Snapshot) -> str:
     count = tag("span", f"{snapshot.counts[status]:,}", "font-size:24px")
     heading = tag("b", f"{count} {_label(status, snapshot.counts, snapshot.expired)}", color=_COLOURS[status])
     items = "".join(_card(job, snapshot) for job in snapshot.columns[status])
-    if rest := _rest(status, snapshot):
-        items += tag("li", rest, "margin:6px 10px 0", color="ink-2")
+    if hidden_count := _rest(status, snapshot):
+        items += tag("li", hidden_count, "margin:6px 10px 0", color="ink-2")
     listed = tag("ul", items, "list-style:none;margin:0;padding:0")
     return tag("div", heading + listed, "flex:1 1 130px;min-width:0")
 
 
 def _card(job: Job, snapshot: Snapshot) -> str:
     state = state_of(job, snapshot)
-    words = re.sub(r"(?<=\d) (?=(s|min|h|days)\b)", "&nbsp;", escaped(state.words))  # "0.4 s" on one line
+    status_html = re.sub(r"(?<=\d) (?=(s|min|h|days)\b)", "&nbsp;", escaped(state.words))  # "0.4 s" on one line
     lines = [
         tag("div", f"<b>{job.id}</b> {escaped(excerpt(job.type, 40))}"),
         tag("div", escaped(facts_of(job, snapshot)), "font-size:12px", color="ink-2"),
-        tag("div", words, "font-weight:600", color=state.colour),
+        tag("div", status_html, "font-weight:600", color=state.colour),
     ]
     if state.note:
         lines.append(tag("div", escaped(state.note), "font-size:12px"))

@@ -1,4 +1,4 @@
-"""What a display shows of a queue: the counts, and the first few jobs of each column."""
+"""The data for a queue's display, which is the job counts and the first few jobs of each column."""
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from copy import copy
@@ -14,7 +14,7 @@ MOST_JOBS = 5
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """A queue as it's stored.
+    """A queue's stored state at one moment, as far as a display shows it.
 
     Attributes:
         now: the instant.
@@ -36,14 +36,21 @@ class Snapshot:
 
 
 def time_to_show(time: TimeSource, last_call: int) -> int:
-    """Return a queue's time. Only the kit's own clocks are read: another one could tick, wait or raise."""
+    """Return the time to display for a queue.
+
+    Only jobkit's own clocks are read, because reading another clock could advance it, block or raise. For
+    another clock, return `last_call`, the time of the queue's last call.
+    """
     if type(time) in {ManualClock, SystemClock, MonotonicClock}:
         return max(last_call, time.now())
     return last_call
 
 
 def columns_of(jobs: Iterable[Job], now: int, paused: Collection[str]) -> dict[JobStatus, list[Job]]:
-    """Return copies of each column's first jobs. Cancelled jobs share the column of those that succeeded."""
+    """Group jobs into the display's columns by status, and return copies of each column's first jobs.
+
+    Canceled jobs share the column of those that succeeded.
+    """
     columns: dict[JobStatus, list[Job]] = {PENDING: [], RUNNING: [], DEAD: [], SUCCEEDED: []}
     for job in jobs:
         status = job.status  # once: another thread can change it
@@ -54,7 +61,11 @@ def columns_of(jobs: Iterable[Job], now: int, paused: Collection[str]) -> dict[J
 
 
 def _place(job: Job, now: int, paused: Collection[str]) -> tuple[int, ...]:
-    """Return a job's sort key: first the best ready job, the lease that ends next, the job that ended last."""
+    """Return a job's sort key within its column.
+
+    Pending jobs are sorted by readiness and priority, running jobs by earliest lease expiry, and finished jobs
+    by latest end.
+    """
     if job.status is PENDING:
         return job.type in paused, max(job.run_at, now), -job.priority, job.run_at, job.number
     if job.status is RUNNING:

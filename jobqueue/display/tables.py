@@ -1,4 +1,7 @@
-"""Records as tables in a notebook, and as lines in a list. A table has the names and values of the code."""
+"""Shows records in a notebook, as HTML tables or as one line each in a list.
+
+A table uses the same field names and values as the code.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import fields
@@ -26,23 +29,26 @@ class ShownAsTable:
         return panel(type(self).__name__, table(("field", "value"), rows))
 
     def _repr_mimebundle_(self: Any, **_: object) -> dict[str, str]:
-        """Return the text that a notebook saves beside the table: `repr` can be huge, or have a password."""
+        """Return the plain text that a notebook saves beside the HTML table.
+
+        It replaces `repr`, which can be huge or contain a password.
+        """
         values = (f"{field.name}={_short_repr(getattr(self, field.name))}" for field in fields(self))
         return {"text/plain": f"{type(self).__name__}({', '.join(values)})"}
 
 
 def table(headings: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
-    """Return a table of these texts."""
+    """Render headings and rows of plain text as an HTML table."""
     lines = ["".join(tag("th", escaped(heading), _CELL) for heading in headings)]
     lines += ["".join(tag("td", escaped(text), _CELL) for text in row) for row in rows]
-    # Each row has its own colours, or Jupyter would give it stripes.
+    # Each row has its own colors, or Jupyter would give it stripes.
     body = "".join(tag("tr", line, color="ink", background_color="bg") for line in lines)
     whole = tag("table", body, "margin:4px 0 0;width:auto;table-layout:auto")
     return tag("div", whole, "overflow-x:auto;contain:inline-size")
 
 
 def _value_text(value: object) -> str:
-    """Return a field's value as a short text; an empty one if there's nothing to show."""
+    """Format a field's value as short text, or return "" if there's nothing to show."""
     if value is None:
         return ""
     if isinstance(value, Mapping):
@@ -67,7 +73,7 @@ def _first_of(items: Iterable[str], count: int) -> str:
 
 
 def record_line(record: object, subject: str, *facts: str | None) -> str:
-    """Return the line that stands for a record in a notebook's list. Empty facts are left out.
+    """Format a record as one line for a list in a notebook, leaving out empty `facts`.
 
     IPython asks `_repr_pretty_` for it, but only if the dataclass itself defines that, and not a base class.
     """

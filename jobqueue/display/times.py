@@ -1,4 +1,4 @@
-"""Instants and lengths of time, as a display writes them."""
+"""Formats timestamps and durations for display."""
 
 from jobqueue.clock import utc_text
 
@@ -7,7 +7,9 @@ _WALL_TIMES = range(10**12, 10**13)  # the years 2001 to 2286
 
 
 def duration(millis: int) -> str:
-    """Return a length of time. A short one is exact, since a lease with 1 ms left must not show as 0.
+    """Format a duration in seconds, minutes, hours or days.
+
+    A short duration is exact, because a lease with 1 ms left must not show as 0.
 
     >>> duration(1), duration(299_999), duration(300_000), duration(18_000_000)
     ('0.001 s', '299.999 s', '5 min', '5 h')
@@ -19,7 +21,7 @@ def duration(millis: int) -> str:
 
 
 def instant(millis: int) -> str:
-    """Return an instant: in seconds, or as a date if it looks like a wall clock's.
+    """Format a timestamp as a UTC date if it looks like wall-clock time, and otherwise in seconds.
 
     >>> instant(60_000), instant(1_800_000_000_000)
     ('60 s', '2027-01-15 08:00:00 UTC')
