@@ -1,4 +1,4 @@
-"""The HTTP API: JSON in, JSON out, every route from one table.
+"""The JSON HTTP API, whose routes are all defined in one table.
 
 table.py     every route, with its fields and its handler. Read it first
 dispatch.py  takes a request to its handler: checks the token, then the fields

@@ -1,8 +1,8 @@
-"""The batch routes: submit, complete or fail many jobs in one transaction, with one result row for each.
+"""The batch routes, which submit, complete or fail many jobs in one transaction.
 
 Each route converts the items to the queue's arguments, calls the queue once with the valid ones, and responds
 with a row for every item. One bad item mustn't stop the others, so its exception is passed along as a value. It
-can come from the check of its fields (`fields.Item`), from the conversion, or from the queue.
+can come from the check of its fields (in `fields.py`), from the conversion, or from the queue.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -64,13 +64,13 @@ def complete(call: Call) -> Response:
     items = _convert_each(call, call.fields["items"], _to_success)
     reports = _valid(items)
     rows = []
-    for (job_id, token, result), refusal in zip(reports, call.queue.complete_many(reports), strict=True):
-        if refusal is None:
+    for (job_id, token, result), error in zip(reports, call.queue.complete_many(reports), strict=True):
+        if error is None:
             rows.append(BatchRow(job_id))
-        elif isinstance(refusal, StaleTokenError) and is_repeated_completion(call, job_id, token, result):
+        elif isinstance(error, StaleTokenError) and is_repeated_completion(call, job_id, token, result):
             rows.append(BatchRow(job_id, replayed=True))
         else:
-            rows.append(_refused_row(refusal))
+            rows.append(_refused_row(error))
     return _respond(items, rows)
 
 
@@ -79,8 +79,8 @@ def fail(call: Call) -> Response:
     items = _convert_each(call, call.fields["items"], _to_failure)
     reports = _valid(items)
     rows = [
-        BatchRow(report.job_id) if refusal is None else _refused_row(refusal)
-        for report, refusal in zip(reports, call.queue.fail_many(reports), strict=True)
+        BatchRow(report.job_id) if error is None else _refused_row(error)
+        for report, error in zip(reports, call.queue.fail_many(reports), strict=True)
     ]
     return _respond(items, rows)
 
@@ -109,15 +109,15 @@ def _to_failure(call: Call, fields: _Fields) -> _Failure:
 def _convert_each(
     call: Call, items: Iterable[_Fields | ValueError], convert: Callable[[Call, _Fields], _Arguments]
 ) -> list[_Arguments | Exception]:
-    """Return, for each item, the queue's arguments or the exception that refuses it."""
+    """Convert each batch item to the queue's arguments, or to the exception that rejects the item."""
     converted: list[_Arguments | Exception] = []
     for item in items:
         try:
             converted.append(item if isinstance(item, ValueError) else convert(call, item))
         except StoreError:  # not this item's fault, so the whole request fails
             raise
-        except (ProblemError, JobQueueError) as refusal:
-            converted.append(refusal)
+        except (ProblemError, JobQueueError) as error:
+            converted.append(error)
     return converted
 
 
@@ -126,12 +126,15 @@ def _valid(items: Iterable[_Arguments | Exception]) -> list[_Arguments]:
 
 
 def _respond(items: Sequence[object], rows_of_valid_items: Iterable[BatchRow]) -> Response:
-    """Respond with a row for every item, in the request's order: with 207 if any was refused, else 200."""
+    """Build a response with one row per item, in the request's order.
+
+    The status is 207 if any item was rejected, and otherwise 200.
+    """
     remaining = iter(rows_of_valid_items)
     rows = [_refused_row(item) if isinstance(item, Exception) else next(remaining) for item in items]
     return json_response(BatchRows(rows), 200 if all(row.problem is None for row in rows) else 207)
 
 
-def _refused_row(refusal: Exception) -> BatchRow:
+def _refused_row(error: Exception) -> BatchRow:
     """Return a row with the problem details that a single request would get for this error."""
-    return BatchRow(job_id=None, problem=Problem(problem_of(refusal).get_json()))
+    return BatchRow(job_id=None, problem=Problem(problem_of(error).get_json()))

@@ -1,7 +1,7 @@
 """Parses JSON request bodies strictly, keeps numbers as they were written, and serializes them again.
 
-Anything that two JSON parsers could read differently is refused: a duplicate key, NaN, a number too large for a
-double, and invalid Unicode.
+Anything that two JSON parsers could read differently is rejected: a duplicate key, NaN, a number too large for
+a double, and invalid Unicode.
 """
 
 import json
@@ -12,7 +12,7 @@ from math import isinf
 from typing import Any, NoReturn
 
 DEEPEST = 64
-"""How deep objects and arrays may be nested: a reader that recurses must not run out of stack."""
+"""How deep objects and arrays may be nested, so that a recursive parser doesn't run out of stack."""
 
 _UNSTORABLE = re.compile("[\x00\ud800-\udfff]")  # NUL, and lone surrogates
 
@@ -59,7 +59,7 @@ def parse(body: bytes) -> Any:
 
 
 def canonical(value: Any, name: str) -> str:
-    """Serialize a value from `parse` as canonical JSON: no spaces, sorted keys, and numbers as they were sent.
+    """Serialize a parsed value as canonical JSON, with no spaces, sorted keys and unchanged numbers.
 
     Raises:
         ValueError: a string contains a NUL or a lone surrogate, which can't be stored; the message says where.
@@ -70,8 +70,8 @@ def canonical(value: Any, name: str) -> str:
     return "".join(_json_pieces(value, name, 0))
 
 
-def _json_pieces(value: Any, where: str, depth: int) -> Iterable[str]:
-    """Yield a value's JSON text in pieces. `where` is its path for error messages, such as "payload.to[2]"."""
+def _json_pieces(value: Any, path: str, depth: int) -> Iterable[str]:
+    """Yield a value's JSON text in pieces. `path` is its path for error messages, such as "payload.to[2]"."""
     if depth > DEEPEST:
         raise UnreadableError(f"is nested deeper than {DEEPEST}")
     if isinstance(value, dict):
@@ -79,7 +79,7 @@ def _json_pieces(value: Any, where: str, depth: int) -> Iterable[str]:
         for index, key in enumerate(sorted(value)):
             if index:
                 yield ","
-            member_path = f"{where}.{key[:40]}"
+            member_path = f"{path}.{key[:40]}"
             yield _json_string(key, member_path) + ":"
             yield from _json_pieces(value[key], member_path, depth + 1)
         yield "}"
@@ -88,27 +88,27 @@ def _json_pieces(value: Any, where: str, depth: int) -> Iterable[str]:
         for index, inner in enumerate(value):
             if index:
                 yield ","
-            yield from _json_pieces(inner, f"{where}[{index}]", depth + 1)
+            yield from _json_pieces(inner, f"{path}[{index}]", depth + 1)
         yield "]"
     elif isinstance(value, Digits):
         yield value.text
     elif isinstance(value, str):
-        yield _json_string(value, where)
+        yield _json_string(value, path)
     else:  # true, false or null
         yield json.dumps(value)
 
 
-def _json_string(value: str, where: str) -> str:
+def _json_string(value: str, path: str) -> str:
     found = _UNSTORABLE.search(value)
     if found:
-        what = "a NUL character" if found[0] == "\x00" else "a lone surrogate"
-        shown = where.encode("ascii", "backslashreplace").decode().replace("\x00", "\\0")
-        raise ValueError(f"{shown}: contains {what}, which cannot be stored")
+        culprit = "a NUL character" if found[0] == "\x00" else "a lone surrogate"
+        shown = path.encode("ascii", "backslashreplace").decode().replace("\x00", "\\0")
+        raise ValueError(f"{shown}: contains {culprit}, which cannot be stored")
     return json.dumps(value, ensure_ascii=False)
 
 
 def _digits(text: str) -> Digits:
-    # This refuses an integer of a thousand digits too: a reader that parses it as a double gets infinity.
+    # This rejects an integer of a thousand digits too: a reader that parses it as a double gets infinity.
     if isinf(float(text)):
         raise UnreadableError(f"has a number that is too large: {text[:20]}...")
     return Digits(text)

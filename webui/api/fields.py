@@ -1,4 +1,4 @@
-"""The fields of a request's body or query: checks a whole set of them, and describes it as JSON Schema.
+"""Validates the fields of a request's body or query, and describes them as JSON Schema.
 
 `table.py` lists each route's fields, and `kinds.py` has the types that check a single value.
 """
@@ -53,7 +53,7 @@ def read_fields(fields: tuple[Field, ...], given: Mapping[str, Any]) -> dict[str
             values[field.name] = field.default
         elif field.name not in given:
             raise ProblemError(400, f"{field.name}: is missing", field.name)
-        else:  # a required field that is null comes here, and its type refuses it
+        else:  # a required field that is null comes here, and its type rejects it
             values[field.name] = field.kind.read(field.name, value)
     return values
 
@@ -86,7 +86,7 @@ class Item:
     """The type of one object in a batch, which has fields of its own.
 
     An item with a wrong value is returned as its `ValueError`, so that the other items can proceed. A wrong
-    type or an unknown field refuses the whole batch.
+    type or an unknown field causes the whole batch to be rejected.
     """
 
     fields: tuple[Field, ...]

@@ -2,8 +2,8 @@
 
 Both are in one place, so that the OpenAPI document can't drift from the validation. A wrong type is a
 `TypeError`, a wrong value a `ValueError`, each naming the field, as everywhere in the library.
-`problems.py` turns the first into a 400 and the second into a 422. Values come from `bodies.parse`, so a number
-arrives as `Digits`, its source text. A new type needs only the two methods of `Kind`.
+`problems.py` turns the first into a 400 and the second into a 422. Values come from `bodies.py`, so a number
+arrives as a `JsonNumber`, which holds its source text. A new type needs only the two methods of `FieldType`.
 
 A malformed id, instant or choice counts as a wrong type, and so does a number that isn't whole.
 """
@@ -30,7 +30,7 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 class Kind(Protocol):
-    """The type of an API field: validates a JSON value, and describes it as JSON Schema."""
+    """The type of an API field, which validates a JSON value and provides its JSON Schema."""
 
     def read(self, name: str, value: Any) -> Any:
         """Validate the JSON value of the field `name`, and return it as the Python value for the queue."""
@@ -87,14 +87,17 @@ class Flag:
 
 @dataclass(frozen=True, slots=True)
 class Name:
-    """The type of a field that holds a name: 1 to 200 characters, not blank."""
+    """The type of a field that holds a non-blank name of 1 to 200 characters."""
 
     def read(self, name: str, value: Any) -> str:
         """Return the value if it is a valid name, else raise `TypeError` or `ValueError`."""
         return check_name(name, _string(name, value))
 
     def schema(self) -> Schema:
-        """Return the JSON Schema of a name. `read` is stricter: it refuses lone surrogates and blank names."""
+        """Return the JSON Schema of a name.
+
+        `read` is stricter than the schema, and also rejects lone surrogates and blank names.
+        """
         return {"type": "string", "minLength": 1, "maxLength": LONGEST_NAME, "pattern": _WITHOUT_NUL}
 
 
@@ -119,7 +122,7 @@ class Text:
 
 @dataclass(frozen=True, slots=True)
 class AnyText:
-    """The type of a field that accepts any string, so that a failure report is never refused for its text."""
+    """The type of a field that accepts any string, so that a failure report is never rejected for its text."""
 
     def read(self, name: str, value: Any) -> str:
         """Return the value if it is a string, else raise `TypeError`."""
@@ -135,7 +138,7 @@ class Document:
     """The type of a field that holds text, or a JSON object or array that is stored as canonical JSON text."""
 
     def read(self, name: str, value: Any) -> str:
-        """Return the text to store: a string as it is, or an object or array as canonical JSON."""
+        """Return a string unchanged, or an object or array as canonical JSON text."""
         if isinstance(value, dict | list):
             return canonical(value, name)
         if not isinstance(value, str):
@@ -149,7 +152,7 @@ class Document:
 
 @dataclass(frozen=True, slots=True)
 class Instant:
-    """The type of a field that holds a time: milliseconds since 1970 UTC, or ISO 8601 with an offset."""
+    """The type of a field that holds a time, as milliseconds since 1970 UTC or as ISO 8601 with an offset."""
 
     def read(self, name: str, value: Any) -> int:
         """Return the time as milliseconds since 1970 UTC, dropping any finer precision."""
@@ -224,7 +227,10 @@ class Several:
 
 
 def from_query(text: str, kind: Kind) -> Any:
-    """Convert a query parameter's text for `kind.read`: to `Digits` for an integer field, else unchanged."""
+    """Convert a query parameter's text to the value that `kind.read` expects.
+
+    An integer field's number becomes a `JsonNumber`. Any other text is returned unchanged.
+    """
     if isinstance(kind, Integer) and _INTEGER.fullmatch(text) and len(text) <= _LONGEST_NUMBER:
         return Digits(text)
     return text

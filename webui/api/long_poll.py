@@ -1,7 +1,7 @@
 """Keeps a worker's claim open until there is a job, so that an idle worker needn't ask again and again.
 
 A *claim* is a worker's HTTP request for jobs. `Service` is what the server's requests share: the queue, and a
-limited number of places for claims that wait.
+limited number of slots for claims that wait.
 """
 
 import selectors
@@ -16,18 +16,19 @@ from webui.live.service import Service
 from webui.live.waiting_claims import Wanted
 
 _LOOK_MILLIS = 500
-"""How often a waiting claim checks whether its client has hung up, or the server is stopping."""
+"""How often a waiting claim checks whether its client has disconnected, or the server is stopping."""
 
-# On Unix, `select` refuses a descriptor above 1023, and `epoll` needs one of its own.
+# On Unix, `select` rejects a descriptor above 1023, and `epoll` needs one of its own.
 _Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 
 
 def long_poll(
     service: Service, poll: Callable[[], list[Lease]], wanted: Wanted, wait_millis: int
 ) -> list[Lease]:
-    """Call `poll` until it returns leases or `wait_millis` have passed; only once if too many claims wait.
+    """Call `poll` until it returns leases or `wait_millis` have passed.
 
-    A client that has hung up gets no job, which would sit there until its lease expires.
+    If too many claims are already waiting, poll only once. A client that has disconnected gets no job, because
+    that job would be stuck until its lease expires.
     """
     if not wait_millis:
         return poll()
@@ -68,7 +69,7 @@ def _wait_for_leases(
 
 
 def _has_hung_up() -> bool:
-    """Return whether the client has closed its connection; False if that can't be known."""
+    """Return whether the client has closed its connection, or False if that can't be determined."""
     connection = request.environ.get("werkzeug.socket") or request.environ.get("gunicorn.socket")
     # An HTTP/2 client can send frames at any time, and under TLS they can't be told from a hang-up.
     if connection is None or request.environ["SERVER_PROTOCOL"].startswith("HTTP/2"):

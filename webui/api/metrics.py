@@ -10,7 +10,7 @@ from webui.live.snapshots import Snapshot
 
 MOST_TENANTS = 20
 OTHERS = "(others)"
-"""The metric label for all tenants beyond the first `MOST_TENANTS`: each label value costs a time series."""
+"""The metric label for all tenants beyond the first `MAX_TENANTS`. Each label value costs a time series."""
 
 
 def exposition(snapshot: Snapshot) -> bytes:
@@ -21,7 +21,7 @@ def exposition(snapshot: Snapshot) -> bytes:
 
 
 class _Collector:
-    """The metrics of one snapshot, in the form that a registry takes: an object with a `collect` method."""
+    """An adapter that passes one snapshot's metrics to a Prometheus registry, through `collect`."""
 
     def __init__(self, snapshot: Snapshot) -> None:
         self._snapshot = snapshot
@@ -78,10 +78,10 @@ def largest(by_name: Mapping[str, float], most: int = MOST_TENANTS) -> dict[str,
     {'b': 3.0, '(others)': 2.0}
     """
     ranked = sorted(by_name, key=lambda name: (-by_name[name], name))
-    kept = {name: by_name[name] for name in ranked[:most]}
+    top_values = {name: by_name[name] for name in ranked[:most]}
     if rest := ranked[most:]:
-        kept[OTHERS] = max(by_name[name] for name in rest)
-    return kept
+        top_values[OTHERS] = max(by_name[name] for name in rest)
+    return top_values
 
 
 def _gauge_by(label: str, name: str, help_text: str, values: Mapping[str, float]) -> GaugeMetricFamily:

@@ -1,10 +1,10 @@
-"""The routes for operators: dead letters, redrives, pauses, statistics and health.
+"""The routes with which an operator manages dead letters and pauses, and reads statistics and health.
 
 `table.py` declares each handler's path, roles and fields, which are checked before it is called.
 
-A handler gets a `Call`, with the checked `fields` and the `grant`, which is what the caller's API token allows.
-`grant.tenants` is None if the token covers all tenants; otherwise `need_all_tenants` raises a 403. To *redrive*
-a dead letter is to make it pending again.
+A handler gets an `ApiCall`, with the checked `fields` and the `grant`, which is what the caller's API token
+allows. `grant.tenants` is None if the token covers all tenants. Otherwise `require_all_tenants` raises a 403.
+To *redrive* a dead letter is to make it pending again.
 """
 
 from flask import Response
@@ -18,7 +18,7 @@ from webui.api.records import Figures, HealthAnswer, JobPage, PausedTypes, Redri
 
 
 def list_dead(call: Call) -> Response:
-    """Show one page of dead letters."""
+    """Respond with one page of dead letters."""
     page = call.service.page(call.grant, status="DEAD", **call.fields)  # the fields are named like its filters
     return json_response(JobPage(page.jobs, next=page.cursor, unsearched=page.unsearched))
 
@@ -62,14 +62,14 @@ def _is_covered(call: Call, job_id: str) -> bool:
 
 
 def pause(call: Call) -> Response:
-    """Hand out no jobs of a type until it is resumed."""
+    """Stop delivering jobs of a type until it is resumed."""
     call.need_all_tenants()
     call.queue.pause(_type(call))
     return json_response(PausedTypes(call.queue.paused()))
 
 
 def resume(call: Call) -> Response:
-    """Hand out jobs of a type again."""
+    """Resume delivering jobs of a type."""
     call.need_all_tenants()
     call.queue.resume(_type(call))
     return json_response(PausedTypes(call.queue.paused()))
@@ -94,7 +94,10 @@ def metrics(call: Call) -> Response:
 
 
 def healthz(call: Call) -> Response:
-    """Say whether the queue can serve, and what is wrong. Anybody can ask, so the store's errors stay out."""
+    """Respond with the queue's health and its problems, with status 503 if it can't serve requests.
+
+    This route needs no token, so the response leaves out the store's error messages.
+    """
     problems = call.service.health.problems()
     is_down = any(problem.is_outage for problem in problems)
     health = HealthAnswer(ok=not is_down, problems=[problem.description for problem in problems])

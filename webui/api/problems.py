@@ -79,7 +79,7 @@ def problem_of(error: Exception) -> Response:
             response = problem(
                 404, "the client adds /api/v1/ by itself, so pass it the board's URL without that part"
             )
-        case NotFound() if not has_own_description(error):  # no route fits
+        case NotFound() if not has_own_description(error):  # no route matches
             response = problem(
                 404,
                 "the API has no route at this URL; check whether an id or a name in the URL is empty. The "

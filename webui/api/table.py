@@ -34,7 +34,7 @@ PREFIX = "/api/v1"
 LONGEST_REF = 1000
 MOST_CLAIMED = 100
 MOST_TYPES = 100
-LONGEST_WAIT = 30_000  # milliseconds
+LONGEST_WAIT = 30_000
 MOST_REDRIVEN = 1000
 MOST_IN_BATCH = 1000
 LARGEST_PAGE = 200
@@ -46,7 +46,7 @@ OPERATORS = frozenset({Role.OPERATOR})
 OWNERS = PRODUCERS | OPERATORS
 EVERY_ROLE = frozenset(Role)
 
-# What any request can get: it is malformed, its API token is unknown or lacks the right, or the store is down.
+# Any request can get these: it's malformed, its API token is unknown or lacks permission, or the store is down.
 _REFUSALS = frozenset({400, 401, 403, 503})
 _BATCH = {200: BatchRows, 207: BatchRows}
 

@@ -1,6 +1,6 @@
-"""The routes with which a worker reports on a job that it has claimed: renew, complete, fail and release.
+"""The routes with which a worker renews, completes, fails or releases a job that it has claimed.
 
-Over HTTP, a worker names its lease by the job's id and the `generation` (which hand-out of the job it is). The
+Over HTTP, a worker names its lease by the job's id and the `generation` (which delivery of the job it is). The
 routes rebuild the lease's token from those two.
 """
 
@@ -21,7 +21,10 @@ def renew(call: Call) -> Response:
 
 
 def complete(call: Call) -> Response:
-    """Complete a job. Repeating the same completion, as after a lost response, is a replay, not an error."""
+    """Complete a job.
+
+    Repeating the same completion, as after a lost response, succeeds with `replayed` set to true.
+    """
     job_id, token = _id_and_token(call)
     result = call.fields["result"]
     try:
@@ -36,11 +39,11 @@ def complete(call: Call) -> Response:
 def is_repeated_completion(call: Call, job_id: str, token: str, result: str | None) -> bool:
     """Return whether the job was already completed with this token and this result.
 
-    A job that succeeded is never handed out again, so its generation is the one that completed it.
+    A job that succeeded is never delivered again, so its generation is the one that completed it.
     """
     try:
         job = call.queue.view(job_id)
-    except UnknownJobError:  # forgotten since the report was refused
+    except UnknownJobError:  # the job was deleted after the report was rejected
         return False
     return (
         job.status is JobStatus.SUCCEEDED and token == token_of(job_id, job.generation) and job.result == result
@@ -48,7 +51,7 @@ def is_repeated_completion(call: Call, job_id: str, token: str, result: str | No
 
 
 def fail(call: Call) -> Response:
-    """Fail a job's attempt: the job is retried after its backoff, or becomes a dead letter."""
+    """Fail a job's attempt, so that the job is retried after its backoff or becomes a dead letter."""
     job_id, token = _id_and_token(call)
     fields = call.fields
     optional = {"retry_after_millis": fields["retryAfterMillis"], "traceback": fields["traceback"]}
