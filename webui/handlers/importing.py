@@ -1,4 +1,4 @@
-"""Imports a user's module, for its handlers or its queue, and explains why that failed."""
+"""Imports a user's module for its handlers or its queue, and explains any import failure."""
 
 import sys
 from collections.abc import Iterator
@@ -27,7 +27,10 @@ class HandlersError(Exception):
 
 
 def import_own(module: str) -> ModuleType:
-    """Import a module, from the present folder too; raise `HandlersError` if that fails."""
+    """Import a user's module, which can also be in the current directory.
+
+    Raise `HandlersError` if the import fails.
+    """
     if "/" in module or "\\" in module:
         raise HandlersError("pass the module's import name, not its path: for shop/tasks.py, write shop.tasks")
     folder = str(Path.cwd())
@@ -48,7 +51,7 @@ def import_own(module: str) -> ModuleType:
 
 @contextmanager
 def explaining_clashes() -> Iterator[None]:
-    """Add to the block's `HandlersError` which of the user's packages the kit's own hide."""
+    """Extend a `HandlersError` from the block with the user's packages that jobkit's packages shadow."""
     try:
         yield
     except HandlersError as error:
