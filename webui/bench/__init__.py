@@ -1,7 +1,7 @@
-"""`jobkit bench`: benchmarks jobkit against other queues.
+"""The benchmarks of `jobkit bench`, which compare jobkit with other queues.
 
 races.py            what is measured; tables.py formats the results
-race.py             runs several queues on the same jobs, and checks each before its figures count
+race.py             runs several queues on the same jobs, and checks that each did them correctly
 kit.py              this kit as a contestant; memory.py, sqlite.py and postgres.py have the others
 postgres_queues.py  procrastinate and PgQueuer
 consumers.py        `jobkit worker` beside huey's consumer

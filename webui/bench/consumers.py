@@ -4,8 +4,8 @@ Each runs in its own process, with one thread, on SQLite with synchronous = FULL
 their job. A job with an empty payload is a gate: it reports the payloads done since the last gate, and blocks
 the worker until the next round has been submitted. So neither startup nor idle time is measured.
 
-race.py opens each `Contestant` at a `place`, which is a URL such as "sqlite:///bench.db". It gets a `Subject`,
-here a `Consumer`, and in each round calls its `submit` and then its `work`.
+race.py opens each `Contestant` at a `place`, which is a URL such as "sqlite:///bench.db". It gets an adapter,
+here a `Consumer`, and in each round calls its `submit` and then its `drain_queue`.
 """
 
 import os
@@ -45,7 +45,11 @@ def _channel() -> TextIO:
 
 
 def job(payload: str) -> None:
-    """Record the payload. For an empty one (a gate), report those recorded and wait for the next round."""
+    """Run one benchmark job in the worker's process, by recording its payload.
+
+    An empty payload marks the end of a round. Then send the recorded payloads to the benchmark's process, and
+    wait for the next round.
+    """
     if payload != _GATE:
         _done.append(payload)
         return
@@ -67,13 +71,16 @@ class _Huey(NamedTuple):
 
 
 def _huey_at(file: str) -> _Huey:
-    """Return a huey on this SQLite file, with `job` as its task."""
+    """Create a huey instance on this SQLite file, with the function `job` as its task."""
     huey = import_module("huey").SqliteHuey(filename=file, results=False, strict_fifo=True, fsync=True)
     return _Huey(huey, submit=huey.task()(job))
 
 
 def __getattr__(name: str) -> Any:
-    """Return this module's `huey`, which huey's consumer asks for. It's made on demand: huey is optional."""
+    """Create the module attribute `huey` on demand, when huey's consumer asks for it.
+
+    It isn't created at import time, because huey is optional.
+    """
     if name != "huey":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return _huey_at(os.environ[_FILE]).instance
@@ -83,26 +90,29 @@ def __getattr__(name: str) -> Any:
 
 
 class Consumer:
-    """A worker process under benchmark, which a blocking "gate" job holds between rounds."""
+    """The benchmark adapter for a worker process, which is blocked between rounds by a "gate" job."""
 
     def __init__(self, submit: Callable[[str], object], channel: TextIO) -> None:
         self._submit = submit
         self._channel = channel
 
     def submit(self, payloads: Sequence[str], batch: int) -> None:  # noqa: ARG002 - one by one
-        """Submit a job for each payload, followed by the gate job that ends the round."""
+        """Submit a job for each payload, and then an empty "gate" job that marks the end of the round."""
         for payload in (*payloads, _GATE):
             self._submit(payload)
 
     def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
-        """Unblock the worker, wait until it reaches the next gate job, and return the payloads it did."""
+        """Let the worker process run one round's jobs, and return their payloads."""
         _send(self._channel, "")  # any line opens the gate
         return self._channel.readline().removesuffix("\n").split("\t")
 
 
 @contextmanager
 def _consumer(arguments: Sequence[str], file: str, submit: Callable[[str], object]) -> Iterator[Subject]:
-    """Run a worker as `python -m ARGUMENTS`, and yield it once it waits at the first gate."""
+    """Start a worker process with `python -m ARGUMENTS`, and yield its adapter once it's ready.
+
+    The worker is ready when it blocks in the first gate job.
+    """
     submit(_GATE)
     with create_server(("127.0.0.1", 0)) as server, open(f"{file}.log", "wb") as log:  # noqa: PTH123
         server.settimeout(_START_SECONDS)
@@ -118,18 +128,18 @@ def _consumer(arguments: Sequence[str], file: str, submit: Callable[[str], objec
 
 
 @contextmanager
-def _jobkit(place: str, flags: Sequence[str]) -> Iterator[Subject]:
-    command = ["webui.cli", "worker", "--handlers", __name__, "--db", place, *flags]
+def _jobkit(url: str, flags: Sequence[str]) -> Iterator[Subject]:
+    command = ["webui.cli", "worker", "--handlers", __name__, "--db", url, *flags]
     with (
-        open_queue(place, SystemClock(), RetryPolicy(5, 1000, 60_000)) as queue,
-        _consumer(command, place.removeprefix("sqlite:///"), partial(queue.submit, "mail")) as subject,
+        open_queue(url, SystemClock(), RetryPolicy(5, 1000, 60_000)) as queue,
+        _consumer(command, url.removeprefix("sqlite:///"), partial(queue.submit, "mail")) as subject,
     ):
         yield subject
 
 
 @contextmanager
-def _huey(place: str) -> Iterator[Subject]:
-    file = place.removeprefix("sqlite:///")
+def _huey(url: str) -> Iterator[Subject]:
+    file = url.removeprefix("sqlite:///")
     huey, submit = _huey_at(file)
     with (
         closing(huey.storage),
@@ -139,7 +149,7 @@ def _huey(place: str) -> Iterator[Subject]:
 
 
 def contestants(*flags: str) -> list[Contestant]:
-    """Return the two workers to benchmark: `jobkit worker` with these flags, and huey's consumer."""
+    """Return `jobkit worker` with these flags and huey's consumer, as benchmark contestants."""
     return [
         Contestant(" ".join(["jobkit worker", *flags]), partial(_jobkit, flags=flags), "jobkit"),
         Contestant("huey's consumer", _huey, "huey"),

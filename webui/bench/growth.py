@@ -1,7 +1,8 @@
 """Measures how jobkit's throughput changes with the batch size, and the number of rows, workers and tenants.
 
-Each measurement is an untitled `Race` (race.py) with only jobkit in it. cli/bench.py prints each series as a
-`chart`. `new_file` and `new_database` return the URL of a new, empty queue; without a server it is None.
+Each measurement is an untitled `Benchmark` (race.py) with only jobkit in it. cli/bench.py prints each series as
+a bar chart. `new_file` and `new_database` return the URL of a new, empty queue. Without a PostgreSQL server,
+`new_database` is None.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -23,7 +24,7 @@ _BAR_WIDTH = 30
 def growth(
     new_file: NewPlace, new_database: NewPlace | None, jobs: int, rounds: int
 ) -> Iterator[tuple[str, dict[int, float]]]:
-    """Yield each scaling benchmark's title, and its jobs per second at each size."""
+    """Run the scaling benchmarks, and yield each one's title with its jobs per second at each size."""
     places = {"SQLite": new_file}
     if new_database is not None:
         places["PostgreSQL"] = new_database
@@ -46,14 +47,17 @@ def growth(
     yield ("In memory, with fair scheduling: jobs claimed and completed per second, by tenants", rates)
 
 
-def _rates(race: Race, rounds: int) -> list[float]:
-    """Return each contestant's jobs claimed and completed per second; 0 for one with a fault."""
-    return [0.0 if result.fault else race.jobs / median(result.work) for result in run(race, rounds)]
+def _rates(benchmark: Race, rounds: int) -> list[float]:
+    """Run a benchmark, and return how many jobs each contestant claimed and completed per second.
+
+    A contestant with a fault gets 0.
+    """
+    return [0.0 if result.fault else benchmark.jobs / median(result.work) for result in run(benchmark, rounds)]
 
 
-def _rate(race: Race, rounds: int) -> float:
-    """Return the rate of a race's only contestant."""
-    return _rates(race, rounds)[0]
+def _rate(benchmark: Race, rounds: int) -> float:
+    """Run a benchmark that has one contestant, and return its jobs per second."""
+    return _rates(benchmark, rounds)[0]
 
 
 def _rates_by_size(
@@ -63,29 +67,32 @@ def _rates_by_size(
     jobs: int,
     rounds: int,
 ) -> dict[int, float]:
-    """Race a queue of each size, and return their rates. `opens` takes a size and a URL."""
+    """Benchmark one queue of each size, and return the jobs per second by size.
+
+    `opens` takes a size and a URL, and opens such a queue.
+    """
     contestants = [Contestant("", partial(opens, size)) for size in sizes]
     rates = _rates(Race("", contestants, place, jobs), rounds)
     return dict(zip(sizes, rates, strict=True))
 
 
 @contextmanager
-def _with_waiting_rows(rows: int, place: str) -> Iterator[Kit]:
+def _with_waiting_rows(rows: int, url: str) -> Iterator[Kit]:
     """Open a queue that already holds `rows` jobs, which are due in the far future."""
-    with open_queue(place, SystemClock(), POLICY) as queue:
+    with open_queue(url, SystemClock(), POLICY) as queue:
         for _ in range(rows // 1000):
             queue.submit_many([{"type": "later", "run_at_millis": 10**15}] * 1000)
         yield Kit(queue)
 
 
 @contextmanager
-def _with_tenants(tenants: int, place: str) -> Iterator[Kit]:
-    """Open a queue with fair scheduling, whose jobs are dealt out among this many tenants."""
-    yield _KitWithTenants(open_queue(place, SystemClock(), POLICY, scheduler=WeightedBands()), tenants)
+def _with_tenants(tenants: int, url: str) -> Iterator[Kit]:
+    """Open a queue with fair scheduling, whose jobs are spread evenly over this many tenants."""
+    yield _KitWithTenants(open_queue(url, SystemClock(), POLICY, scheduler=WeightedBands()), tenants)
 
 
 class _KitWithTenants(Kit):
-    """Submits its jobs for one tenant after another."""
+    """A jobkit adapter that assigns its jobs to the tenants in rotation."""
 
     def __init__(self, queue: JobQueue, tenants: int) -> None:
         super().__init__(queue)

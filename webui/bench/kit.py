@@ -1,4 +1,4 @@
-"""Adapts jobkit to the benchmarks: the same calls on every store, with default options."""
+"""Adapts jobkit to the benchmarks, with the same calls and default options on every store."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -43,9 +43,9 @@ class Kit:
 
 
 @contextmanager
-def _open(place: str, *, has_board: bool = False, **options: Any) -> Iterator[Subject]:
-    with open_queue(place, SystemClock(), POLICY, **options) as queue:
-        if has_board:  # ask what the live pages ask, so that the store creates their indexes
+def _open(url: str, *, has_board: bool = False, **options: Any) -> Iterator[Subject]:
+    with open_queue(url, SystemClock(), POLICY, **options) as queue:
+        if has_board:  # run the live pages' queries, so that the store creates their indexes
             queue.stats()
             queue.list_jobs()
         yield Kit(queue)

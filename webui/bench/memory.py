@@ -1,6 +1,6 @@
 """The in-memory benchmark's contestants: jobkit, a bare heap, `queue.PriorityQueue` and huey.
 
-Each adapter is a `Subject` (race.py): it submits a round's jobs, and then works until none is left.
+Each adapter is a `QueueAdapter` (race.py). It submits a round's jobs, and then works until none is left.
 """
 
 import heapq
@@ -17,7 +17,7 @@ from webui.bench.race import Contestant
 
 
 class BareHeap:
-    """The baseline for benchmarks: a minimal queue made of a heap, two dicts and a lock."""
+    """The benchmarks' baseline, a minimal queue made of a heap, two dicts and a lock."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()

@@ -1,7 +1,7 @@
 """The PostgreSQL benchmarks' contestants, and the temporary databases that they run on.
 
 races.py runs three benchmarks with the lists at the end of this file. Each contestant gets a new database from
-`databases`. The baseline is here: the least SQL that leases jobs. postgres_queues.py has the other libraries.
+`databases`. The baseline is here: the minimal SQL that leases jobs. postgres_queues.py has the other libraries.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -44,17 +44,19 @@ _FINISH = """
 
 @contextmanager
 def databases(server: str) -> Iterator[Callable[[], str]]:
-    """Yield a function that makes a new database on a server and returns its URL; they are dropped in the end.
+    """Yield a function that creates a temporary database on `server` and returns its URL.
+
+    The databases are dropped when the block ends.
 
     Raises:
-        ConnectionError: the server can't be reached, or refuses.
+        ConnectionError: the server can't be reached, or rejects a request.
     """
-    made: list[str] = []
+    created_names: list[str] = []
 
     def new() -> str:
-        name = f"jobkit_bench_{getpid()}_{len(made)}"
+        name = f"jobkit_bench_{getpid()}_{len(created_names)}"
         connection.execute(f"CREATE DATABASE {name}")
-        made.append(name)
+        created_names.append(name)
         return urlsplit(server)._replace(path=f"/{name}").geturl()
 
     try:
@@ -64,7 +66,7 @@ def databases(server: str) -> Iterator[Callable[[], str]]:
             try:
                 yield new
             finally:
-                for name in made:
+                for name in created_names:
                     connection.execute(f"DROP DATABASE {name} WITH (FORCE)")
     except psycopg.Error as error:
         raise ConnectionError(
@@ -94,9 +96,9 @@ class Statements:
 
 
 @contextmanager
-def _statements(place: str) -> Iterator[Subject]:
+def _statements(url: str) -> Iterator[Subject]:
     # With a threshold of 0 every statement is prepared, but `_TABLE` has two and can't be.
-    with psycopg.connect(place, autocommit=True, prepare_threshold=0) as connection:
+    with psycopg.connect(url, autocommit=True, prepare_threshold=0) as connection:
         connection.execute(_TABLE, prepare=False)
         yield Statements(connection)
 

@@ -1,4 +1,4 @@
-"""Adapts two other PostgreSQL queues, procrastinate and PgQueuer, to the benchmark's `Subject` (race.py).
+"""Adapts two other PostgreSQL queues, procrastinate and PgQueuer, to the `QueueAdapter` of race.py.
 
 Both use asyncio, so each adapter runs a whole phase of a round as one coroutine. They claim and finish jobs
 with the libraries' own queries, and run no handler. The libraries are optional, so they are imported when a
@@ -37,7 +37,7 @@ def open_procrastinate(url: str) -> Iterator[Subject]:
 
 
 def _mail(payload: str) -> None:
-    """Do nothing: the benchmark claims and finishes this task's jobs without running them."""
+    """Do nothing, because the benchmark claims and finishes this task's jobs without running them."""
 
 
 class Procrastinate:

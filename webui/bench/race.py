@@ -1,4 +1,4 @@
-"""Runs a benchmark (a "race"): several queues do the same jobs in rounds, and their results are verified.
+"""Runs a benchmark, in which several queues process the same jobs in rounds, and verifies their results.
 
 In each round, every queue submits the same jobs and then claims and finishes them, and both parts are timed.
 A machine's load varies, so queues are only compared within one round, and the median over the rounds counts.
@@ -29,7 +29,7 @@ class Subject(Protocol):
         ...
 
     def work(self, batch: int) -> list[str]:
-        """Claim and finish `batch` jobs at a time until there are none; return their payloads in this order."""
+        """Claim and finish `batch` jobs at a time until none is left, and return their payloads in order."""
         ...
 
 
@@ -48,7 +48,10 @@ class Contestant:
     package: str = ""
 
     def version(self) -> str | None:
-        """Return the version of its package, "" if it needs none, None if that is not installed."""
+        """Return the installed version of the queue's package.
+
+        Return "" if the queue needs no package, and None if the package isn't installed.
+        """
         try:
             return version(self.package) if self.package else ""
         except PackageNotFoundError:
@@ -57,7 +60,9 @@ class Contestant:
 
 @dataclass(frozen=True)
 class Race:
-    """One benchmark: a workload and the queues that run it. The others are compared with the first queue.
+    """One benchmark, which is a workload and the queues that run it.
+
+    The other queues are compared with the first.
 
     Attributes:
         title: what is measured.
@@ -99,7 +104,7 @@ class _OpenQueue(NamedTuple):
     """A queue that is open for a benchmark."""
 
     subject: Subject
-    work: Callable[[int], list[str]]  # the subject's own `work`, or that of several worker processes
+    work: Callable[[int], list[str]]  # `drain_queue`, in this process or in several worker processes
     result: Result
 
 
@@ -113,14 +118,14 @@ def run(race: Race, rounds: int) -> list[Result]:
             if result.version is None:
                 result.fault = f"not installed: {contestant.package}"
                 continue
-            place = race.place()
-            subject = stack.enter_context(contestant.opens(place))
-            work = stack.enter_context(_workers(contestant, place, race)) if race.workers > 1 else subject.work
+            url = race.place()
+            subject = stack.enter_context(contestant.opens(url))
+            work = stack.enter_context(_workers(contestant, url, race)) if race.workers > 1 else subject.work
             queues.append(_OpenQueue(subject, work, result))
 
         for round_number in range(rounds + 1):
             payloads = [f"job {next(job_numbers)}" for _ in range(race.jobs)]
-            # Another queue begins each round: the first one finds the machine as the last round left it.
+            # Rotate which queue goes first, because that queue is affected by what the last round left behind.
             for turn in range(len(queues)):
                 queue = queues[(round_number + turn) % len(queues)]
                 if not queue.result.fault:
@@ -128,16 +133,16 @@ def run(race: Race, rounds: int) -> list[Result]:
     return results
 
 
-def _run_round(race: Race, queue: _OpenQueue, payloads: list[str], *, is_warm_up: bool) -> None:
-    """Have one queue submit and do a round's jobs. Record its fault, if any, and its timings."""
+def _run_round(benchmark: Race, queue: _OpenQueue, payloads: list[str], *, is_warm_up: bool) -> None:
+    """Time one queue as it submits and processes a round's jobs, and record the timings and any fault."""
     began = perf_counter()
-    queue.subject.submit(payloads, race.batch)
+    queue.subject.submit(payloads, benchmark.batch)
     submitted = perf_counter()
-    done = queue.work(race.batch)
+    done = queue.work(benchmark.batch)
     ended = perf_counter()
 
     # The order within a batch is free. Several workers keep no order, so their whole round counts as one batch.
-    batch = race.batch if race.workers == 1 else race.jobs
+    batch = benchmark.batch if benchmark.workers == 1 else benchmark.jobs
     queue.result.fault = fault_of(payloads, done, batch)
     if not is_warm_up:
         queue.result.submit.append(submitted - began)
@@ -145,7 +150,9 @@ def _run_round(race: Race, queue: _OpenQueue, payloads: list[str], *, is_warm_up
 
 
 def fault_of(submitted: Sequence[str], done: Sequence[str], batch: int) -> str:
-    """Return "" if each job was done once and in order (any order within a batch), else what went wrong.
+    """Describe how jobs were lost, repeated or reordered, or return "" if none were.
+
+    The order within a batch doesn't matter.
 
     >>> fault_of(["a", "b", "c"], ["b", "a", "c"], 2)
     ''
@@ -165,11 +172,14 @@ def fault_of(submitted: Sequence[str], done: Sequence[str], batch: int) -> str:
 
 
 @contextmanager
-def _workers(contestant: Contestant, place: str, race: Race) -> Iterator[Callable[[int], list[str]]]:
-    """Start the worker processes. Yield a function that runs them all and returns the payloads they did."""
+def _workers(contestant: Contestant, url: str, benchmark: Race) -> Iterator[Callable[[int], list[str]]]:
+    """Start the worker processes, and yield a function that has them drain the queue.
+
+    That function takes a batch size, and returns the payloads of the finished jobs.
+    """
     context = get_context("spawn")
-    pairs = [context.Pipe() for _ in range(race.workers)]
-    processes = [context.Process(target=_worker, args=(contestant, place, theirs)) for _, theirs in pairs]
+    pairs = [context.Pipe() for _ in range(benchmark.workers)]
+    processes = [context.Process(target=_worker, args=(contestant, url, theirs)) for _, theirs in pairs]
     pipes = [ours for ours, _ in pairs]
 
     def work(batch: int) -> list[str]:
@@ -193,9 +203,9 @@ def _workers(contestant: Contestant, place: str, race: Race) -> Iterator[Callabl
             process.join()
 
 
-def _worker(contestant: Contestant, place: str, pipe: Connection) -> None:
-    """Run a worker process: drain the queue for each batch size received on the pipe, until `_EXIT`."""
-    with contestant.opens(place) as subject:
+def _worker(contestant: Contestant, url: str, pipe: Connection) -> None:
+    """Drain the queue once for each batch size that arrives on the pipe, until `_EXIT` arrives."""
+    with contestant.opens(url) as subject:
         pipe.send("ready")
         while (batch := pipe.recv()) != _EXIT:
             pipe.send(subject.work(batch))

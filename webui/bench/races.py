@@ -26,7 +26,7 @@ _MORE_IN_MEMORY = 10
 
 
 def races(parts: Sequence[str], jobs: int, folder: Path, new_database: NewPlace | None) -> Iterator[Race]:
-    """Yield the benchmarks of the chosen parts: "memory", "sqlite", "worker" and "postgres"."""
+    """Yield the benchmarks for the chosen `parts`, which can be "memory", "sqlite", "worker" and "postgres"."""
     if "memory" in parts:
         yield Race("In memory", memory.CONTESTANTS, lambda: "memory:", jobs * _MORE_IN_MEMORY)
     if "sqlite" in parts:

@@ -21,7 +21,10 @@ WORK_MILLIS = 180
 
 
 class _JobkitLoad:
-    """The load on a real `JobQueue`, with leases. The engine calls each method at its simulated time."""
+    """A simulation of the benchmark's load on a real `JobQueue`, with leases.
+
+    The engine calls the methods at their simulated times.
+    """
 
     def __init__(self, millis: int) -> None:
         self._millis = millis
@@ -94,7 +97,10 @@ def speeds(millis: int, rounds: int) -> dict[str, float | str]:
 
 
 def _speed(simulate: Callable[[int], int], millis: int, rounds: int) -> float | str:
-    """Return simulated time divided by processor time, as the median of the rounds; or why there is none."""
+    """Return a simulator's speed, or a message that says why it couldn't be measured.
+
+    The speed is the simulated time divided by the median processor time of the rounds.
+    """
     spent = []
     for _ in range(rounds):
         began = process_time()

@@ -1,6 +1,6 @@
 """The SQLite benchmark's contestants: jobkit, hand-written SQL, huey, persist-queue and litequeue.
 
-Each has an adapter, which is a `Subject` (race.py), and a function that opens it on a new file. All get the
+Each has a `QueueAdapter` (race.py), and a function that opens it on a new file. All get the
 same `PRAGMA synchronous`, so that they are equally durable. The other libraries are optional, so they are
 imported when a queue is opened. races.py calls `contestants`.
 """
@@ -47,17 +47,17 @@ class Statements:
             self._execute_many("INSERT INTO jobs (payload) VALUES (?)", rows)
 
     def work(self, batch: int) -> list[str]:
-        """Claim and finish until there is no row left."""
+        """Claim and finish `batch` jobs at a time until none is left, and return their payloads."""
         done = []
         while rows := self._connection.execute(_CLAIM, [batch]).fetchall():
             self._execute_many(_FINISH, [(job_id, generation) for job_id, generation, _ in rows])
             done += [payload for _, _, payload in rows]
         return done
 
-    def _execute_many(self, text: str, rows: Sequence[tuple[Any, ...]]) -> None:
+    def _execute_many(self, statement: str, rows: Sequence[tuple[Any, ...]]) -> None:
         """Run a statement for each row, in one transaction."""
         self._connection.execute("BEGIN IMMEDIATE")
-        self._connection.executemany(text, rows)
+        self._connection.executemany(statement, rows)
         self._connection.execute("COMMIT")
 
 
@@ -73,7 +73,7 @@ class PersistQueue:
             self._queue.put(payload)
 
     def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
-        """Get and acknowledge until there is nothing left."""
+        """Get and acknowledge items until none is left, and return their payloads."""
         done = []
         while self._queue.size:
             item = self._queue.get(block=False, raw=True)
@@ -94,7 +94,7 @@ class LiteQueue:
             self._queue.put(payload)
 
     def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
-        """Pop and finish until there is no message left."""
+        """Pop and finish messages until none is left, and return their payloads."""
         done = []
         while (message := self._queue.pop()) is not None:
             self._queue.done(message.message_id)
@@ -102,29 +102,29 @@ class LiteQueue:
         return done
 
 
-def _file(place: str) -> str:
-    return place.removeprefix("sqlite:///")
+def _file(url: str) -> str:
+    return url.removeprefix("sqlite:///")
 
 
 @contextmanager
-def _statements(place: str, synchronous: str) -> Iterator[Subject]:
-    with closing(sqlite3.connect(_file(place), isolation_level=None)) as connection:
+def _statements(url: str, synchronous: str) -> Iterator[Subject]:
+    with closing(sqlite3.connect(_file(url), isolation_level=None)) as connection:
         for text in ("PRAGMA journal_mode = WAL", f"PRAGMA synchronous = {synchronous}", _TABLE, _INDEX):
             connection.execute(text)
         yield Statements(connection)
 
 
 @contextmanager
-def _huey(place: str, synchronous: str) -> Iterator[Subject]:
-    huey = import_module("huey").SqliteHuey(filename=_file(place), results=False, strict_fifo=True)
+def _huey(url: str, synchronous: str) -> Iterator[Subject]:
+    huey = import_module("huey").SqliteHuey(filename=_file(url), results=False, strict_fifo=True)
     huey.storage.conn.execute(f"PRAGMA synchronous = {synchronous}")
     with closing(huey.storage):
         yield Huey(huey)
 
 
 @contextmanager
-def _persist_queue(place: str, synchronous: str) -> Iterator[Subject]:
-    queue = import_module("persistqueue").SQLiteAckQueue(_file(place), multithreading=True)
+def _persist_queue(url: str, synchronous: str) -> Iterator[Subject]:
+    queue = import_module("persistqueue").SQLiteAckQueue(_file(url), multithreading=True)
     for connection in {queue._putter, queue._getter}:  # noqa: SLF001 - it has no option for it
         connection.execute(f"PRAGMA synchronous = {synchronous}")
     with closing(queue):
@@ -132,15 +132,18 @@ def _persist_queue(place: str, synchronous: str) -> Iterator[Subject]:
 
 
 @contextmanager
-def _litequeue(place: str, synchronous: str) -> Iterator[Subject]:
-    queue = import_module("litequeue").LiteQueue(_file(place))
+def _litequeue(url: str, synchronous: str) -> Iterator[Subject]:
+    queue = import_module("litequeue").LiteQueue(_file(url))
     queue.conn.execute(f"PRAGMA synchronous = {synchronous}")
     with closing(queue):
         yield LiteQueue(queue)
 
 
 def contestants(synchronous: str, *, batches: bool = False) -> list[Contestant]:
-    """Return the queues to benchmark at this `synchronous` setting; with `batches`, only those that batch."""
+    """Return the queues to benchmark at this `synchronous` setting.
+
+    With `batches`, return only the queues that support batches.
+    """
     batching = [
         kit(synchronous=synchronous),
         Contestant("hand-written SQL", partial(_statements, synchronous=synchronous)),

@@ -43,7 +43,10 @@ def figures(result: Result, first: Result, jobs: int) -> Figures:
 
 
 def _ratio(seconds: list[float], first_seconds: list[float]) -> float:
-    """Return the median of the rounds' ratios. A machine's load varies, so only times of one round compare."""
+    """Return the median ratio of one queue's time to the first queue's time in the same round.
+
+    A machine's load varies, so only times from the same round are comparable.
+    """
     return round(median(own / first for own, first in zip(seconds, first_seconds, strict=True)), 2)
 
 
@@ -67,17 +70,17 @@ def _cells(row: Figures) -> list[str]:
     ]
 
 
-def latency_table(found: Mapping[str, Latency]) -> str:
+def latency_table(latencies: Mapping[str, Latency]) -> str:
     """Return the latencies as a table in Markdown."""
-    rows = [[name, f"{latency.median:.1f} ms", f"{latency.p95:.1f} ms"] for name, latency in found.items()]
+    rows = [[name, f"{latency.median:.1f} ms", f"{latency.p95:.1f} ms"] for name, latency in latencies.items()]
     return _markdown_table(["An idle worker starts a new job after", "median", "p95"], rows)
 
 
-def speed_table(found: Mapping[str, float | str]) -> str:
-    """Return how fast simulations are, as a table in Markdown."""
+def speed_table(speeds: Mapping[str, float | str]) -> str:
+    """Return the simulators' speeds as a Markdown table."""
     events = 3 * 1000 * JOBS_A_MILLI  # in a simulated second: each job arrives, starts and ends
     rows = []
-    for name, speed in found.items():
+    for name, speed in speeds.items():
         if isinstance(speed, str):  # why it couldn't be measured
             rows.append([name, speed, ""])
         else:
