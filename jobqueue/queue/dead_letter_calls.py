@@ -1,4 +1,7 @@
-"""The queue's redrives with an actor and a note. The plain `retry_dead` is in `core.py`."""
+"""The queue's redrives that record an actor and a note.
+
+The plain `retry_dead` is in `core.py`.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -44,7 +47,10 @@ from jobqueue.submission import check_deadline
 
 
 class DeadLetterCalls(CoreQueue):
-    """The part of `JobQueue` that deals with DEAD jobs. `redrive.py` has the rules."""
+    """The part of `JobQueue` that deals with DEAD jobs.
+
+    `redrive.py` has the rules.
+    """
 
     def redrive(
         self,
@@ -112,7 +118,7 @@ class DeadLetterCalls(CoreQueue):
             expected_redrive_generations: maps each job id to the `redrive_generation` that you last read. If a
                 job's value has changed since then, the job is skipped with the reason `changed`.
         """
-        asked = each_once(ids)
+        unique_ids = each_once(ids)
         actor = check_name("actor", actor)
         note = check_text("note", note)
         spread_millis = check_integer("spread_millis", spread_millis, low=0)
@@ -128,13 +134,13 @@ class DeadLetterCalls(CoreQueue):
             expected=expected,
         )
         # Jobs that others have locked come in a second transaction, so that the free ones needn't wait.
-        rows, locked_ids = redrive(asked, skips_locked=True)
+        rows, locked_ids = redrive(unique_ids, skips_locked=True)
         if locked_ids:
             done = [row.redrive for row in rows if row.redrive is not None]
             try:
                 later_rows, _ = redrive(locked_ids, skips_locked=False, done=done)
             except StoreError as error:
-                raise partly_done(len(done), len(asked), locked_ids, error) from error
+                raise partly_done(len(done), len(unique_ids), locked_ids, error) from error
             rows += later_rows
         return sorted(rows, key=by_place)
 
@@ -145,11 +151,11 @@ class DeadLetterCalls(CoreQueue):
             One `(job_id, reason)` row per job, in the order of `redrive_many`. The reason says why the job
             would be skipped, or is None if the job can be redriven.
         """
-        asked = each_once(ids)
+        unique_ids = each_once(ids)
         spread_millis = check_integer("spread_millis", spread_millis, low=0)
         with self._delivery, self._queue_lock, self._transaction(Access(operation="redrivable", reads=True)):
             self._read_clock_and_expire()
-            plan = planned(asked, self._store.find(asked), self._now, spread_millis)
+            plan = planned(unique_ids, self._store.find(unique_ids), self._now, spread_millis)
             return [Redrivable(step.job_id, step.skip_reason) for step in plan]
 
     def redrives(self, job_id: str) -> list[Redrive]:
@@ -160,13 +166,19 @@ class DeadLetterCalls(CoreQueue):
             return self._store.redrives(self._find(job_id))
 
     def _deaths(self, numbers: list[int], text: str | None) -> list[Death]:
-        """Return how the jobs with these numbers died, if they have `list_jobs`'s `q`; for the live pages."""
+        """Return the cause of death of each DEAD job among `numbers` that matches the search `text`.
+
+        `text` works like the `q` of `list_jobs`. The live pages use this.
+        """
         with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()
             return self._store.deaths(numbers, text)
 
     def _last_redriven_starts(self, type_: str) -> list[int]:
-        """Return the last two starts of a type's redriven jobs that wait, latest first; for the live pages."""
+        """Return the two latest `run_at` times of a type's redriven jobs that are still delayed.
+
+        The latest comes first. The live pages use this.
+        """
         with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()
             return self._store.last_redriven_starts(type_, self._now)
@@ -183,9 +195,10 @@ class DeadLetterCalls(CoreQueue):
         skips_locked: bool,
         done: Sequence[Redrive] = (),
     ) -> tuple[list[RedriveRow], list[str]]:
-        """Redrive jobs in one transaction; return their rows, and the ids of those that others have locked.
+        """Redrive jobs in one transaction, and return their result rows and the ids of any locked jobs.
 
-        Without `skips_locked` it waits for those locks. `done` has the batch's redrives so far.
+        With `skips_locked`, jobs that another transaction has locked are skipped. Otherwise this waits for
+        their locks. `done` has the batch's earlier redrives.
         """
         with (
             self._delivery,

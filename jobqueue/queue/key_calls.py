@@ -1,4 +1,4 @@
-"""The queue's `submit_once`: a request key (idempotency key) makes a repeated submit harmless."""
+"""The queue's `submit_once`, whose request key (idempotency key) makes a repeated submit harmless."""
 
 from jobqueue.arguments import (
     Document,
@@ -48,7 +48,7 @@ class KeyCalls(CoreQueue):
             return self._accept_once(request, self._now)
 
     def _accept_once(self, request: JobRequest, now: int) -> Submission:
-        """Return the job that already has the request's key, or add one."""
+        """Add the requested job unless a job with its request key exists, and return the `Submission`."""
         job_id = self._store.find_key(request.tenant, request.request_key or "")
         job = None if job_id is None else self._store.get(job_id)
         if job is None:

@@ -1,4 +1,4 @@
-"""The queue's calls for operators: look at jobs, pause a type, and clean up."""
+"""The queue's calls for operators, which inspect jobs, pause a job type, and clean up."""
 
 from collections.abc import Iterable
 
@@ -91,7 +91,7 @@ class OperatorCalls(CoreQueue):
             after: the id of the last job on the previous page, even if that job has been deleted.
             limit: the page size, from 1 to 1,000.
         """
-        wanted = Search(
+        search = Search(
             status=None if status is None else check_status(status),
             type=None if type is None else check_name("type", type),
             tenant=None if tenant is None else check_name("tenant", tenant),
@@ -101,10 +101,13 @@ class OperatorCalls(CoreQueue):
         )
         with self._delivery, self._queue_lock, self._transaction(LISTING):
             self._read_clock_and_expire()
-            return [view_of(job, self._store.blocked_by(job, self._now)) for job in self._store.search(wanted)]
+            return [view_of(job, self._store.blocked_by(job, self._now)) for job in self._store.search(search)]
 
     def _views(self, ids: Iterable[str]) -> list[JobView]:
-        """Return those of these jobs that exist, in submission order and without `hold`, for the live pages."""
+        """Return a view of each existing job among `ids`, in submission order.
+
+        The views leave out `hold`. The live pages use this.
+        """
         with self._delivery, self._queue_lock, self._transaction(LISTING):
             self._read_clock_and_expire()
             return list(map(view_of, self._store.find(ids)))
@@ -159,7 +162,10 @@ class OperatorCalls(CoreQueue):
             return self._store.why_not(job, now, maximum) or IT_IS_NEXT
 
     def _limits_reached(self) -> list[str]:
-        """Return the limits that hold ready jobs back, in the words of `why_not`, for the live overview."""
+        """Return a message for each limit that holds ready jobs back, for the live overview.
+
+        The messages are the same as those of `why_not`.
+        """
         with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()
             return sorted(self._store.limits_reached())
@@ -212,7 +218,7 @@ class OperatorCalls(CoreQueue):
 
 
 def _state_in_words(job: Job) -> str:
-    """Return what `why_not` says about a job that isn't PENDING."""
+    """Return a phrase that describes the state of a job that isn't PENDING, for `why_not`."""
     return {
         RUNNING: f"held by {job.worker_id} until {job.lease_until}",
         SUCCEEDED: f"done at {job.finished_at}",

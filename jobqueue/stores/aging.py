@@ -1,4 +1,4 @@
-"""Whose `aging_millis` counts when several programs share a store.
+"""Decides which `aging_millis` applies when several programs share a store.
 
 A ready job's band and rank are stored, so the store keeps the aging of its workers. A queue sets that at its
 first poll, and never again: so two workers that disagree don't rewrite the backlog in turn. From then on it
@@ -15,7 +15,7 @@ from jobqueue.stores.connections import Connections
 _logger = logging.getLogger(__name__)
 
 _SETTING = "SELECT aging_millis, was_polled FROM totals"
-# The condition: a worker's first poll can have come in since a reader looked.
+# The WHERE is needed because a worker may have made its first poll since a reader read the setting.
 _STORE_SETTING = (
     "UPDATE totals SET aging_millis = :aging_millis, was_polled = :polls WHERE was_polled <= :polls"
 )
@@ -30,7 +30,7 @@ _RANK_AGAIN = """
 
 
 class Aging:
-    """Decides when one queue object, which has these connections, sets its store's aging."""
+    """Decides when a queue object writes its `aging_millis` setting to the shared store."""
 
     def __init__(self, connections: Connections) -> None:
         self._connections = connections
@@ -40,18 +40,21 @@ class Aging:
         self._has_warned = False
 
     def on_open(self) -> None:
-        """Give a new store this queue's aging, so that its first poll has no backlog to rank again."""
+        """Write this queue's aging setting to a store that has none and has never been polled.
+
+        The first poll then doesn't have to rank a backlog again.
+        """
         if self._own_millis is not None and self._session.ranking.stored_aging is None:
             self._set(polls=False)
 
     def before_look(self) -> None:
-        """Called before the queue says which job is next."""
+        """Apply this queue's aging setting to an unpolled store, before the first `next_up` or `why_not`."""
         if not self._has_looked and not self._session.ranking.has_polled:
             self._set(polls=False)
             self._has_looked = True
 
     def before_poll(self) -> None:
-        """Set the store's aging at the queue's first poll."""
+        """Write this queue's aging setting to the store, if the queue is about to make its first poll."""
         if not self._session.ranking.has_polled:
             self._set(polls=True)
             self._session.ranking.has_polled = True
@@ -64,9 +67,12 @@ class Aging:
             _warn("Another worker process has changed", self._own_millis, stored_millis)
 
     def _set(self, *, polls: bool) -> None:
-        """Store this queue's aging, and have the ready jobs ranked with it."""
+        """Save this queue's aging setting, and mark the ready jobs to be ranked again if it has changed.
+
+        `polls` is true if a poll follows. Otherwise, a store that has already been polled keeps its setting.
+        """
         session = self._session
-        # Usually there's nothing to do, so it only reads. `chosen` finds room for the first connection.
+        # Read first, since usually nothing changes. `chosen` makes room on the server for the first connection.
         with self._connections.chosen(CHANGING), session(READING):
             ((stored_millis, was_polled),) = session.read(_SETTING)
         session.ranking.stored_aging = stored_millis

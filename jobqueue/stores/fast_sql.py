@@ -17,7 +17,10 @@ _COUNTERS = {"attempts", "generation"}
 
 
 def _value(column: str, now: str) -> str:
-    """Return the SQL for a column's new value: instants are added to `now`, and counters to the row's."""
+    """Return the SQL expression for a column's new value.
+
+    The parameter of a time column is added to `now`, and that of a counter to the row's current value.
+    """
     if column in _INSTANTS:
         return f"{now} + :{column}"
     if column in _COUNTERS:
@@ -26,7 +29,10 @@ def _value(column: str, now: str) -> str:
 
 
 def insert_from(columns: Columns, now: str, *, is_batch: bool) -> str:
-    """Return an INSERT of a new job, up to its FROM; in a batch the payload is the `value` of a JSON array."""
+    """Return the `INSERT ... SELECT` for a new job, without its FROM clause.
+
+    In a batch, the payload is the column `value`, which has the items of a JSON array.
+    """
     values = {name: _value(name, now) if name in _INSTANTS else f":{name}" for name in columns}
     if is_batch:
         values["payload"] = "value"
@@ -43,7 +49,7 @@ def assignments(columns: Iterable[str], now: str) -> str:
 
 
 def nothing_due(now: str) -> str:
-    """Return the SQL condition that no job is due at `now`, which also means that no lease has expired."""
+    """Return the SQL condition that no job is due to expire, become ready or age at `now`."""
     # Not NOT EXISTS: a planner that takes the table for small makes that a join, and reads the whole index.
     return f"(SELECT due_at FROM jobs WHERE due_at <= {now} {{due_floor}} ORDER BY due_at LIMIT 1) IS NULL"
 

@@ -1,4 +1,4 @@
-"""What one transaction has read, so that it reads no job twice."""
+"""A cache of the rows that one transaction has read, so that it reads no job twice."""
 
 from jobqueue.model import PENDING, Job, band_of
 from jobqueue.stores.prefetch import NOTHING, Found
@@ -6,7 +6,7 @@ from jobqueue.stores.rows import StoredJob
 
 
 class JobCache:
-    """The rows that a transaction has read or written. They are true only until it ends.
+    """The rows that a transaction has read or written, which are valid only until it ends.
 
     Attributes:
         has_prefetched: whether the transaction has run its first statement, the prefetch.
@@ -24,18 +24,18 @@ class JobCache:
         self.queued_by_band: dict[str, int] = {}
 
     def keep(self, stored: StoredJob) -> None:
-        """Keep a job's current row, in place of any older one."""
+        """Cache a job's current row, replacing any older row of that job."""
         self.by_number[stored.job.number] = stored
 
     def keep_prefetched(self, found: Found) -> None:
-        """Keep the result of a prefetch, and the jobs in it."""
+        """Cache the result of the transaction's prefetch query, including its jobs."""
         self.has_prefetched = True
         self.found = found
         for stored in found.jobs:
             self.keep(stored)
 
     def count_new(self, job: Job) -> None:
-        """Add a new job to the counts that were read, so that a batch needn't read them for each job."""
+        """Add a new job to the cached counts of PENDING jobs, so that a batch needn't query them again."""
         for tenant in (None, job.tenant):
             if tenant in self.queued_by_tenant:
                 self.queued_by_tenant[tenant] += 1
@@ -44,14 +44,14 @@ class JobCache:
             self.queued_by_band[band] += 1
 
     def has_due_job(self, now: int) -> bool:
-        """Return whether one of the jobs expires, becomes ready or ages by `now`."""
+        """Return whether any cached job expires, becomes ready or ages by `now`."""
         instants = [stored.position.due_at for stored in self.by_number.values()]
         return any(due_at is not None and due_at <= now for due_at in instants)
 
     def has_pending_job(self) -> bool:
-        """Return whether one of the jobs is PENDING."""
+        """Return whether any cached job is PENDING."""
         return any(stored.job.status is PENDING for stored in self.by_number.values())
 
     def drop(self, number: int) -> None:
-        """Forget a job that was deleted."""
+        """Remove a deleted job from the cache."""
         self.by_number.pop(number, None)

@@ -1,4 +1,4 @@
-"""Counts of jobs that a database keeps by itself: no page and no submit under limits has to count them all.
+"""Job counts that the database maintains, so that pages and limited submits needn't count all jobs.
 
 It counts finished jobs by state, and live ones (PENDING or RUNNING) by tenant, type and band. So a poll changes
 no count. How many jobs run is read from an index: never more than there are workers.
@@ -7,12 +7,18 @@ Triggers keep the counts; each engine has its own, in its `counts.py`. `stats_qu
 
 
 def band_sql(prefix: str = "") -> str:
-    """Return the SQL for a job's band, as `band_of` has it; in a trigger, `prefix` is "NEW." or "OLD."."""
+    """Return the SQL expression for a job's priority band, matching `band_of`.
+
+    In a trigger, `prefix` is "NEW." or "OLD.".
+    """
     return f"CASE WHEN {prefix}priority > 0 THEN 'H' WHEN {prefix}priority = 0 THEN 'N' ELSE 'L' END"
 
 
 def counted_as(status: str) -> str:
-    """Return the SQL for the state under which a job is counted, given the SQL for its status."""
+    """Return an SQL expression that maps PENDING and RUNNING to 'LIVE', and keeps any other status.
+
+    `status` is the SQL for the job's status.
+    """
     return f"CASE WHEN {status} IN ('PENDING', 'RUNNING') THEN 'LIVE' ELSE {status} END"
 
 
@@ -50,7 +56,7 @@ COUNT_INDEXES = (
     f"CREATE INDEX jobs_by_age ON jobs (tenant, ({SIGN}), ({SINCE})) WHERE is_ready = 1",
 )
 
-# -- asking ------------------------------------------------------------------------------------------------
+# -- queries -----------------------------------------------------------------------------------------------
 
 COUNTING = f"WITH counts (status, tenant, type, band, jobs) AS ({COUNTED})"
 """A WITH clause that counts all jobs, to put before a query over `counts` while the store keeps none."""

@@ -65,7 +65,7 @@ HAS_READY = first_head("band = :band AND tenant = :tenant")
 
 
 class Lane(NamedTuple):
-    """The values of a lane's columns."""
+    """The four column values that identify a lane, a group of ready jobs that are scheduled together."""
 
     band: str
     tenant: str
@@ -79,7 +79,10 @@ def lane_of(ticket: Ticket) -> Lane:
 
 
 def in_lane(lane: str) -> str:
-    """Return the WHERE and ORDER BY for a lane's ready jobs; `lane` is ":" or a table's name and a dot."""
+    """Return the WHERE condition and the ORDER BY that select one lane's ready jobs in order.
+
+    `lane` is the prefix of the lane's values: ":" for parameters, or a table's name and a dot.
+    """
     # Two bounds rather than the last `=`, and that column in the order: else a planner may walk all ready jobs.
     return f"""is_ready = 1 AND band = {lane}band AND tenant = {lane}tenant AND type = {lane}type
         AND is_retry >= {lane}is_retry AND is_retry <= {lane}is_retry
@@ -145,7 +148,10 @@ HEADS_OF_TYPES = f"""
 
 
 def ready_types(*, has_lanes: bool) -> str:
-    """Return the query for those of `:types` that have a ready job and aren't paused: one lookup for each."""
+    """Return the query that selects those of `:types` that have a ready job and aren't paused.
+
+    It takes one index lookup for each type.
+    """
     is_ready = IS_IN_GROUP if has_lanes else "is_ready = 1"  # the condition of the index that polls by type use
     return f"""
         WITH asked(type) AS ({{names:types}})
@@ -159,7 +165,7 @@ def ready_types(*, has_lanes: bool) -> str:
 
 
 def _walk_lanes_of(table: str) -> str:
-    """Return a walk along the lanes of each row of a table that has a `band` and a `tenant`."""
+    """Return recursive SQL that finds the first job of each lane, for each band and tenant in `table`."""
     # Without the casts, the query planner can ignore the index's order and sort the tenant's whole backlog.
     of_tenant = f"jobs.band = CAST({table}.band AS TEXT) AND jobs.tenant = CAST({table}.tenant AS TEXT)"
     return f"SELECT ({first_head(of_tenant)}) FROM {table} UNION ALL {next_head(within=['band', 'tenant'])}"
@@ -179,9 +185,10 @@ HEADS_OF_TENANTS = f"""
 
 
 def _next_tenant(band: str, after: str) -> str:
-    """Return the query for a band's next tenant by name that has an open lane, or is at its limit.
+    """Return the query for the next tenant in `band`, alphabetically after `after`, with an eligible job.
 
-    Usually that's the very next tenant. Otherwise it's the first among the next tenants of each open group.
+    A tenant that is at its limit can be returned too. Usually the result is the very next tenant. Otherwise
+    it's the first among the next tenants of each open group.
     """
     return f"""
         SELECT CASE WHEN {_IS_OPEN} OR (:all_open = 0 AND jobs.tenant IN ({{names:full_tenants}}))
@@ -192,7 +199,7 @@ def _next_tenant(band: str, after: str) -> str:
 
 
 def _next_tenant_below_limit(band: str, after: str) -> str:
-    """Return the query that repeats `_next_tenant` until it finds a tenant that isn't at its limit."""
+    """Return the query for the next tenant in `band` that has an eligible job and isn't at its limit."""
     return f"""
         WITH RECURSIVE tried(tenant) AS (
             SELECT CAST({after} AS TEXT){{by_bytes}}
@@ -204,7 +211,10 @@ def _next_tenant_below_limit(band: str, after: str) -> str:
 
 
 def _next_turn(table: str, next_tenant: Callable[[str, str], str] = _next_tenant) -> str:
-    """Return the SQL for the tenant whose turn follows a table's `tenant` in its `band`, wrapping around."""
+    """Return the SQL for the next tenant in round-robin order, after the `band` and `tenant` in `table`.
+
+    After the band's last tenant, the order starts again with the first.
+    """
     band = f"CAST({table}.band AS TEXT)"  # the casts: see `_walk_lanes_of`
     following = next_tenant(band, f"CAST({table}.tenant AS TEXT)")
     first = next_tenant(band, "''")
@@ -219,7 +229,10 @@ _SERVED = " UNION ALL ".join(
 
 
 def _next_heads(next_turn: str) -> str:
-    """Return the query for the heads that can be the next job. `turn` has the next tenant of each band."""
+    """Return the query for the first job in each lane of the tenants whose turn is next.
+
+    `next_turn` is the SQL for a band's next tenant.
+    """
     return f"""
         WITH RECURSIVE {_KINDS}, served(band, tenant) AS ({_SERVED}),
         turn(band, tenant) AS {{materialized}} (SELECT band, {next_turn} FROM served),
@@ -256,7 +269,7 @@ NEXT_TICKETS = f"""
 
 
 def _first_of_each(walk: str, only: str = "true") -> str:
-    """Return the query for the first `:most` jobs of each open lane of a walk.
+    """Return the query for the first `:most` jobs of each eligible lane that the SQL in `walk` visits.
 
     A lane is read only as far as its jobs meet the condition `only`.
     """

@@ -37,12 +37,18 @@ IS_IN_GROUP = "is_ready * 1 = 1"
 
 
 def next_type(after: str) -> str:
-    """Return the expression for the next type by name that has a ready job; NULL behind the last."""
+    """Return the SQL for the first job type after `after`, by name, that has a ready job.
+
+    The value is NULL after the last type.
+    """
     return f"(SELECT type FROM jobs WHERE {IS_IN_GROUP} AND type > {after} ORDER BY type LIMIT 1)"
 
 
 def next_in_group(table: str, band: str, after: str) -> str:
-    """Return the expression for the next tenant by name in the group of a table's `type` and `is_retry`."""
+    """Return the SQL for the first tenant after `after`, by name, that has a ready job in a group.
+
+    The group is given by `band`, and by the `type` and `is_retry` of `table`.
+    """
     return f"""(
         SELECT tenant FROM jobs
         WHERE {IS_IN_GROUP} AND type = CAST({table}.type AS TEXT) AND band = {band}
@@ -51,12 +57,14 @@ def next_in_group(table: str, band: str, after: str) -> str:
 
 
 def first_head(where: str = "true") -> str:
-    """Return the query for the head of the first lane among the ready jobs that match `where`."""
+    """Return the query for the first job of the first lane, among the ready jobs that match `where`."""
     return f"SELECT number FROM jobs WHERE is_ready = 1 AND {where} ORDER BY {LANE}, {ORDER} LIMIT 1"
 
 
 def next_head(*, within: Sequence[str] = ()) -> str:
-    """Return the step from a row of `head` to the head of the next lane. It gives NULL at the end of the walk.
+    """Return the recursive SQL step that goes from one lane's first job to the next lane's first job.
+
+    The step gives NULL after the last lane.
 
     Args:
         within: the leading columns that keep their values: none, or `["band", "tenant"]`.
@@ -72,7 +80,10 @@ def next_head(*, within: Sequence[str] = ()) -> str:
 
 
 def next_in_lane() -> str:
-    """Return the expression for the number of the job behind `jobs` in its lane; NULL behind the last."""
+    """Return the SQL for the number of the job that follows the current row of `jobs` in its lane.
+
+    The value is NULL after the lane's last job.
+    """
     return _next_in_index(_LANE_COLUMNS, after={name: f"jobs.{name}" for name in _ORDER_COLUMNS})
 
 

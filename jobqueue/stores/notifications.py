@@ -1,4 +1,4 @@
-"""A durable queue's notifications: events delivered after their commit, and wake-ups for idle workers."""
+"""Delivers a durable queue's events after their commit, and wakes its idle workers."""
 
 import threading
 from collections.abc import Iterator, Mapping
@@ -19,7 +19,9 @@ _RETRY_MILLIS = 2000
 
 
 class DatabaseNotifier(Notifier):
-    """Wakes waiting threads when the database reports a change; a thread listens on its own connection.
+    """Wakes waiting threads when the database reports a change.
+
+    A background thread listens for changes on its own connection.
 
     If that connection is lost, or a pooler keeps notices from coming, nobody is woken. Waiting threads then
     find work by polling now and then.
@@ -32,13 +34,19 @@ class DatabaseNotifier(Notifier):
         self._next_try = 0
 
     def begin_in_child(self) -> None:
-        """Reset the state at creation and after a fork: a child doesn't inherit the listener thread."""
+        """Reset the notifier's state, at creation and in a forked child.
+
+        A child doesn't inherit the listener thread.
+        """
         super().begin_in_child()
         self._thread: threading.Thread | None = None
 
     @contextmanager
     def listening(self) -> Iterator[WaitForChange]:
-        """Yield a function that waits for a change; it starts the listener thread if none runs."""
+        """Yield a function that waits for a change in the database.
+
+        That function starts the listener thread if it isn't running.
+        """
         with super().listening() as wait_for_change:
 
             def wait(millis: int) -> bool:
@@ -54,7 +62,7 @@ class DatabaseNotifier(Notifier):
             thread.join(1)  # longer only if the server is silent; the thread closes its connection itself
 
     def _begin_to_listen(self) -> bool:
-        """Start the listener thread unless it runs or has just failed; return whether it was started."""
+        """Start the listener thread unless it's running or has just failed, and return whether it started."""
         with self._condition:
             if (self._thread is not None and self._thread.is_alive()) or self._clock.now() < self._next_try:
                 return False
@@ -65,15 +73,18 @@ class DatabaseNotifier(Notifier):
         return True
 
     def _run(self, listens: threading.Event) -> None:
-        """Wake the waiting threads at each change, until none has waited for a while or the database fails."""
-        own = self._database.new_connection()
+        """Wake the waiting threads whenever the database changes.
+
+        This ends when no thread has waited for a while, when the database fails, or after `close`.
+        """
+        connection = self._database.new_connection()
         slices_left = _IDLE_SLICES
         try:
             # The first wait subscribes to changes. `close` ends the loop by setting `_thread` to None.
-            own.wait_for_change(0)
+            connection.wait_for_change(0)
             listens.set()
             while slices_left and self._thread is threading.current_thread():
-                if own.wait_for_change(_SLICE_MILLIS):
+                if connection.wait_for_change(_SLICE_MILLIS):
                     self.notify()
                 slices_left = _IDLE_SLICES if self._waiting else slices_left - 1
         except StoreError:
@@ -81,11 +92,14 @@ class DatabaseNotifier(Notifier):
             self.notify()  # the next poll reports the reason
         finally:
             listens.set()
-            own.close()
+            connection.close()
 
 
 class Post(NamedTuple):
-    """An event that waits for its commit: the arguments of `EventDispatcher.post`, in their order."""
+    """An event that is held back until its transaction commits.
+
+    The fields are the arguments of `EventDispatcher.post`, in order.
+    """
 
     at: int
     kind: EventKind
@@ -97,7 +111,7 @@ class Post(NamedTuple):
 
 
 class WaitingDispatcher(EventDispatcher):
-    """A dispatcher that delivers events once what they record is committed."""
+    """An event dispatcher that holds events back until their transaction commits."""
 
     def __init__(self, log: EventLog | None) -> None:
         super().__init__(log)
@@ -113,11 +127,11 @@ class WaitingDispatcher(EventDispatcher):
         generation: int,
         detail: Mapping[str, Any],
     ) -> None:
-        """Keep an event until the end of the transaction."""
+        """Buffer an event until the transaction ends."""
         self._posts.append(Post(at, kind, job_id, worker_id, attempt, generation, detail))
 
     def release(self, *, happened: bool) -> None:
-        """Post the buffered events if `happened` is true, as after a commit; otherwise discard them."""
+        """Post the buffered events if `happened` is true, as after a commit, and otherwise discard them."""
         posts, self._posts = self._posts, []
         if happened:
             for post in posts:

@@ -1,4 +1,4 @@
-"""The interface of a picker, which chooses the next job in a database, and what its two kinds share.
+"""The `Picker` interface, which chooses the next job in a database, and helpers for its two implementations.
 
 `DurableStore` calls a picker inside its transaction. `plain_picker.py` is for strict priority, and
 `lane_picker.py` for fair scheduling and limits. Both read a few candidates as `Ticket`s, which have what a
@@ -16,10 +16,16 @@ from jobqueue.stores.transaction import Session
 
 
 class Picker(Protocol):
-    """Chooses the next job to hand out. It is called when jobs start, end and stop being ready."""
+    """Chooses the next job to deliver.
+
+    The store also notifies the picker when a job starts, ends or stops being ready.
+    """
 
     def pick(self, types: NameFilter, tenants: NameFilter, most_attempts: int | None = None) -> Job | None:
-        """Lock and return the next job, or None. A job with `most_attempts` attempts uses up no turn."""
+        """Lock and return the next job to deliver, or None.
+
+        A job that has already had `most_attempts` attempts doesn't use up its tenant's turn.
+        """
         ...
 
     def next_up(self, most: int, most_attempts: int) -> list[int]:
@@ -31,7 +37,7 @@ class Picker(Protocol):
         ...
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
-        """Return what keeps a ready job back, or how many come before it."""
+        """Return a message that explains why a ready job isn't next, or None if the job is next."""
         ...
 
     def blocked_by_budget(self, job: Job) -> bool:
@@ -39,27 +45,27 @@ class Picker(Protocol):
         ...
 
     def started(self, job: Job) -> None:
-        """Called when the job that was picked starts to run."""
+        """Record that the picked job has started to run."""
         ...
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
-        """Called when a job stops running."""
+        """Record that a job has stopped running."""
         ...
 
     def left(self, tenant: str, place: Position) -> None:
-        """Called when a job leaves the lane in which it was ready."""
+        """Record that a tenant's ready job has left its lane, whose band is in `place`."""
         ...
 
 
 def rank_of(session: Session, job: Job) -> tuple[int, ...]:
-    """Return the rank of a ready job that this transaction has locked, as a `Ticket` has it."""
+    """Return the sort key, `Ticket.rank`, of a ready job that this transaction has locked."""
     stored = session.stored(job.number)
     assert stored is not None, "it was read when it was locked"  # noqa: S101 - for the type checker
     return tuple(stored.position.rank(job.number).values())
 
 
 def filter_values(types: NameFilter, tenants: NameFilter) -> dict[str, object]:
-    """Return the parameters that say which types and tenants are asked for."""
+    """Return the SQL parameters that restrict a query to these job types and tenants."""
     return {
         "any_type": int(types is None),
         "types": json.dumps(sorted(types or ())),

@@ -1,4 +1,4 @@
-"""Chooses the next job in a database under strict priority: the ready job with the smallest rank.
+"""Chooses the next job in a database under strict priority, which is the ready job with the smallest rank.
 
 Usually the prefetch has locked the next jobs already, and `pick` takes them one by one. It has to search if
 the poll asks for tenants, if a type is paused, or if a candidate turns out to be due. A search reads the first
@@ -27,10 +27,10 @@ _READY_TYPES = """
 """
 
 
-def _heads_of_types(kinds: str) -> str:
-    """Return the query for the first ready job of each type that `kinds` selects, unless it's paused."""
+def _heads_of_types(types_query: str) -> str:
+    """Return the query for the first ready job of each unpaused type that the SQL in `types_query` selects."""
     return f"""
-        WITH RECURSIVE kind(type) AS ({kinds})
+        WITH RECURSIVE kind(type) AS ({types_query})
         SELECT {lane_queries.TICKET} FROM jobs WHERE number IN (
             SELECT (SELECT number FROM jobs WHERE {_of_type("kind.type")} LIMIT 1)
             FROM kind WHERE kind.type IS NOT NULL AND kind.type NOT IN (SELECT type FROM paused))
@@ -67,8 +67,8 @@ def _conditions_for_earlier() -> Iterator[str]:
     The second is `jobs.rank0 = :rank0 AND jobs.rank1 < :rank1`.
     """
     columns = ORDER.split(", ")
-    for place, name in enumerate(columns):
-        ties = [f"jobs.{tied} = :{tied}" for tied in columns[:place]]
+    for index, name in enumerate(columns):
+        ties = [f"jobs.{tied} = :{tied}" for tied in columns[:index]]
         yield " AND ".join([*ties, f"jobs.{name} < :{name}"])
 
 
@@ -89,14 +89,14 @@ COUNT_BEFORE = f"""
 
 
 class PlainPicker:
-    """The picker for strict priority without limits: the best ready job that matches the poll is next."""
+    """Chooses the next job under strict priority without limits, by taking the best-ranked ready job."""
 
     def __init__(self, session: Session, schedule: PlainSchedule) -> None:
         self._session = session
         self._schedule = schedule
 
     def pick(self, types: NameFilter, tenants: NameFilter, most_attempts: int | None = None) -> Job | None:  # noqa: ARG002 - no turns
-        """Return the best ready job of these types that are not paused, and of these tenants."""
+        """Lock and return the best-ranked ready job of these types and tenants, skipping paused types."""
         session = self._session
         if tenants is None:
             # The prefetch has usually locked the next jobs already. Search only if it can have missed the best.
@@ -118,10 +118,10 @@ class PlainPicker:
         return self._best_of(types, tenants)
 
     def _best_of(self, types: NameFilter, tenants: NameFilter) -> Job | None:
-        """Lock and return the best job that no other transaction has locked.
+        """Lock and return the best-ranked ready job that no other transaction has locked.
 
-        It reads the head of each type, or for some tenants of each lane, and takes the best. If that one is
-        locked, the first free job behind it stands in, and has to beat the other heads.
+        This reads the first job of each type, or of each lane if `tenants` is given, and takes the best. If
+        that job is locked, the first free job behind it is compared with the other first jobs instead.
         """
         if tenants is not None:
             heads_query, lock_query = lane_queries.HEADS_OF_TENANTS, lane_queries.LOCK_FIRST_FREE
@@ -146,32 +146,35 @@ class PlainPicker:
         return [row[0] for row in rows]
 
     def limits_reached(self) -> set[str]:
-        """Return an empty set: there are no limits on running jobs."""
+        """Return an empty set, because this picker has no limits on running jobs."""
         return set()
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:  # noqa: ARG002 - others age
-        """Return a message: the job's type is paused, or how many jobs are ahead. None if it's next."""
+        """Return a message that the job's type is paused, or on how many jobs are ahead of the job.
+
+        Return None if the job is next.
+        """
         stored = self._session.stored(job.number)
         assert stored is not None, "the job was read in this turn"  # noqa: S101 - for the type checker
-        ((is_paused, before),) = self._session.read(
+        ((is_paused, jobs_ahead),) = self._session.read(
             COUNT_BEFORE,
             **stored.position.rank(job.number),
             type=job.type,
             most=MOST_COUNTED + 1,
             most_attempts=most_attempts,
         )
-        return f"type {job.type} is paused" if is_paused else place_in_line(before)
+        return f"type {job.type} is paused" if is_paused else place_in_line(jobs_ahead)
 
     def blocked_by_budget(self, job: Job) -> bool:  # noqa: ARG002 - there is no budget
-        """Return False: this picker has no retry budget."""
+        """Return False, because this picker has no retry budget."""
         return False
 
     def started(self, job: Job) -> None:
-        """Count the hand-out for the job's band."""
+        """Count the delivery in the statistics of the job's priority band."""
         self._schedule.started(job)
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
-        """Do nothing: this picker doesn't count running jobs."""
+        """Do nothing, because this picker doesn't count running jobs."""
 
     def left(self, tenant: str, place: Position) -> None:
-        """Do nothing: strict priority keeps no credit to reset."""
+        """Do nothing, because strict priority keeps no per-tenant state that would need a reset."""

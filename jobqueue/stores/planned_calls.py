@@ -15,11 +15,11 @@ from jobqueue.queue import JobQueue
 from jobqueue.store import CHANGING, LISTING, Access, Transactions
 
 _PLAN = ContextVar("plan", default=CHANGING)
-"""What this thread's operation will touch."""
+"""The `Access` that this thread's current operation has declared for its transaction."""
 
 
 def planned_transaction(begin: Transactions, access: Access | None = None) -> AbstractContextManager[object]:
-    """Return a transaction for `access`; by default, for what this thread's operation has planned."""
+    """Return a transaction for `access`, which defaults to the `Access` that this thread declared last."""
     if access is None:
         access = _PLAN.get()
         _PLAN.set(CHANGING)  # a plan is for one transaction
@@ -31,7 +31,10 @@ def _job(job_id: str, operation: str, *, reads: bool = False) -> Access:
 
 
 class PlannedCalls(JobQueue):
-    """The part of `DurableQueue` that plans transactions. That class has its own `submit` and `poll`."""
+    """The base of `DurableQueue` that declares which rows each operation will touch, before it runs.
+
+    `DurableQueue` has its own `submit` and `poll`.
+    """
 
     def complete(self, job_id: str, token: str, result: Document | None = None) -> None:
         _PLAN.set(_job(job_id, "complete"))

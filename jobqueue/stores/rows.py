@@ -1,4 +1,4 @@
-"""A job as a row: the columns, their types, and the conversions between rows and records.
+"""The columns of a job's row, their types, and the conversions between rows and records.
 
 A row has the fields of a `Job` and of its `Position`. The position is what an index can find: whether the job
 is ready, in which lane and where in it, and the next instant at which time alone moves it. It follows from the
@@ -19,7 +19,7 @@ from jobqueue.stores.database import Row
 
 
 class Position(NamedTuple):
-    """A job's scheduling columns: whether it is ready, its lane and rank, and when it is next due.
+    """The columns that say whether a job is ready, its lane and rank, and when it's next due.
 
     `is_ready` and `is_retry` are 0 or 1. The ranks order the ready jobs, smallest first: see `ticket_for`.
     A job that isn't ready keeps its last lane, because limits count running jobs by lane.
@@ -46,10 +46,10 @@ NO_POSITION = Position()
 
 def _sql_type(annotation: Any) -> str:
     """Return the SQL type of a field that is annotated as a str or an int, optional or not."""
-    kind = next(iter(get_args(annotation)), annotation)
-    if not issubclass(kind, str | int):
+    field_type = next(iter(get_args(annotation)), annotation)
+    if not issubclass(field_type, str | int):
         raise TypeError(f"a stored field must be a str or an int, found {annotation}")
-    return "text" if issubclass(kind, str) else "bigint"
+    return "text" if issubclass(field_type, str) else "bigint"
 
 
 COLUMN_TYPES = {
@@ -67,7 +67,7 @@ _OUTCOMES = {None: None} | {outcome.value: outcome for outcome in Outcome}
 def position_of(
     lifecycle: Lifecycle, job: Job, now: int, aging_millis: int | None, before: Position = NO_POSITION
 ) -> Position:
-    """Return a job's `Position` at the instant `now`, given its previous position."""
+    """Compute a job's scheduling columns at the time `now`, given their previous values."""
     if not lifecycle.is_ready(job, now):
         due_at = lifecycle.due_at(job, None, is_ready=False)
         return Position(0, before.band, before.is_retry, before.rank0, before.rank1, before.rank2, due_at)
@@ -76,14 +76,14 @@ def position_of(
 
 
 def ready_position(job: Job, now: int, aging_millis: int | None, due_at: int | None = None) -> Position:
-    """Return a ready job's `Position` at the instant `now`, with this `due_at`."""
+    """Compute a ready job's scheduling columns at the time `now`, with this `due_at`."""
     ticket = ticket_for(job, now, aging_millis)
     rank0, rank1, rank2, _ = ticket.rank
     return Position(1, ticket.group.band, int(ticket.group.is_retry), rank0, rank1, rank2, due_at)
 
 
 def values_of(job: Job, position: Position) -> dict[str, Any]:
-    """Return a new job's column values by name, leaving out NULLs and an unassigned number."""
+    """Return a new job's column values by name, leaving out NULLs and a job number that isn't assigned yet."""
     columns = zip(COLUMNS, _FIELDS_OF(job) + position, strict=True)
     values = {name: value for name, value in columns if value is not None}
     if not job.number:
@@ -92,7 +92,10 @@ def values_of(job: Job, position: Position) -> dict[str, Any]:
 
 
 def attempt_values(number: int, attempt: Attempt) -> dict[str, Any]:
-    """Return the parameters for a `past_attempts` row, prefixed `past_` to avoid the job's own names."""
+    """Return the SQL parameters for a row of `past_attempts`.
+
+    Their names start with `past_`, so that they don't clash with the job's own parameters.
+    """
     values = {f"past_{name}": getattr(attempt, name) for name in ATTEMPT_COLUMNS[1:]}
     values["past_outcome"] = None if attempt.outcome is None else attempt.outcome.value
     return {"past_number": number, **values}
@@ -106,21 +109,24 @@ def attempt_from(row: Row) -> Attempt:
 
 
 def redrive_from(job_id: str, row: Row) -> Redrive:
-    """Return the redrive in a row of `redrives`."""
+    """Build a `Redrive` from a row of the table `redrives`."""
     redrive_count, at, run_at, actor, note, has_new_payload, deadline, batch = row
     return Redrive(job_id, redrive_count, at, run_at, actor, note, bool(has_new_payload), deadline, batch)
 
 
 @dataclass(slots=True)
 class StoredJob:
-    """A job and its position, as they are in the database."""
+    """A job and its scheduling columns, as they are in the database."""
 
     job: Job
     position: Position
 
 
 def stored_job_from(row: Row, columns: tuple[str, ...] = COLUMNS) -> StoredJob:
-    """Return the job and the position in a row. Using a field that wasn't read is an `AttributeError`."""
+    """Build a `StoredJob` from a row that has these columns.
+
+    Using a job field that wasn't read raises `AttributeError`.
+    """
     if columns is COLUMNS:
         job = Job(*row[: len(FIELDS)])
         position = Position._make(row[len(FIELDS) :])
@@ -138,7 +144,7 @@ def stored_job_from(row: Row, columns: tuple[str, ...] = COLUMNS) -> StoredJob:
 
 
 def numbers_of(job_ids: Iterable[str]) -> Iterator[int]:
-    """Yield the numbers of these ids, leaving out malformed ones."""
+    """Yield the number in each job id, such as 7 for "J7", skipping malformed ids."""
     return (number for job_id in job_ids if (number := number_of(job_id)) is not None)
 
 

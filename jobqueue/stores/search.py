@@ -1,11 +1,10 @@
-"""Builds the query for a page of jobs, as `list_jobs` asks for it: filtered, and newest first.
+"""Builds the query for a filtered page of jobs, newest first, for `list_jobs`.
 
 `DurableStore.search` calls `search_values` for the parameters, and `search_query` for the SQL. The query must
 find a page without reading the whole table. So it's made of "walks": each reads one index backwards from the
 number `:before`, and stops after `:looked_at` jobs. `Search.among` in `jobqueue/store.py` does it in memory.
 
-A `Dialect` has the SQL in which the database engines differ. An *owner* is the column, `tenant` or `type`,
-whose index a walk uses.
+A `Dialect` has the SQL in which the database engines differ.
 """
 
 from collections.abc import Mapping
@@ -52,14 +51,17 @@ def search_query(dialect: Dialect, values: Mapping[str, str]) -> str:
     if len(walks) == 1 and "text" not in values:
         return walks[0]
 
-    merged = " UNION ALL ".join(f"SELECT * FROM ({walk}) AS walk_{place}" for place, walk in enumerate(walks))
+    merged = " UNION ALL ".join(f"SELECT * FROM ({walk}) AS walk_{index}" for index, walk in enumerate(walks))
     looked_at = f"SELECT * FROM ({merged}) AS walks ORDER BY number DESC LIMIT :looked_at"
     has_text = _HAS_TEXT if "text" in values else "true"
     return f"SELECT * FROM ({looked_at}) AS looked_at WHERE {has_text} ORDER BY number DESC LIMIT :most"
 
 
 def deaths_query(values: Mapping[str, str]) -> str:
-    """Return the query for the `Death` of each job in `:numbers` that has the text from `search_values`."""
+    """Return the query for the cause of death of each DEAD job in `:numbers` that matches a text search.
+
+    `values` comes from `search_values`.
+    """
     conditions = ["status = 'DEAD'"]
     if "number" in values:
         conditions.append("number = :number")
@@ -79,16 +81,16 @@ def _walk(dialect: Dialect, filters: Mapping[str, str]) -> str:
 
         (tenant, status) >= (:tenant, 'DEAD') AND (tenant, status, number) < (:tenant, 'DEAD', :before)
     """
-    owner = _indexed_owner(filters)
+    indexed_column = _indexed_owner(filters)
     in_range: list[str] = []  # the columns of that index before `number`; empty without a range
     if dialect.compares_rows and "status" in filters and "number" not in filters:
-        in_range = ["status"] if owner is None else [owner, "status"]
+        in_range = ["status"] if indexed_column is None else [indexed_column, "status"]
     bounds = [filters[name] for name in in_range]
 
     conditions = [f"{name} = {value}" for name, value in filters.items() if name not in in_range]
     if in_range:
         conditions.append(f"{_row(*in_range)} >= {_row(*bounds)}")
-    if owner is not None and "status" in filters:
+    if indexed_column is not None and "status" in filters:
         conditions.append("status <> 'RUNNING'")  # a partial index is used only if the query implies its WHERE
     conditions.append(f"{_row(*in_range, 'number')} < {_row(*bounds, ':before')}")
 
@@ -97,7 +99,7 @@ def _walk(dialect: Dialect, filters: Mapping[str, str]) -> str:
 
 
 def _indexed_owner(filters: Mapping[str, str]) -> str | None:
-    """Return "tenant" or "type" if the index of that column can serve these filters; else None."""
+    """Return "tenant" or "type" if the index on that column can serve these filters, and otherwise None."""
     if filters.get("status") == f"'{JobStatus.RUNNING}'":  # both indexes leave out running jobs
         return None
     if "tenant" in filters:

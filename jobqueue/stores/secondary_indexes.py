@@ -1,4 +1,4 @@
-"""Indexes that a store gets once somebody needs them.
+"""Indexes that a store creates when a call first needs them.
 
 An index answers one question quickly, and makes every write slower: with all of these, an operation on a
 file writes 11 pages instead of 3. Most queues only submit, poll and report. So a new store has just the
@@ -28,7 +28,10 @@ _BY_STATUS = "CREATE INDEX IF NOT EXISTS jobs_by_status ON jobs (status, number)
 
 
 class IndexGroup(NamedTuple):
-    """The indexes of one need. `last_index` is created last, so its presence shows that all of them exist."""
+    """The indexes that one kind of query needs.
+
+    `last_index` is created last, so its presence shows that all of them exist.
+    """
 
     last_index: str
     statements: Sequence[str]
@@ -64,7 +67,7 @@ NEEDS: Mapping[Need, IndexGroup] = {
             "CREATE INDEX jobs_by_kind ON jobs (type, status, number) WHERE status <> 'RUNNING'",
         ],
     ),
-    # Finished jobs to forget: those that no request key keeps, and those that one keeps while it is young.
+    # Finished jobs to delete: one index for those without a request key, and one by age for those with a key.
     "finished": IndexGroup(
         "jobs_bound",
         [
@@ -85,10 +88,12 @@ NEEDS: Mapping[Need, IndexGroup] = {
 
 
 class SecondaryIndexes:
-    """Creates secondary indexes when a call first needs them. A "need" is a key of `NEEDS`.
+    """Creates secondary indexes when a call first needs them.
 
-    Without them every answer is right, if slower: on a full disk, say, or while somebody has been writing for
-    long. So a failure fails no call. The first one is logged, and they're tried again later.
+    A *need* is a key of `NEEDS`, which names a group of indexes.
+
+    Creating an index can fail, as on a full disk or during another client's long write. Queries are then slower
+    but still correct, so no call fails. The first failure is logged, and the creation is retried later.
 
     Args:
         database: the connection to create them over.
@@ -108,13 +113,19 @@ class SecondaryIndexes:
             self.missing.add(need)
 
     def provide(self, need: Need) -> None:
-        """Create the indexes named by `need` now, if they're missing. Call it outside a transaction."""
+        """Create the group of indexes named by `need` now, if it's missing.
+
+        Call this outside a transaction.
+        """
         self.ask_for(need)
         if self.missing:
             self.make()
 
     def make(self) -> None:
-        """Create the indexes that were asked for and are missing. Call it outside a transaction."""
+        """Create the requested indexes that are still missing.
+
+        Call this outside a transaction.
+        """
         if self._clock.now() < self._next_try:
             return
         for need in sorted(self.missing):
@@ -131,7 +142,7 @@ class SecondaryIndexes:
             self.has.add(need)
 
     def _make(self, need: Need) -> None:
-        """Create one need's indexes in a transaction of their own, unless they exist."""
+        """Create the group of indexes named by `need` in its own transaction, unless the group exists."""
         database = self._database
         dialect = database.dialect
         group = NEEDS[need]

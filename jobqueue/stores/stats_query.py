@@ -1,4 +1,4 @@
-"""A durable queue's `Stats`: one query for all figures, and the code that adds its rows up.
+"""The single query for a durable queue's `Stats`, and the code that adds up its rows.
 
 It's one statement, so that all figures are of one snapshot. That makes it a UNION of several kinds of rows,
 which `label` tells apart. An unused column is empty:
@@ -59,7 +59,7 @@ STATS = f"""
 
 
 class _Figure(NamedTuple):
-    """A row of `STATS` without its label."""
+    """A row that the `STATS` query returned, without its label."""
 
     name: str
     type: str
@@ -115,18 +115,18 @@ def stats_from(
     )
 
 
-def _sums(figures: list[_Figure], key: Callable[[_Figure], str]) -> Counter[str]:
-    """Add up the figures that have the same key."""
+def _sums(rows: list[_Figure], key: Callable[[_Figure], str]) -> Counter[str]:
+    """Return the sum of the rows' values for each key."""
     sums = Counter[str]()
-    for figure in figures:
-        sums[key(figure)] += figure.value
+    for row in rows:
+        sums[key(row)] += row.value
     return sums
 
 
-def _longest_waits(figures: list[_Figure], key: Callable[[_Figure], str], now: int) -> dict[str, int]:
-    """Return for each key the milliseconds since the earliest instant among its figures."""
+def _longest_waits(rows: list[_Figure], key: Callable[[_Figure], str], now: int) -> dict[str, int]:
+    """Return for each key the milliseconds from the earliest timestamp in its rows until `now`."""
     waits: dict[str, int] = {}
-    for figure in figures:
-        wait = now - figure.value
-        waits[key(figure)] = max(waits.get(key(figure), wait), wait)
+    for row in rows:
+        wait = now - row.value
+        waits[key(row)] = max(waits.get(key(row), wait), wait)
     return waits

@@ -13,7 +13,7 @@ _COLUMN_OF = {"attempt": "attempts", "next_run_at": "run_at", "redrive_generatio
 
 
 def _columns_behind(record: type[Lease | JobView]) -> list[str]:
-    """Return the columns that a record's fields are copied from."""
+    """Return the job columns from which the fields of a `Lease` or `JobView` are copied."""
     columns = (_COLUMN_OF.get(name, name) for name in record.__dataclass_fields__)
     return [name for name in columns if name in FIELDS]
 

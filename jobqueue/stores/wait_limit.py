@@ -1,8 +1,9 @@
 """Makes `busy_timeout_millis` cover a call's wait for its connection, too.
 
-Threads take turns on a connection. If another program holds a lock, each turn would take a whole timeout, and
-the last thread would wait for all of them. So once a turn has timed out, the calls that waited behind it get
-only the rest of their time. Behind turns that succeed, a call keeps its whole timeout: the queue is only busy.
+Only one call uses a connection at a time. If another program holds a lock, each call would take a whole
+timeout, and the last call would wait for all of them. So once a call has timed out, the calls that waited
+behind it get only the rest of their time. Behind calls that succeed, a call keeps its whole timeout, because
+the queue is merely busy.
 """
 
 from collections.abc import Iterator
@@ -24,7 +25,7 @@ _SHARE = ContextVar("share", default=1.0)
 
 @contextmanager
 def shortened_waits(share: float) -> Iterator[None]:
-    """Give this thread's calls only a share of their timeout during the block."""
+    """Multiply the lock timeout of this thread's calls by the fraction `share` during the block."""
     token = _SHARE.set(share)
     try:
         yield
@@ -33,7 +34,7 @@ def shortened_waits(share: float) -> Iterator[None]:
 
 
 class WaitLimit:
-    """Says how long the call on one connection can wait for the database's locks."""
+    """Tracks how long the current call on one connection may still wait for database locks."""
 
     def __init__(self, timeout_millis: int) -> None:
         self._timeout_millis = timeout_millis
@@ -42,9 +43,9 @@ class WaitLimit:
         self._timed_out_at = 0  # stays 0 until the first timeout
 
     def take_turn(self, lock: RLock, began: int, *, can_give_up: bool) -> None:
-        """Acquire the connection's lock for a call that has been waiting since `began`.
+        """Acquire the connection's lock for a call that has been waiting since the time `began`.
 
-        A lock isn't fair. A later call can overtake this one, and then block the connection for a whole
+        The lock isn't fair, so a later call can overtake this call and block the connection for a whole
         timeout. With `can_give_up`, that raises `StoreError`.
         """
         seconds = self._timeout_millis / 1000 + _SLACK_SECONDS
@@ -58,11 +59,14 @@ class WaitLimit:
         self._began = began
 
     def note_timeout(self) -> None:
-        """Record that the present call has waited in vain."""
+        """Record that the current call has timed out."""
         self._timed_out_at = REAL_TIME.now()
 
     def millis_left(self) -> int:
-        """Return how long the present call can wait for a lock; with 0, it still gets a free one."""
+        """Return how many milliseconds the current call may wait for a database lock.
+
+        With 0, the call can still take a lock that is free.
+        """
         millis = self._timeout_millis * _SHARE.get()
         if self._timed_out_at > self._began:
             millis -= REAL_TIME.now() - self._began

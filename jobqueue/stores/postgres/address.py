@@ -29,23 +29,29 @@ _PORTS = re.compile(r"[\d,\s+]*")
 
 
 class UrlError(psycopg.ProgrammingError):
-    """The URL is probably misspelled; the message has no part of it."""
+    """The connection URL is probably malformed.
+
+    The message quotes no part of the URL.
+    """
 
 
 def address_of(url: str) -> str:
-    """Return a URL with only its server and database: no user, password or options."""
-    given = _parse(url)
-    if given is None or _might_leak_password(given):
+    """Return a URL with only its server and database, leaving out the user, password and options."""
+    url_parts = _parse(url)
+    if url_parts is None or _might_leak_password(url_parts):
         return scheme_of(url)
-    hosts, ports = (given.get(part, "").split(",") for part in ("host", "port"))
+    hosts, ports = (url_parts.get(part, "").split(",") for part in ("host", "port"))
     if len(ports) == 1:  # one port serves all hosts
         ports *= len(hosts)
     servers = [_server_of(host, port) for host, port in zip_longest(hosts, ports, fillvalue="")]
-    return f"postgresql://{','.join(servers)}/{quote(given.get('dbname', ''), '')}"
+    return f"postgresql://{','.join(servers)}/{quote(url_parts.get('dbname', ''), '')}"
 
 
 def _server_of(host: str, port: str) -> str:
-    """Return a host and its port as a URL has them. The host can be an IPv6 address, or a socket's folder."""
+    """Return a host and its port, formatted for a URL.
+
+    The host can be an IPv6 address, or the folder of a Unix socket.
+    """
     is_ipv6 = ":" in host and "/" not in host
     written = f"[{quote(host, ':')}]" if is_ipv6 else quote(host, "")
     return f"{written}:{port}" if port else written
@@ -53,46 +59,46 @@ def _server_of(host: str, port: str) -> str:
 
 @contextmanager
 def hiding_password(url: str) -> Iterator[None]:
-    """Around a block that connects: raise `UrlError` in place of an error that could quote the password."""
-    given = _parse(url)
-    if given is None:
+    """Replace the block's connection errors with `UrlError` if they could reveal the URL's password."""
+    url_parts = _parse(url)
+    if url_parts is None:
         raise UrlError(
             f"the URL is invalid, and isn't shown because it may contain a password. {_HOW_TO_WRITE_IT}"
         )
     try:
         yield
     except (psycopg.Error, ValueError):
-        if _might_leak_password(given):
-            found = "the connection failed, and the reason isn't shown because it may contain a password"
-            raise UrlError(f"{found}. {_HOW_TO_WRITE_IT}") from None
+        if _might_leak_password(url_parts):
+            reason = "the connection failed, and the reason isn't shown because it may contain a password"
+            raise UrlError(f"{reason}. {_HOW_TO_WRITE_IT}") from None
         raise
 
 
 def _parse(url: str) -> dict[str, str] | None:
-    """Return a URL's parts as the driver reads them, such as `host` and `dbname`; None if it's malformed.
+    """Return a URL's parts as the driver reads them, such as `host` and `dbname`, or None if it's malformed.
 
-    A host or port that can't be one probably holds a piece of the password. It's refused here, because
-    connecting would send that piece to a name server, or quote it in an error.
+    An impossible host or port probably contains a piece of the password. It's rejected here, because connecting
+    would send that piece to a name server, or quote it in an error.
     """
     try:
-        given = {name: str(value) for name, value in conninfo_to_dict(url).items()}
+        url_parts = {name: str(value) for name, value in conninfo_to_dict(url).items()}
     except (psycopg.Error, ValueError):
         return None
 
-    for host in given.get("host", "").split(","):
+    for host in url_parts.get("host", "").split(","):
         is_unix_socket = host.startswith(("/", "@"))  # a folder or an abstract name: any character is legal
         if not is_unix_socket and ("@" in host or "=" in host):
             return None
-    return given if _PORTS.fullmatch(given.get("port", "")) else None
+    return url_parts if _PORTS.fullmatch(url_parts.get("port", "")) else None
 
 
-def _might_leak_password(given: dict[str, str]) -> bool:
+def _might_leak_password(url_parts: dict[str, str]) -> bool:
     """Return whether part of a password may have been parsed as the URL's user, host or another part.
 
     The sign is a separator where it's legal but rare: `:`, `;` or `=` in the user or the database, or `@` in
     any part but the user. So is a part that `masked` would change, such as one that contains `pwd=`.
     """
-    others = {name: value for name, value in given.items() if not name.endswith("password")}
+    others = {name: value for name, value in url_parts.items() if not name.endswith("password")}
     user = others.pop("user", "")  # it can be an email address
     if any(separator in user + others.get("dbname", "") for separator in ":;="):
         return True

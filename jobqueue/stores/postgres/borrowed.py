@@ -33,7 +33,7 @@ _SNAPSHOT_LEVELS = ("repeatable read", "serializable")
 def borrowed(
     connection: object, envelope: Envelope, locks: Iterable[str], is_ours: Callable[[Row], bool]
 ) -> Iterator[Read]:
-    """Yield the function that runs statements over the caller's connection, inside a savepoint.
+    """Yield a function that runs statements over the caller's connection, inside a savepoint.
 
     Args:
         connection: the caller's psycopg connection.
@@ -69,22 +69,22 @@ def borrowed(
                 )
             read(_SET, {**envelope.access_settings, "client_encoding": "UTF8"})
             clock = MonotonicClock()
-            ends = clock.now() + envelope.busy_timeout_millis
+            deadline = clock.now() + envelope.busy_timeout_millis
             for name in locks:
-                read(envelope.locking(name, within_millis=ends - clock.now()))
+                read(envelope.locking(name, within_millis=deadline - clock.now()))
             yield read
             read(envelope.sure_notice)
             read(_SET, dict(zip(_OVERRIDDEN, settings, strict=True)))
     except psycopg.Error as error:
-        known = NEEDS_OPEN if was_closed else _advice(error, connection)
-        found = " ".join(str(error).split())
+        advice = NEEDS_OPEN if was_closed else _advice(error, connection)
+        reason = " ".join(str(error).split())
         if isinstance(error, errors.UniqueViolation) and "request_key" in (error.diag.message_detail or ""):
-            found = "another transaction committed this request key after yours took its snapshot"
-        raise StoreError(f"cannot submit in PostgreSQL over your connection: {found}; {known}") from error
+            reason = "another transaction committed this request key after yours took its snapshot"
+        raise StoreError(f"cannot submit in PostgreSQL over your connection: {reason}; {advice}") from error
 
 
 def _decoded(value: object) -> object:
-    """Return bytes as text: with the encoding SQL_ASCII, text arrives as bytes."""
+    """Decode `value` if it's bytes, which is how text arrives with the encoding SQL_ASCII."""
     return value.decode() if isinstance(value, bytes) else value
 
 

@@ -1,4 +1,4 @@
-"""Builds the messages sent to PostgreSQL: calls of prepared statements, with their values inlined.
+"""Builds the messages for PostgreSQL, which call prepared statements with their values inlined.
 
 A message can have several statements only if none of them has bound parameters, and a prepared statement need
 not be planned again. The driver's own pipeline and prepared statements can send the same in one round trip, but
@@ -33,7 +33,7 @@ class PreparedStatements:
         self._numbers = count()
 
     def add(self, connection: psycopg.Connection[Row], sql: str) -> None:
-        """Prepare a statement."""
+        """Prepare a statement on the server, and remember its name."""
         # Always a new name: after Ctrl-C, the server can have a statement that `names` doesn't list.
         name = f"{self.settings_name}_{next(self._numbers)}"
         connection.execute(preparing(name, sql), prepare=False)
@@ -52,7 +52,7 @@ def with_named(sql: str) -> str:
 
 @lru_cache(maxsize=1024)
 def names_in(sql: str) -> tuple[str, ...]:
-    """Return the names of a statement's parameters, each once, in their order."""
+    """Return the names of a statement's parameters in order, without duplicates."""
     return tuple(dict.fromkeys(_PARAMETER.findall(sql)))
 
 
@@ -66,7 +66,7 @@ def can_be_prepared(sql: str) -> bool:
 
 
 def preparing(name: str, sql: str) -> str:
-    """Return the statement that prepares another one.
+    """Return the PREPARE statement for `sql`, with its named parameters replaced by numbered ones.
 
     >>> preparing("one", "SELECT :a + :b + :a")
     'PREPARE one AS SELECT $1 + $2 + $1'
@@ -76,7 +76,7 @@ def preparing(name: str, sql: str) -> str:
 
 
 def calling(name: str, sql: str, values: Mapping[str, Any]) -> str:
-    r"""Return the call of a prepared statement.
+    r"""Return the EXECUTE statement that runs the prepared statement `name` with these values.
 
     >>> calling("one", "SELECT :a, :b, :c", {"a": -5, "b": None, "c": "it's a \\"})
     "EXECUTE one(-5, NULL, E'it''s a \\\\')"
@@ -97,7 +97,7 @@ def inlined(sql: str, values: Mapping[str, Any]) -> str:
 def together(
     writes: Iterable[tuple[Write, Mapping[str, Any]]],
 ) -> Iterator[tuple[str, Mapping[str, Any]]]:
-    """Yield (SQL, values) for the writes in order, merging consecutive writes of one kind.
+    """Yield (SQL, values) for the writes in order, merging consecutive uses of a statement into batches.
 
     Planning, starting and ending a statement takes several times as long as changing a row.
     """

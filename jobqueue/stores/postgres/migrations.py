@@ -1,4 +1,4 @@
-"""Opens a schema of PostgreSQL, and says what each version adds for PostgreSQL alone.
+"""Opens a PostgreSQL schema, and defines the migrations that only PostgreSQL needs.
 
 `schema` has the tables, and the shared migrations.
 """
@@ -39,11 +39,11 @@ MIGRATIONS: dict[int, Migration] = {
 
 
 def open_schema(database: Database, schema: str, quoted: str) -> bool:
-    """Create the tables, or migrate those of an older version, in one transaction. Return whether they're new.
+    """Create or migrate the tables in one transaction, and return whether they were newly created.
 
     Args:
-        database: the connection.
-        schema: the name of the schema, which is made if it is not there.
+        database: the connection on which to run the statements.
+        schema: the name of the schema, which is created if it doesn't exist.
         quoted: that name, quoted for SQL.
     """
     if ":" in schema or schema == "$user":  # they would be read as a parameter, or as the user's name
@@ -55,7 +55,7 @@ def open_schema(database: Database, schema: str, quoted: str) -> bool:
         if is_newest(version_of(database, schema)) and not is_behind(database):
             database.commit()
             return False
-        database.rollback()  # a commit can bring the upkeep with it, whose tables may not exist yet
+        database.rollback()  # a commit could also run the maintenance, whose tables may not exist yet
         database.begin()
         database.lock("schema")
         # Not IF NOT EXISTS: that needs the right to create schemas even if it's there.
@@ -81,7 +81,10 @@ def _check_encoding(database: Database) -> None:
 
 
 def version_of(database: Database, schema: str) -> int:
-    """Return the version of the tables; 0 where there are none; refuse another program's tables."""
+    """Return the schema version of the queue's tables, or 0 if the schema has no tables.
+
+    Raise `StoreError` if the tables belong to another program.
+    """
     found = database.read("SELECT tablename FROM pg_tables WHERE schemaname = :schema", {"schema": schema})
     tables = [row[0] for row in found]
     if not tables:

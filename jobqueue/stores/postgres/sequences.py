@@ -12,7 +12,10 @@ from jobqueue.stores.database import Database
 
 
 def _highest_if_behind(column: str, sequence: str) -> str:
-    """Return a FROM clause with one row, the column's `highest` value, if the sequence is lower; else none."""
+    """Return a FROM clause that has a row only if `sequence` is behind the highest value in `column`.
+
+    The row has that value as `highest`.
+    """
     return f"""
     FROM (SELECT max({column}) AS highest FROM jobs) AS stored
     WHERE highest > coalesce(pg_sequence_last_value('{sequence}'), 0)"""
@@ -44,18 +47,24 @@ _IS_BEHIND = f"""
 
 
 def is_behind(database: Database) -> bool:
-    """Return whether `catch_up` has something to do."""
-    ((answer,),) = database.read(_IS_BEHIND, {})
-    return bool(answer)
+    """Return whether a sequence is behind the highest job number or `finish_order` in the table.
+
+    Return False if this database role isn't allowed to read the sequences.
+    """
+    ((is_lagging,),) = database.read(_IS_BEHIND, {})
+    return bool(is_lagging)
 
 
 def catch_up(database: Database) -> None:
-    """Move the sequences forward, if this role can; the caller holds the lock "schema"."""
+    """Advance the sequences to the highest values in the table `jobs`, if this database role may.
+
+    The caller must hold the named lock "schema".
+    """
     database.write(_CATCH_UP, {})
 
 
 def after_collision(database: Database) -> str:
-    """Advance the sequences after a duplicate job number; return the error message for the user.
+    """Advance the sequences after a duplicate job number, and return the error message for the user.
 
     `database` must have no open transaction.
     """

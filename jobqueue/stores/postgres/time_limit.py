@@ -1,6 +1,6 @@
-"""A psycopg connection that gives up when the server goes silent.
+"""A psycopg connection that gives up when the server stops responding.
 
-After a failover, or when a firewall drops a connection, no error arrives: the answer just never comes. The
+After a failover, or when a firewall drops a connection, no error arrives: the response just never comes. The
 server's own timeouts can't help then, and a proxy that still acknowledges packets defeats TCP's.
 """
 
@@ -16,19 +16,19 @@ _CLOCK = MonotonicClock()
 
 
 class LimitedConnection(psycopg.Connection[Row]):
-    """Closes itself, and raises `OperationalError`, if an answer takes longer than `limit_millis`."""
+    """A connection that closes and raises `OperationalError` if a response takes over `limit_millis`."""
 
     limit_millis = 10_000
 
     def wait(self, gen: Any, *args: Any, **options: Any) -> Any:
-        """Wait for the server's answer; after `limit_millis`, close the connection and raise.
+        """Wait for the server's response, or close the connection and raise after `limit_millis`.
 
         psycopg does all its waiting here. Since 3.3 it resumes `gen` every 0.1 s, so the limit can be checked.
         """
         try:
             return super().wait(self._limited(gen), *args, **options)
         except TimeoutError:
-            self.close()  # a late answer would be taken for the next statement's
+            self.close()  # a late response would be taken for the next statement's
             raise psycopg.OperationalError(f"the server didn't respond for {self.limit_millis} ms") from None
 
     def _limited(self, steps: Generator[Any, Any, Any]) -> Generator[Any, Any, Any]:
@@ -36,12 +36,12 @@ class LimitedConnection(psycopg.Connection[Row]):
 
         `steps` yields what it waits for on the socket, and is sent what is ready: 0 if nothing happened.
         """
-        ends = _CLOCK.now() + self.limit_millis
+        deadline = _CLOCK.now() + self.limit_millis
         ready = None
         try:
             while True:
                 ready = yield steps.send(ready)
-                if not ready and _CLOCK.now() >= ends:
+                if not ready and _CLOCK.now() >= deadline:
                     raise TimeoutError
         except StopIteration as end:
             return end.value

@@ -19,13 +19,13 @@ from jobqueue.stores.statements import INSERT_ATTEMPT, WAS, insert_job, update_j
 
 
 def insert(columns: Columns) -> Write:
-    """Return the statements that add jobs, given the columns that aren't NULL."""
+    """Return the INSERT statements for one job and for a batch, given the columns that aren't NULL."""
     many = f"{_given(columns)} INSERT INTO jobs ({', '.join(columns)}) SELECT * FROM given"
     return Write(one=insert_job(columns), many=many)
 
 
 def update(changed: Columns, ending: str, *, keeps_past: bool) -> Write:
-    """Return the statements that change jobs.
+    """Return the UPDATE statements for one job and for a batch of jobs.
 
     Args:
         changed: the columns to write.
@@ -39,7 +39,9 @@ def update(changed: Columns, ending: str, *, keeps_past: bool) -> Write:
 
 
 def _update_one(changed: Columns, ending: str, *, keeps_past: bool) -> str:
-    """Return the statement that changes one job, such as this one for the column `status`.
+    """Return the statement that updates one job, and fails if the job has changed since it was read.
+
+    For example, for the column `status`:
 
     WITH changed AS (UPDATE jobs SET status = :status WHERE jobs.number = :was_number AND ... RETURNING 1)
     SELECT 1 / count(*) FROM changed
@@ -50,7 +52,10 @@ def _update_one(changed: Columns, ending: str, *, keeps_past: bool) -> str:
 
 
 def _update_many(changed: Columns, ending: str, *, keeps_past: bool) -> str:
-    """Return the statement that does the same for each job of `:rows`."""
+    """Return the statement that updates each job in the JSON array `:rows`.
+
+    The statement fails if any of the jobs has changed since it was read.
+    """
     names = [*changed, *WAS]
     past = ""
     if keeps_past:
@@ -73,8 +78,8 @@ def _given(names: Iterable[str], *more: str) -> str:
     A name is a column's, perhaps with the prefix `was_` (its old value) or `past_` (of the previous attempt).
     `more` has SQL for further columns of the table.
     """
-    kinds = {name: COLUMN_TYPES[name.removeprefix("was_").removeprefix("past_")] for name in names}
-    columns = ", ".join(f"{name} {kind}" for name, kind in kinds.items())
+    sql_types = {name: COLUMN_TYPES[name.removeprefix("was_").removeprefix("past_")] for name in names}
+    columns = ", ".join(f"{name} {sql_type}" for name, sql_type in sql_types.items())
     # MATERIALIZED computes the rows in their order, and each only once, however often `given` is read.
     return f"""WITH given AS MATERIALIZED (
         SELECT {", ".join(["*", *more])} FROM json_to_recordset(CAST(:rows AS json)) AS row({columns}))"""

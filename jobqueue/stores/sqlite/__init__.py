@@ -1,4 +1,6 @@
-"""SQLite: one file, nothing to install. Writers take turns.
+"""The SQLite store, which is one file and needs no installation.
+
+Only one transaction writes at a time.
 
 connection.py   opening the file, transactions, errors
 settings.py     the checks and settings of a new connection

@@ -17,7 +17,7 @@ _TAKE_LOCK = "UPDATE main.totals SET last_batch = last_batch WHERE 0"
 
 @contextmanager
 def borrowed(connection: object, path: str) -> Iterator[Read]:
-    """Yield the function that runs statements over the caller's connection to the file at `path`."""
+    """Yield a function that runs statements over the caller's connection to the file at `path`."""
     if not isinstance(connection, sqlite3.Connection):
         raise other_database(connection, f"a sqlite3 connection to {path}")
 
@@ -35,7 +35,7 @@ def borrowed(connection: object, path: str) -> Iterator[Read]:
             )
         read(_TAKE_LOCK)
         if connection.in_transaction:
-            yield read  # a submit writes with one statement, its last: a refusal leaves nothing to undo
+            yield read  # a submit writes with one statement, its last, so a rejection has nothing to undo
             return
         read("BEGIN IMMEDIATE")  # in autocommit mode the submit is a transaction by itself
         try:

@@ -1,9 +1,14 @@
-"""The triggers that keep `job_counts` in SQLite. Writers take turns, so a trigger changes a count in place."""
+"""The triggers that maintain the counts of `job_counts` in SQLite.
+
+Only one transaction writes at a time, so a trigger can change a count in place.
+"""
+
+from typing import Literal
 
 from jobqueue.stores.job_counts import COUNT_COLUMNS, COUNT_INDEXES, COUNTED, HAS_MOVED, band_sql, counted_as
 
 
-def _count(row: str, step: str) -> str:
+def _count(row: Literal["NEW", "OLD"], step: Literal["+", "-"]) -> str:
     """Return trigger statements that add 1 to, or subtract 1 from, the counts that a job belongs to.
 
     `row` is "NEW" or "OLD", and `step` is "+" or "-". Live jobs are also counted by tenant, type and band.
@@ -17,8 +22,8 @@ def _count(row: str, step: str) -> str:
     """
     if step == "+":
         return counted
-    here = f"('LIVE', {row}.tenant, {row}.type, {band})"
-    return f"{counted} DELETE FROM counts WHERE (status, tenant, type, band) = {here} AND jobs = 0;"
+    count_key = f"('LIVE', {row}.tenant, {row}.type, {band})"
+    return f"{counted} DELETE FROM counts WHERE (status, tenant, type, band) = {count_key} AND jobs = 0;"
 
 
 START_COUNTING = (

@@ -18,7 +18,7 @@ TICK_MILLIS = 50
 
 
 class FolderStamp(NamedTuple):
-    """Which folder it is, and when a file in it was last created, deleted or renamed."""
+    """A folder's identity, and the time when a file in it was last created, deleted or renamed."""
 
     device: int
     inode: int
@@ -26,7 +26,7 @@ class FolderStamp(NamedTuple):
 
 
 class SqliteFiles:
-    """The database file at an absolute path, its write-ahead log, and the log's index.
+    """Detects when a database file, its write-ahead log or the log's index is deleted or replaced.
 
     `SqliteDatabase` calls `fault` in every transaction, so that has to be cheap. The first call on a connection
     records the three files in `known`. Later calls compare them only if the folder's stamp has changed, or is
@@ -46,15 +46,16 @@ class SqliteFiles:
         self._can_trust_stamp = False  # if so, the same stamp means that no file was deleted or renamed
 
     def fault_of_first_file(self) -> str | None:
-        """Return a message if the file that was first opened is gone or replaced; else None."""
+        """Return a message if the database file that was first opened is gone or replaced, or else None."""
         if self._first_opened is not None and _identity(self._path) != self._first_opened:
             return _gone(self._path)
         return None
 
     def fault_before_connecting(self) -> str | None:
-        """Return a message if the file that was first opened is gone or replaced; else forget `known`.
+        """Return a message if the database file that was first opened is gone or replaced, or else None.
 
-        SQLite deletes the log when its last connection closes, so a new connection can have new files.
+        In the second case, also forget the files recorded in `known`. SQLite deletes the log when its last
+        connection closes, so a new connection can have new files.
         """
         if fault := self.fault_of_first_file():
             return fault
@@ -63,7 +64,7 @@ class SqliteFiles:
         return None
 
     def fault(self) -> str | None:
-        """Return a message if a file was deleted, replaced or overwritten while open; else None."""
+        """Return a message if a database file was deleted, replaced or overwritten while open, or else None."""
         try:
             folder = os.lstat(self._folder)
             size = os.lstat(self._path).st_size
@@ -80,7 +81,10 @@ class SqliteFiles:
         return None
 
     def _changed_path(self, stamp: FolderStamp) -> str | None:
-        """Return the first of the three paths whose file is no longer the one first seen; or None."""
+        """Return the path of the first database file that was deleted or replaced, or None.
+
+        The first call on a connection records the files to compare with.
+        """
         now = self._clock.now()
         self._can_trust_stamp = False
         if stamp != self._stamp:

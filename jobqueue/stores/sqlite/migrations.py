@@ -1,4 +1,7 @@
-"""What the versions of the schema add for SQLite alone; `schema` has the tables, and the shared migrations."""
+"""The migrations that only SQLite needs.
+
+`schema` has the tables, and the shared migrations.
+"""
 
 from jobqueue.stores.database import Migration
 

@@ -24,7 +24,10 @@ _LARGEST_LOG_BYTES = 2**24
 
 
 def library_problem() -> str | None:
-    """Return a message part on why this SQLite library is unusable (too old, or no JSON); else None."""
+    """Return a phrase that says why this Python's SQLite library is unusable, or None if it's usable.
+
+    The library can be too old, or lack the JSON functions.
+    """
     if sqlite3.sqlite_version_info < OLDEST_SQLITE:
         return f"and the queue needs {'.'.join(map(str, OLDEST_SQLITE))} or newer"
     with closing(sqlite3.connect(":memory:")) as connection:
@@ -36,7 +39,10 @@ def library_problem() -> str | None:
 
 
 def check_it_is_ours(connection: sqlite3.Connection, path: str) -> None:
-    """Refuse another program's file, before anything in it is changed."""
+    """Raise `StoreError` if the database file belongs to another program.
+
+    This runs before anything in the file is changed.
+    """
     # In this order: a program that makes the tables just now marks the file in the same transaction.
     (tables,) = connection.execute("SELECT count(*) FROM sqlite_master").fetchone()
     (application,) = connection.execute("PRAGMA application_id").fetchone()
@@ -48,7 +54,10 @@ def check_it_is_ours(connection: sqlite3.Connection, path: str) -> None:
 
 
 def configure(connection: sqlite3.Connection, path: str, *, synchronous: str) -> None:
-    """Apply the queue's settings; `SqliteDatabase` explains `synchronous`."""
+    """Apply the queue's PRAGMA settings to a new connection.
+
+    `SqliteDatabase` explains the values of `synchronous`.
+    """
     # A commit writes whole pages, so a new file gets pages of half the usual size.
     connection.execute("PRAGMA page_size = 2048")
     _use_wal(connection, path)
@@ -65,7 +74,10 @@ def configure(connection: sqlite3.Connection, path: str, *, synchronous: str) ->
 
 
 def _use_wal(connection: sqlite3.Connection, path: str) -> None:
-    """Switch to the write-ahead log, so that readers don't wait; warn if SQLite refuses it."""
+    """Switch to the write-ahead log, so that readers don't wait for writers.
+
+    Log a warning if SQLite keeps another mode.
+    """
     for tries_left in reversed(range(_TRIES_TO_OPEN)):
         try:
             (mode,) = connection.execute("PRAGMA journal_mode = WAL").fetchone()
