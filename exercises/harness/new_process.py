@@ -1,7 +1,8 @@
-"""Simulates a process restart for an answer: new string hashes, emptied globals. Runs in its process.
+"""Simulates a restart of the answer's process, by changing string hashes and emptying globals.
 
 Python hashes strings differently in each process. An answer that stores `hash(key)`, or keeps its state in a
 global, works until it's restarted. The checks of ex12 and ex19 create a `Restart` to show that.
+This module runs in the answer's process.
 """
 
 import sys
@@ -16,7 +17,10 @@ _PROCESSES = count(1)
 
 
 def hash_of_process(number: int) -> Callable[[object], int]:
-    """Return a `hash` function like another process's: strings hash differently, and numbers the same."""
+    """Return a replacement for `hash` that behaves as in another process.
+
+    Strings hash differently for each `number`, while numeric values hash as usual.
+    """
 
     def is_numeric(value: object) -> bool:
         if isinstance(value, tuple | frozenset):
@@ -32,10 +36,10 @@ def hash_of_process(number: int) -> Callable[[object], int]:
 
 
 class Restart:
-    """Creating this object simulates a restart: the answer gets a new `hash`, and loses its global caches.
+    """A simulated process restart, which takes effect when this object is created.
 
-    The first `Restart` only records which global and class-level dicts, lists and sets are empty. Each later
-    one clears them again.
+    The answer gets a new `hash`, and loses its global caches. The first `Restart` records which global and
+    class-level dicts, lists and sets are empty. Each later one clears them again.
     """
 
     def __init__(self) -> None:

@@ -1,7 +1,7 @@
-"""The oracle: a simple queue that answers are compared with. Each exercise switches on what it asks for.
+"""The oracle, a simple and correct queue that answers are compared with.
 
 An *answer* is a learner's queue. The oracle is slow and naive on purpose, so that an answer is compared only
-with the plain rules, and never with another clever queue.
+with the plain rules, and never with another clever queue. Each exercise enables the features that it asks for.
 
 `Oracle` has no clock: each call takes `now` in milliseconds, and first expires the leases that are due. It
 makes no tokens either. Its caller gives each lease an identifier, the job's `hand_out`. A report passes an
@@ -32,7 +32,10 @@ Row = tuple[str, str]  # of a bulk redrive: a job's id, and its outcome
 
 @dataclass(slots=True)
 class Job:
-    """The expected state of one job in the oracle. `hand_out` identifies its current lease, if it has one."""
+    """The expected state of one job in the oracle.
+
+    `hand_out` identifies the job's current lease, if it has one.
+    """
 
     number: int
     priority: int
@@ -45,7 +48,7 @@ class Job:
     dead_reason: str | None = None
     hand_out: Any = None
     lease_until: int = 0
-    # For each time that it was handed out: (attempt, generation, outcome, error).
+    # For each delivery: (attempt, generation, outcome, error).
     history: list[tuple[int, int, str | None, str | None]] = field(default_factory=list)
     # These two only help to explain a wrong answer.
     ended_at: int = 0  # the instant at which the last failed attempt ended
@@ -67,7 +70,7 @@ class Oracle:
         base: the backoff after the first failure, in milliseconds; it doubles with each further failure.
         cap: the longest backoff; None for a constant backoff of `base`.
         leases: whether leases expire.
-        keeps_place: whether jobs are handed out strictly in submission order, even after a retry.
+        keeps_place: whether jobs are delivered strictly in submission order, even after a retry.
     """
 
     def __init__(
@@ -101,12 +104,19 @@ class Oracle:
         return job
 
     def best(self, now: int) -> Job | None:
-        """Return the next ready job, or None: highest priority, then earliest run_at, then first submitted."""
+        """Return the job that a poll should deliver next, or None if no job is ready.
+
+        Jobs are ordered by highest priority, then earliest run_at, then first submitted. With `keeps_place`,
+        only the submission order counts.
+        """
         ready = [job for job in self.jobs.values() if job.status == PENDING and job.run_at <= now]
         return min(ready, key=self._rank, default=None)
 
     def poll(self, now: int, lease_millis: int = 0, hand_out: Any = None) -> Job | None:
-        """Lease the next ready job under the identifier `hand_out`, and return it; None if none is ready."""
+        """Lease and return the next ready job, or return None if no job is ready.
+
+        `hand_out` becomes the identifier of the new lease.
+        """
         self.expire_due(now)
         job = self.best(now)
         if job is None:
@@ -120,7 +130,10 @@ class Oracle:
         return job
 
     def expire_due(self, now: int) -> int:
-        """Fail each expired lease as of its expiry time, earliest first. Return how many expired."""
+        """Expire the leases that are due, earliest first, and return their number.
+
+        Each attempt fails as of its lease's expiry time.
+        """
         if not self.leases_expire:
             return 0
         due = [job for job in self.jobs.values() if job.status == RUNNING and job.lease_until <= now]
@@ -129,7 +142,7 @@ class Oracle:
         return len(due)
 
     def timers(self, now: int) -> list[int]:
-        """The instants at which leases end and waiting jobs become ready."""
+        """Return the times at which leases expire and delayed jobs become ready."""
         ends = [job.lease_until for job in self.jobs.values() if job.status == RUNNING]
         return ends + [job.run_at for job in self.jobs.values() if job.status == PENDING and job.run_at > now]
 
@@ -139,7 +152,7 @@ class Oracle:
         return shown is not None and self.jobs[number].hand_out == shown
 
     def complete(self, now: int, number: int, shown: Any) -> bool:
-        """Complete the job if `shown` is its current lease. Return False if the report is refused."""
+        """Complete the job if `shown` identifies its current lease, and return whether it does."""
         if not self.is_holder(now, number, shown):
             return False
         job = self.jobs[number]
@@ -148,14 +161,20 @@ class Oracle:
         return True
 
     def fail(self, now: int, number: int, shown: Any, error: str, *, permanent: bool = False) -> bool:
-        """Fail the job if `shown` is its current lease, so it backs off or dies. Return False if refused."""
+        """Fail the job if `shown` identifies its current lease, and return whether it does.
+
+        The failed job either waits for its backoff or becomes DEAD.
+        """
         if not self.is_holder(now, number, shown):
             return False
         self._fail_attempt(self.jobs[number], now, error, permanent=permanent)
         return True
 
     def renew(self, now: int, number: int, shown: Any, lease_millis: int) -> bool:
-        """Extend the lease `shown` to now + lease_millis, never shortening it. Return False if refused."""
+        """Renew the job's lease if `shown` identifies it, and return whether it does.
+
+        The lease is extended to `now + lease_millis`, but never shortened.
+        """
         if not self.is_holder(now, number, shown):
             return False
         job = self.jobs[number]
@@ -163,11 +182,14 @@ class Oracle:
         return True
 
     def cancel(self, now: int, number: int) -> bool:
-        """Cancel a PENDING job, even one that is backing off. Return False for any other state."""
+        """Cancel the job if it is PENDING, even during a backoff, and return whether it was."""
         return self._change_status(now, number, PENDING, CANCELLED)
 
     def retry_dead(self, now: int, number: int, run_at: int | None = None) -> bool:
-        """Redrive a DEAD job with its attempts reset, ready now or at `run_at`. Return False if not DEAD."""
+        """Redrive the job if it is DEAD, and return whether it was.
+
+        The job's attempts are reset, and it becomes ready at `run_at`, or else now.
+        """
         if not self._change_status(now, number, DEAD, PENDING):
             return False
         job = self.jobs[number]
@@ -179,7 +201,10 @@ class Oracle:
         return True
 
     def redrive_many(self, now: int, job_ids: list[str], spread: int) -> list[Row]:
-        """Redrive jobs in submission order, `spread` ms apart. Return (id, outcome) rows, unknown ids last."""
+        """Redrive jobs in submission order, so that they become ready `spread` ms apart.
+
+        Return an (id, outcome) row for each job, with the unknown ids last.
+        """
         rows = []
         run_at = now
         for job in self.jobs.values():
@@ -203,7 +228,7 @@ class Oracle:
         return (job.number,) if self._keeps_place else (-job.priority, job.run_at, job.number)
 
     def _change_status(self, now: int, number: int, before: str, after: str) -> bool:
-        """Give a job the status `after` if it has the status `before`. Return whether it had."""
+        """Change a job's status from `before` to `after`, and return whether it had `before`."""
         self.expire_due(now)
         job = self.jobs[number]
         if job.status != before:
@@ -212,7 +237,7 @@ class Oracle:
         return True
 
     def _fail_attempt(self, job: Job, at: int, error: str, *, permanent: bool = False) -> None:
-        """End a job's attempt as failed at the instant `at`. The job backs off, or dies."""
+        """End a job's attempt as failed at the time `at`, and schedule a retry or make it DEAD."""
         self._end_lease(job, "failed", error)
         job.last_error = error
         job.ended_at = at
@@ -228,7 +253,7 @@ class Oracle:
             job.run_at = retry_at
 
     def _dead_reason(self, job: Job, retry_at: int, *, permanent: bool) -> str | None:
-        """Return why a failed job isn't retried at `retry_at`; None if it is."""
+        """Return why a failed job becomes DEAD, or None if it is retried at `retry_at`."""
         if permanent:
             return "permanent"
         if job.attempts >= self.most:
@@ -244,18 +269,21 @@ class Oracle:
         job.history[-1] = (attempt, generation, outcome, error)
 
 
-LATE_RENEWAL = 10_000  # the lease length, in milliseconds, of a renewal that must be refused
-MADE_UP_TOKEN = "a made-up token"  # noqa: S105  nobody gets it
+LATE_RENEWAL = 10_000  # the lease length, in milliseconds, of a renewal that must be rejected
+MADE_UP_TOKEN = "a made-up token"  # noqa: S105  no poll returns this token
 
 
 class Followed:
     """Makes each call on both the answer's queue and the oracle, and fails the check if they disagree."""
 
     def __init__(self, queue: QueueDriver, oracle: Oracle, *, token_is_text: bool = True) -> None:
-        """Pair the two queues. `token_is_text` means that the task fixes the token format, such as J1:2."""
+        """Pair the answer's queue with an oracle.
+
+        `token_is_text` means that the task prescribes the token format, such as J1:2.
+        """
         self.queue = queue
         self.oracle = oracle
-        self.leases: list[HeldLease] = []  # every lease that the answer has handed out, in order
+        self.leases: list[HeldLease] = []  # every lease that the answer has delivered, in order
         # True after a submit at which leases were due. The answer may have expired them or left them, so it's
         # unknown how many its next sweep would find.
         self._is_expiry_uncertain = False
@@ -278,7 +306,10 @@ class Followed:
         return self.oracle.jobs[number]
 
     def submit(self, type: str = "mail", payload: str = "", **more: Any) -> Job:
-        """Submit a job to both queues. The answer may expire due leases now, or at its next call."""
+        """Submit a job to both the answer and the oracle, and return the oracle's job.
+
+        The answer may expire due leases during this call, or at its next call.
+        """
         if self.oracle.expire_due(self.now) > 0:
             self._is_expiry_uncertain = True
         job = self.oracle.submit(self.now, **more)
@@ -293,7 +324,7 @@ class Followed:
             return None
 
         self.leases.append(held)
-        if self._token_is_text:  # the job's id and its generation, which counts its hand-outs
+        if self._token_is_text:  # the job's id and its generation, which counts its deliveries
             job.hand_out = f"{job.id}:{len(job.history)}"
         else:  # the answer chooses its tokens, so the oracle knows a lease by its index in `leases`
             job.hand_out = len(self.leases) - 1
@@ -308,7 +339,7 @@ class Followed:
     def report(
         self, method: str, held: HeldLease | None, *args: Any, number: int | None = None, **more: Any
     ) -> None:
-        """Call "complete", "fail" or "renew" on both queues, and require that both accept or both refuse.
+        """Call "complete", "fail" or "renew" on both queues, and require that both accept or both reject it.
 
         `held` can be a current lease, a stale one or another job's. None stands for a made-up token.
         `number` is the job to report on; by default the lease's own. `args` has the error of a "fail", or the
@@ -328,7 +359,11 @@ class Followed:
             call_answer(held, job=job.id, gives=("refused", job.status))
 
     def _hand_out_of(self, held: HeldLease) -> Any:
-        """Return the identifier by which the oracle knows a lease: its token, or its index if it has one."""
+        """Return the oracle's identifier for a lease.
+
+        That is the token if the task prescribes its format. Otherwise it is the lease's index in `leases`, or
+        None for a made-up lease.
+        """
         if self._token_is_text:
             return held.token
         return next((index for index, lease in enumerate(self.leases) if lease is held), None)
@@ -340,9 +375,9 @@ class Followed:
         self.queue.sweep(gives=self.oracle.expire_due(self.now))
 
     def retry_dead(self, number: int) -> None:
-        """Redrive a job in both queues, and require that both accept or both refuse."""
+        """Redrive a job in both queues, and require that both accept or both reject that."""
         job = self.job(number)
-        refusal = ("refused", job.status, job.attempts)  # what a refused redrive must leave unchanged
+        refusal = ("refused", job.status, job.attempts)  # what a rejected redrive must leave unchanged
         is_accepted = self.oracle.retry_dead(self.now, number)
         self.queue.retry_dead(job.id, gives="accepted" if is_accepted else refusal)
 

@@ -1,4 +1,4 @@
-"""Generates random scripts from a seed, runs them on an answer, and shrinks a failing one to its shortest form.
+"""Generates random scripts from a seed, runs them on an answer, and shrinks a script that fails.
 
 This module knows nothing about queues or exercises. A script is a list of steps. Each step must stay
 meaningful, or be skipped, when others are dropped. If steps have times, the gaps between them shrink too.
@@ -21,11 +21,11 @@ from typing import Any, Generic, TypeVar
 from exercises.grader.judging.case import Broken, Case
 
 LOG = logging.getLogger(__name__)
-MOST_TRIES = 200  # a shortest script is worth some hundredths of a second, not the learner's patience
-SPARE_SECONDS = 0.5  # of the checks' time: running out while shrinking would lose the failure
-FRESH_REPEATS = 8  # an answer that draws random values rarely ends alike so often
-SHORT = 12  # pairs of steps are dropped only from a script of at most this many steps
-SAME_INSTANT_SHARE = 0.4  # of the steps: no time passes before them
+MOST_TRIES = 200  # keeps shrinking short, since the learner is waiting
+SPARE_SECONDS = 0.5  # shrinking stops with this much time left, since a timeout would lose the failure
+FRESH_REPEATS = 8  # an answer that uses random values rarely repeats its result this often
+SHORT = 12  # longer scripts skip `drop_pairs`
+SAME_INSTANT_SHARE = 0.4  # the share of steps before which no time passes
 
 Step = TypeVar("Step")
 Draw = Callable[[random.Random], Iterable[Step]]
@@ -37,7 +37,10 @@ GAPS = (0, 1, 1_000, 10_000)  # the milliseconds between two steps that are trie
 
 @dataclass(frozen=True, slots=True)
 class Timed(Generic[Step]):
-    """Accessors for a step's time: `now` returns it, or None; `at` returns a copy of the step at a new time."""
+    """A pair of functions that read and replace a step's time.
+
+    `now` returns the time, or None. `at` returns a copy of the step at a new time.
+    """
 
     now: Callable[[Step], int | None]
     at: Callable[[Step, int], Step]
@@ -54,9 +57,10 @@ def drawn(
     details: Callable[[str], Iterable[Any]],
     next_instant: Callable[[int], int] | None = None,
 ) -> Iterator[tuple[Any, ...]]:
-    """Yield the steps of a random script: `(act, *details)`, or `(act, now, *details)` with `next_instant`.
+    """Generate the steps of a random script.
 
-    Steps are generated lazily, so each can depend on what the earlier steps did to an oracle.
+    A step is `(act, *details)`, or `(act, now, *details)` with `next_instant`. Steps are generated lazily, so
+    each can depend on what the earlier steps did to an oracle.
 
     Args:
         chance: The source of random numbers.
@@ -87,7 +91,7 @@ def around(chance: random.Random, now: int, due: Iterable[int]) -> int:
 def tell_drawn(
     case: Case, seeds: Iterable[int], draw: Draw[Step], tell: Tell[Step], timed: Timed[Step] | None = None
 ) -> None:
-    """Run one random script per seed. Shrink the first that fails, and fail the check with it.
+    """Run one random script per seed, and fail the check with a shrunken copy of the first that fails.
 
     Args:
         case: The running check.
@@ -101,8 +105,8 @@ def tell_drawn(
         LOG.info("seed %d: a script of %d steps", seed, len(script))
         broken = _failure_of(case, script, tell)
         if broken is not None:
-            kept, broken, trace = shortest(case, script, tell, broken, timed)
-            enough = "this one is" if len(kept) == 1 else f"these {len(kept)} are"
+            remaining, broken, trace = shortest(case, script, tell, broken, timed)
+            enough = "this one is" if len(remaining) == 1 else f"these {len(remaining)} are"
             case.retell(
                 (
                     f"(random script with seed {seed}; of its {len(script)} steps, {enough} enough to fail)",
@@ -121,10 +125,10 @@ def shortest(
     *,
     same: bool = False,
 ) -> tuple[list[Step], Broken, tuple[str, ...]]:
-    """Shrink a failing script by dropping steps while it still fails: in chunks, then singly, then in pairs.
+    """Shrink a failing script, and return the remaining steps, their failure and their trace.
 
-    With `same`, it must keep failing in the same way. Return the remaining steps, their failure and their
-    trace.
+    Steps are dropped as long as the script still fails: in chunks, then singly, then in pairs. With `same`, the
+    script must keep failing in the same way.
     """
     shrinker = _Shrinker(case, tell, list(script), broken, case.trace)
     how = broken.how if same else None
@@ -155,7 +159,7 @@ class _Shrinker(Generic[Step]):
     tries: int = 0
 
     def try_script(self, script: list[Step], how: str | None) -> bool:
-        """Run a candidate script, and make it the new `kept` if it still fails. Return whether it did.
+        """Run a candidate script, store it as `kept` if it still fails, and return whether it did.
 
         With too little time left, nothing is run, and the shortest script so far stays.
         """
@@ -171,7 +175,7 @@ class _Shrinker(Generic[Step]):
         return True
 
     def ends_differently_afresh(self) -> bool:
-        """Return whether the script ends otherwise on a freshly loaded answer, and not just by chance."""
+        """Return whether the script consistently has another result after the answer is reloaded."""
         if self.case.seconds_left() < SPARE_SECONDS:
             return False
 
@@ -183,7 +187,7 @@ class _Shrinker(Generic[Step]):
         return ending != str(self.broken) and all(fresh_ending() == ending for _ in range(FRESH_REPEATS))
 
     def drop_chunks(self, how: str | None) -> None:
-        """Try without each half, then without each quarter, and so on down to single steps."""
+        """Try dropping each half of the script, then each quarter, and so on down to single steps."""
         size = max(len(self.kept) // 2, 1)
         while self.tries < MOST_TRIES:
             length_before = len(self.kept)
@@ -196,7 +200,10 @@ class _Shrinker(Generic[Step]):
             size = max(size // 2, 1)
 
     def drop_pairs(self, how: str | None) -> None:
-        """Try without any two steps: they may need each other, while the failure needs neither."""
+        """Try dropping each pair of steps from a short script.
+
+        Two steps may depend on each other, while the failure needs neither.
+        """
         while self.tries < MOST_TRIES and len(self.kept) <= SHORT:
             for pair in combinations(range(len(self.kept)), 2):
                 if self.try_script([step for index, step in enumerate(self.kept) if index not in pair], how):
@@ -205,7 +212,7 @@ class _Shrinker(Generic[Step]):
                 return
 
     def shorten_gaps(self, timed: Timed[Step]) -> None:
-        """Let each step come as soon after the one before it as the failure allows."""
+        """Shorten the time before each step as far as possible while the script still fails."""
         for index in range(len(self.kept)):
             for sooner in _with_shorter_gap(self.kept, index, timed):
                 if self.try_script(sooner, self.broken.how):
@@ -221,16 +228,19 @@ def _with_shorter_gap(script: Sequence[Step], index: int, timed: Timed[Step]) ->
     # Besides the `GAPS`, try this gap rounded down to whole seconds. All later steps move by as much.
     for shorter in sorted({*GAPS, gap // 1_000 * 1_000}):
         if shorter < gap:
-            less = gap - shorter
+            saved_millis = gap - shorter
             moved = [
-                step if (at := timed.now(step)) is None else timed.at(step, at - less)
+                step if (at := timed.now(step)) is None else timed.at(step, at - saved_millis)
                 for step in script[index:]
             ]
             yield [*script[:index], *moved]
 
 
 def _failure_of(case: Case, script: Sequence[Step], tell: Tell[Step], how: str | None = None) -> Broken | None:
-    """Run the script and return its failure; None if it passes, or fails in a way other than `how`."""
+    """Run the script, and return its failure or None.
+
+    If `how` is given, a failure with another label also gives None.
+    """
     case.retell(())
     try:
         tell(case, script)

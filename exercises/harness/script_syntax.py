@@ -1,4 +1,4 @@
-"""Parses the text of a script into steps. `scripts.py` runs them.
+"""Parses the text of a script into the steps that `scripts.py` runs.
 
     9_999: poll A 10_000 -> J1 attempt=2; fail A "disk full"
 
@@ -55,7 +55,10 @@ class _Literal(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One call of a driver's method. `named` holds the expected result, as `gives` or by field name."""
+    """One parsed step of a script, which calls a method of the driver.
+
+    `named` holds the keyword arguments and the expected result, as `gives` or by field name.
+    """
 
     method: str
     args: tuple[Any, ...]
@@ -63,7 +66,9 @@ class Step:
 
 
 def steps_of(story: str, texts: TypeHints = ()) -> Iterator[Step]:
-    r"""Parse the text of a script, and yield its steps. `texts` comes from `type_hints_in`.
+    r"""Parse the text of a script, and yield its steps.
+
+    `texts` holds the starter's type hints, from `type_hints_in`.
 
     >>> for step in steps_of('9_999: poll A 10_000 -> J1 attempt=2\nfail A "disk full"; dead ->'): print(step)
     Step(method='at', args=(9999,), named={})
@@ -89,7 +94,7 @@ def steps_of(story: str, texts: TypeHints = ()) -> Iterator[Step]:
 
 
 def type_hints_in(starter: Path) -> TypeHints:
-    """Return the type hints of all methods in a starter."""
+    """Return the `str` and `float` type hints of the methods in an exercise's starter file."""
     found: set[tuple[str, int | str]] = set()
     with suppress(OSError, SyntaxError):  # `jobkit verify` says what is wrong with the starter
         for node in ast.walk(ast.parse(starter.read_text(encoding="utf-8-sig"))):
@@ -99,7 +104,7 @@ def type_hints_in(starter: Path) -> TypeHints:
 
 
 def _type_hints_of(method: ast.FunctionDef) -> Iterator[tuple[str, int | str]]:
-    """Yield one method's entries of `TypeHints`."""
+    """Yield the `TypeHints` entries for a method's `str` parameters and `str` or `float` result."""
     if _is_typed_as(method.returns, "str"):
         yield method.name, "gives"
     if _is_typed_as(method.returns, "float"):
@@ -135,7 +140,10 @@ def _extract_literals(line: str) -> tuple[str, dict[str, _Literal]]:
 
 
 def _literal_at(match: re.Match[str]) -> _Literal | None:
-    """Return the float or list that begins at a match; None for quoted text, and for what isn't Python."""
+    """Parse the float, list or dict that begins at a match.
+
+    Return None for quoted text, and for text that isn't valid Python.
+    """
     if not match["literal"]:
         return None
     line = match.string
@@ -151,7 +159,7 @@ def _literal_at(match: re.Match[str]) -> _Literal | None:
 
 
 def _evaluate(node: ast.expr) -> Any:
-    """Read a Python value; in a list or a dict, a bare word is text."""
+    """Evaluate a Python literal, treating a bare word in a list or a dict as a string."""
     if isinstance(node, ast.List | ast.Tuple):  # an answer's tuple arrives as a list
         return [_evaluate(item) for item in node.elts]
     if isinstance(node, ast.Dict):
@@ -161,7 +169,10 @@ def _evaluate(node: ast.expr) -> Any:
 
 
 def _split(line: str) -> list[str]:
-    """Split a line into words as a shell does. A semicolon is a word of its own, and # starts no comment."""
+    """Split a line into words as a shell does.
+
+    A semicolon is a word of its own, and # starts no comment.
+    """
     lexer = shlex.shlex(line, posix=True, punctuation_chars=";")
     lexer.whitespace_split = True
     lexer.commenters = ""
@@ -169,7 +180,10 @@ def _split(line: str) -> list[str]:
 
 
 def _parse_step(words: list[str], literals: dict[str, _Literal], hints: TypeHints) -> Step:
-    """Parse the words `method arguments -> results`. A `name=value` can stand on either side of the arrow."""
+    """Parse the words `method arguments -> results` into a `Step`.
+
+    A `name=value` can stand on either side of the arrow.
+    """
     method, *given = words
     wanted: list[str] = []
     has_arrow = "->" in given
@@ -179,7 +193,7 @@ def _parse_step(words: list[str], literals: dict[str, _Literal], hints: TypeHint
         given = given[:arrow]
 
     def read(word: str, parameter: int | str) -> Any:
-        """Return a word's value. A literal stays text where the starter types it as `str`."""
+        """Convert a word to its value, but keep a literal as text if its type hint is `str`."""
         if word not in literals:
             return _value_of(word)
         literal = literals[word]

@@ -43,7 +43,7 @@ READ_ONLY_STEPS = {
     "best",
     "rest",
 }
-"""The steps that only look at the answer's object, and change nothing."""
+"""The steps that only read the answer's object."""
 
 Make = Callable[..., Any]
 """A function that creates a driver. `checks` and `retell` pass it the `Case` first; `take` has that bound."""
@@ -96,6 +96,8 @@ def checks(folder: Path, make: Make, *code: Story, all_can_go: bool = False) -> 
 
 
 def _script_runner(make: Make, steps: list[Step], *, all_can_go: bool) -> Story:
+    """Return a check function that runs the steps, and shrinks the script if it fails."""
+
     def run(case: Case) -> None:
         try:
             take(partial(make, case), steps)
@@ -106,6 +108,7 @@ def _script_runner(make: Make, steps: list[Step], *, all_can_go: bool) -> Story:
 
 
 def _check_from_table(name: str, task: int, table: dict[str, Any], run: Story) -> Check:
+    """Build a `Check` from its table in exercise.toml and the function that runs it."""
     as_check = check(
         task=task,
         promise=table["promise"],
@@ -141,7 +144,7 @@ def retell(
 
     def run_with(case: Case, kept: Iterable[Numbered]) -> None:
         in_order = sorted([*required, *kept], key=lambda numbered: numbered.position)
-        with suppress(KeyError):  # a step names a job or a worker that only a dropped step brought in
+        with suppress(KeyError):  # a step names a job or a worker that only a dropped step introduced
             take(partial(make, case), [numbered.step for numbered in in_order])
 
     remaining, failure, trace = shortest(case, droppable, run_with, broken, timed, same=True)
@@ -151,7 +154,7 @@ def retell(
 
 
 def _changes_nothing(step: Step) -> bool:
-    """Return whether a step only looks, gets nothing, or is refused."""
+    """Return whether a step only reads, expects None, or expects to be rejected."""
     gives = step.named.get("gives", "")
     results = gives if isinstance(gives, tuple) else (gives,)
     return step.method in READ_ONLY_STEPS or gives is None or "refused" in results

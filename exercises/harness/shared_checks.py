@@ -1,4 +1,4 @@
-"""Checks that several exercises share. Each exercise binds them to its own driver.
+"""Checks that several exercises share, each with its own driver.
 
 A module creates one `SharedChecks`, and decorates its functions with that object's `check`; see
 queues/whole_queue_races.py. An exercise's checks file then calls `bound_to` with the second argument.
@@ -27,7 +27,10 @@ class SharedChecks:
         self._declared: list[_Declared] = []
 
     def check(self, *, needs: tuple[str, ...], **details: Any) -> Callable[[Shared], Shared]:
-        """Add a function to the list; the arguments are those of the plain `check`."""
+        """Return a decorator that registers a function as a shared check.
+
+        The arguments are those of the grader's `check`.
+        """
 
         def add(function: Shared) -> Shared:
             self._declared.append(_Declared(function, needs, details))
@@ -36,7 +39,7 @@ class SharedChecks:
         return add
 
     def bound_to(self, argument: object, without: Container[str] = ()) -> tuple[Check, ...]:
-        """Return the checks for one exercise, except for those named in `without`."""
+        """Return the checks with `argument` as their second argument, except those in `without`."""
         checks = []
         for declared in self._declared:
             if declared.function.__name__ not in without:

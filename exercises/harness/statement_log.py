@@ -1,4 +1,7 @@
-"""Records SQL statements with their results, for a picture. This runs in the answer's process."""
+"""Records SQL statements with their results, for the picture on an exercise's page.
+
+This module runs in the answer's process.
+"""
 
 from dataclasses import dataclass
 from typing import Any
@@ -7,22 +10,25 @@ from exercises.grader.judging.acts import Act, ActKind
 from jobqueue.wording import plural
 
 LONGEST_TEXT = 600
-MOST_ROWS = 3  # of a result
+MOST_ROWS = 3  # of a query's result
 
 
 @dataclass
 class Logged:
-    """A statement, or something else that happens in a call. Its result is filled in later."""
+    """A log entry for an SQL statement, or for another event during a call.
+
+    The result is filled in later.
+    """
 
     what: str
     who: str = ""
     result: str = ""
-    kind: str = ActKind.SQL
+    kind: ActKind = ActKind.SQL
     rows: int = 0
     has_raised: bool = False
 
     def raised(self, error: BaseException) -> None:
-        """Record the statement's error."""
+        """Record that the statement raised this error."""
         self.result = f"raises {type(error).__name__}"
         self.has_raised = True
 
@@ -44,7 +50,10 @@ class Logged:
             self.result += ", …"
 
     def follow(self, cursor: Any) -> None:
-        """Record the result of a SQLite cursor's statement: now, or as the answer fetches its rows."""
+        """Record the result of the statement that a SQLite cursor has just executed.
+
+        A row count is recorded immediately. A query's rows are recorded as the answer fetches them.
+        """
         if cursor.description is None:
             self.wrote(cursor.rowcount)
             return
@@ -53,7 +62,7 @@ class Logged:
         cursor.row_factory = _RowReader(self, factory.inner if isinstance(factory, _RowReader) else factory)
 
     def act(self) -> Act:
-        """Return the fields of its step."""
+        """Convert this entry to an `Act`, with its text and result truncated."""
         what = " ".join(self.what.split())[:LONGEST_TEXT]
         kind = ActKind.ROLLBACK if what.upper() == "ROLLBACK" else self.kind
         return Act(what, self.who, self.result[:LONGEST_TEXT], kind, self.rows)

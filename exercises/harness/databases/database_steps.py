@@ -42,13 +42,16 @@ class Action:
 
 
 class ClaimDriver(Protocol):
-    """What `expires_in_its_claim` needs of a `DatabaseDriver`. That class's module imports this one."""
+    """The methods of `DatabaseDriver` that `expires_in_its_claim` needs.
+
+    This is a protocol because the module of `DatabaseDriver` imports this module.
+    """
 
     def submit(self, *, gives: str) -> None:
         """Submit a job, and require it to get this id."""
 
     def claimed(self, worker_id: str) -> Any:
-        """Claim a job now, and return whatever the answer returns."""
+        """Claim a job as this worker, and return the result unchecked."""
 
     def held_lease(self, worker_id: str, lease: Any) -> HeldLease:
         """Read the job's id and the generation from a lease that the answer returned."""
@@ -60,11 +63,14 @@ class ClaimDriver(Protocol):
         """Return the action in which time passes until `instant`."""
 
     def meets(self, by: str, place: int, call: Callable[[], Any], *actions: Action) -> tuple[bool, list[Any]]:
-        """Run `call`, with the actions at `place`. Return whether it got there, and the actions' results."""
+        """Run `call`, and run the `actions` just before its SQL statement number `place`.
+
+        Return whether the call reached that statement, and the actions' results.
+        """
 
 
 def each_place(case: Case, tell: Callable[[int], bool]) -> None:
-    """Run a script once for each SQL statement of a call. Only the trace of the run that fails is shown.
+    """Run a script once for each SQL statement of a call, keeping only the last run's trace.
 
     Args:
         case: the running check.
@@ -115,7 +121,10 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], ClaimDriver]) -> Non
 def with_actions(
     log: Iterable[Act], actions: Sequence[Action], outcomes: Sequence[Any], by: str
 ) -> Iterator[Act]:
-    """Yield what happened in a call of the client `by`. The log only marks where actions begin and end."""
+    """Merge the other clients' actions into the statement log of a call by the client `by`.
+
+    The log only marks where each action begins and ends, so this adds the action's text and result.
+    """
     entries = iter(log)
     for action, outcome in zip(actions, outcomes, strict=True):
         yield from takewhile(lambda entry: entry.kind != ActKind.BEGIN, entries)
@@ -145,7 +154,7 @@ def with_actions(
 
 
 def time_words(instant: int) -> str:
-    """Return the words of an action in which time passes until `instant`."""
+    """Return the trace text for advancing the time to `instant`, such as "it is 60.0 s"."""
     words = f"it is {seconds(instant)} s"
     return with_act(words, Act(words, kind=ActKind.TIME))
 

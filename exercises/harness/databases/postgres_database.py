@@ -83,7 +83,7 @@ CREATE FUNCTION clock_timestamp() RETURNS timestamptz LANGUAGE sql AS $$
 CREATE FUNCTION statement_timestamp() RETURNS timestamptz LANGUAGE sql AS $$
     SELECT jumped(pg_catalog.statement_timestamp()) $$
 """
-# The holder keeps its row until the client waits for it. The second is for a client that polls with NOWAIT.
+# The holder keeps its row until the client waits for it. The 1 s limit is for a client that polls with NOWAIT.
 HOLD_UNTIL_AWAITED = """
 DO $$ BEGIN
     WHILE pg_backend_pid() <> ALL (pg_blocking_pids({pid})) AND (SELECT last_value FROM jumped_at) = 0
@@ -104,7 +104,7 @@ WHERE number = %s
 NO_INDEXES = ("enable_indexscan", "enable_bitmapscan", "enable_nestloop", "jit")
 RACE_SECONDS = 2  # after this time, `cancels_deadlock` stops waiting for a call to block
 LOCK_IF_FREE = "SELECT number FROM jobs WHERE number = %s FOR UPDATE SKIP LOCKED"
-# What a claim and a failure leave behind. The server stores the new row after all the others.
+# Changes a row as a claim and a failure would. The server stores the new row after all the others.
 RETRY = """
 UPDATE jobs SET attempts = attempts + 1, generation = generation + 1,
     run_at = clock_timestamp() + interval '1 second'
@@ -123,7 +123,10 @@ _opened: dict[str, Watched] = {}  # by client
 
 
 class Database(FailingStatement):
-    """A `jobs` table that starts empty. A new `Database` truncates the previous one's table."""
+    """A PostgreSQL `jobs` table that starts empty.
+
+    A new `Database` truncates the previous one's table.
+    """
 
     error_class = psycopg.OperationalError
 
@@ -158,7 +161,10 @@ class Database(FailingStatement):
         return connection
 
     def submit(self, type: str, payload: str, due_millis: int) -> str:
-        """Insert a job that is ready in `due_millis` milliseconds, which can be negative. Return its id."""
+        """Insert a job that is ready in `due_millis` milliseconds, and return its id.
+
+        `due_millis` can be negative.
+        """
         self._run(SUBMIT, (type, payload, due_millis))
         ((number,),) = self._run("SELECT max(number) FROM jobs")
         return f"J{number}"
@@ -168,12 +174,15 @@ class Database(FailingStatement):
         self._run(SHIFT, {"by": millis})
 
     def let_pass_meanwhile(self, millis: int) -> None:
-        """Like `let_pass`, for use between two statements of a call. It raises at once if a row is locked."""
+        """Simulate `millis` milliseconds passing between two statements of a call.
+
+        Unlike `let_pass`, this raises immediately if a row is locked.
+        """
         self._run("SELECT number FROM jobs FOR UPDATE NOWAIT")
         self.let_pass(millis)
 
     def linger(self) -> int:
-        """Sleep for a moment of real time. Return the server's time afterwards, in milliseconds."""
+        """Sleep for a moment of real time, and return the server's time in milliseconds."""
         self._run("SELECT pg_sleep(%s)", (LINGER_SECONDS,))
         return self.now()
 
@@ -182,7 +191,10 @@ class Database(FailingStatement):
         return int(self._run(NOW)[0][0])
 
     def tie(self) -> None:
-        """Give all jobs the earliest run_at, last job first, so that the rows aren't stored by number."""
+        """Give all jobs the same run_at, which is the earliest of them.
+
+        The last job is updated first, so that the rows aren't stored in the order of their numbers.
+        """
         for (number,) in self._run("SELECT number FROM jobs ORDER BY number DESC"):
             self._run("UPDATE jobs SET run_at = (SELECT min(run_at) FROM jobs) WHERE number = %s", (number,))
 
@@ -204,7 +216,7 @@ class Database(FailingStatement):
         )
 
     def note(self, entry: Logged) -> None:
-        """Log a statement, and its wait if the clocks have jumped while it ran."""
+        """Log a statement, followed by its wait for a lock if the simulated wait happened during it."""
         super().note(entry)
         if self.log and self._coming_wait and self._run("SELECT last_value FROM jumped_at") != [(0,)]:
             super().note(self._coming_wait)
@@ -222,7 +234,7 @@ class Database(FailingStatement):
     def cancels_deadlock(
         self, queue_a: Any, ids_a: list[str], retried: list[str], queue_b: Any, ids_b: list[str]
     ) -> bool:
-        """Let two cancels overlap, and return whether they end up waiting for each other.
+        """Run the `cancel` calls of A and B at the same time, and return whether they deadlock.
 
         Each list has one job that the other lacks, and a worker holds that row to stop the call there. The
         `retried` jobs are locked when A begins, and have changed when B begins.
@@ -261,11 +273,14 @@ class Database(FailingStatement):
             return self._end_in_a_deadlock([call_a, call_b])
 
     def overlap(self) -> list[Act]:
-        """Return the steps of `cancels_deadlock`, for a picture."""
+        """Return the steps that the last `cancels_deadlock` recorded, for a picture."""
         return self._overlap
 
     def _note_wait(self, name: str) -> None:
-        """Record where the server says that a client is stuck, unless that is known already."""
+        """Record a blocked client's statement, its row locks and the workers that it waits for.
+
+        Steps that are already recorded aren't repeated.
+        """
         ((query, blockers, numbers),) = self._run(STANDING, (_opened[name].info.backend_pid,))
         workers = {"A": "A", "B": "B", "Y": "Y", "Z": HOLDER}
         awaited = [worker for worker, client in workers.items() if _opened[client].info.backend_pid in blockers]
@@ -288,7 +303,7 @@ class Database(FailingStatement):
                 return
 
     def _end_in_a_deadlock(self, calls: list[Future[None]]) -> bool:
-        """Wait for the calls of A and B to end, and return whether they waited for each other."""
+        """Wait for the calls of A and B to end, and return whether they deadlocked."""
         pids = {"a": _opened["A"].info.backend_pid, "b": _opened["B"].info.backend_pid}
         while wait(calls, timeout=0.001).not_done:
             if self._run(IN_A_CIRCLE, pids) == [(True,)]:
@@ -318,11 +333,11 @@ class Database(FailingStatement):
         _opened[HOLDER].rollback()
 
     def is_open(self, name: str) -> bool:
-        """Whether this connection has left a transaction open."""
+        """Return whether the named client has left a transaction open."""
         return _opened[name].info.transaction_status is not TransactionStatus.IDLE
 
     def lose(self, name: str) -> None:
-        """Cut a connection: what it did not commit is undone."""
+        """Close the named client's connection, which rolls back its uncommitted changes."""
         pid = _opened[name].info.backend_pid
         _opened.pop(name).close()
         count_sessions = "SELECT count(*) FROM pg_stat_activity WHERE pid = %s"
@@ -361,7 +376,7 @@ class Database(FailingStatement):
         super().run_actions()
 
     def is_waiting(self, error: BaseException) -> bool:
-        """Whether an error means that somebody else holds the lock."""
+        """Return whether an error means that another connection holds the lock."""
         return isinstance(error, LockNotAvailable)
 
     def _locked(self) -> set[int]:
@@ -376,7 +391,7 @@ class Database(FailingStatement):
         return cursor.fetchall() if cursor.description else []
 
     def _create_table(self) -> psycopg.Connection[Any]:
-        """Open the schema's admin connection, create the schema and the table afresh, and return it."""
+        """Recreate the schema and the table on a new admin connection, and return that connection."""
         self._admin = _admins[self._schema] = self._connect(psycopg.Connection, ADMIN_LOCK_MILLIS)
         # An earlier process of this grader may have left sessions that hold locks. `_connect` names each
         # session after its schema, so only those are ended.
@@ -392,14 +407,19 @@ class Database(FailingStatement):
         self._run(JUMPING_CLOCKS)
         return self._admin
 
-    def _connect(self, kind: type[Any], lock_millis: int = LOCK_MILLIS) -> Any:
-        opened = kind.connect(self._url, autocommit=True, application_name=self._schema, connect_timeout=5)
+    def _connect(self, connection_class: type[Any], lock_millis: int = LOCK_MILLIS) -> Any:
+        opened = connection_class.connect(
+            self._url, autocommit=True, application_name=self._schema, connect_timeout=5
+        )
         opened.execute(f"SET search_path TO {self._schema}; SET lock_timeout = {lock_millis}")
         return opened
 
 
 def _cancel_without_indexes(name: str, queue: Any, job_ids: list[str]) -> None:
-    """Make a client's cancel, which really waits for locks, and finds rows in the order they are stored in."""
+    """Call `cancel` on a client's queue, with index scans and the lock timeout turned off.
+
+    So the call really waits for locks, and finds rows in the order in which they are stored.
+    """
     connection = _opened[name]
     connection.execute("SET lock_timeout = 0")
     connection.execute("; ".join(f"SET {setting} = off" for setting in NO_INDEXES))

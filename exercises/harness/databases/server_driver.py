@@ -33,13 +33,16 @@ class ServerDriver(DatabaseDriver):
     has_own_time = True  # the trace shows times, although there is no manual clock
 
     def __init__(self, case: Case, overdue_words: str = ", ready since {} s") -> None:
-        """Set up an empty table. Teachers have recorded the default `overdue_words` in verdicts.toml."""
+        """Set up an empty table.
+
+        The default `overdue_words` must not change, because teachers have recorded it in verdicts.toml.
+        """
         self._overdue_words = overdue_words
         declared = AnswerClass("ServerQueue", error="StaleLeaseError")
         super().__init__(declared, case, MODULE, postgres_server.url(), postgres_server.schema())
 
     def at(self, instant: int) -> None:
-        """Let time pass until `instant`."""
+        """Advance the simulated time to `instant`, in milliseconds."""
         self._call_database(TIME_PASSES, "let_pass", instant - self.now)
         self._set_time(instant)
 
@@ -56,14 +59,14 @@ class ServerDriver(DatabaseDriver):
             self._call_database(f"{by} submits {type}{when}", "submit", type, payload, due)
             self.jobs[name] = {"type": type, "payload": payload}
 
-    def view(self, job_id: str, by: str = "", **wanted: Any) -> None:  # noqa: ARG002  the table is one for all
-        """Look at a job's committed row; each named field must have this value."""
+    def view(self, job_id: str, by: str = "", **wanted: Any) -> None:  # noqa: ARG002  all share the table
+        """Read a job's committed row, and require its fields to have the `wanted` values."""
         row = self.row(job_id, tuple(wanted))
         for name, value in wanted.items():
             self.case.same(name, value, row[name])
 
     def row(self, job_id: str, names: tuple[str, ...] = ("status", "attempts")) -> dict[str, Any]:
-        """Read a job's committed row."""
+        """Return a job's committed row as a dict, and show the fields in `names` in the trace."""
 
         def in_words(row: Any) -> str:
             values = dict(zip(FIELDS, row, strict=True))
@@ -86,7 +89,10 @@ class ServerDriver(DatabaseDriver):
         self.case.same("status", status, found)
 
     def rolls_back(self, *methods: str) -> None:
-        """Run `closed_after_errors` as the last step of a script. It starts again with an empty table."""
+        """Require that these methods leave no transaction open when one of their statements raises.
+
+        Use this as the last step of a script, because it starts again with an empty table.
+        """
         closed_after_errors(self.case, ServerDriver, *methods)
 
     def somebody_locks(self, job_id: str) -> None:
@@ -100,7 +106,10 @@ class ServerDriver(DatabaseDriver):
 
     @contextmanager
     def waiting_for(self, job_id: str, by: str, millis: int, *, takes: bool = False) -> Iterator[None]:
-        """Make the client's call in the `with` block wait `millis` for a row. With `takes`, Z claims it."""
+        """Make the client's call in the `with` block wait `millis` for the lock on a job's row.
+
+        With `takes`, the lock's holder Z also claims the job.
+        """
         self.queue(by)
         words = f"Z locks {job_id} for {seconds(millis)} s, and {'claims it' if takes else 'changes nothing'}"
         self.call(as_fault(words), "begin_wait", by, job_id, millis, takes=takes, tell=lambda _: "locked")
@@ -173,7 +182,10 @@ class ServerDriver(DatabaseDriver):
         self.case.retell((*trace, self.words(f"somebody submits J1 to J{last}")))
 
     def cancels_deadlock(self, ids_a: list[str], retried: list[str], ids_b: list[str]) -> bool:
-        """Let the cancels of A and B overlap while the `retried` jobs change. Return whether they deadlock."""
+        """Run the `cancel` calls of A and B at the same time, and return whether they deadlock.
+
+        Another worker updates the `retried` jobs in the meantime.
+        """
         (only_a,) = set(ids_a) - set(ids_b)
         (only_b,) = set(ids_b) - set(ids_a)
         args = (self.queue("A"), ids_a, retried, self.queue("B"), ids_b)
@@ -204,13 +216,16 @@ class ServerDriver(DatabaseDriver):
         return bool(found)
 
     def _call_database(self, words: str, method: str, *args: Any, tell: Callable[[Any], str] = str) -> Any:
-        """Call a method of the kit's database. The report keeps pointing at the answer's last line."""
+        """Call a method of the kit's database as one trace step.
+
+        The report keeps pointing at the answer's last line.
+        """
         line = self.case.line
         got = self.call(words, method, *args, tell=tell)
         self.case.line = line
         return got
 
-    def _glance(self, job_id: str, by: str) -> dict[str, Any]:  # noqa: ARG002  the table is one for all
+    def _glance(self, job_id: str, by: str) -> dict[str, Any]:  # noqa: ARG002  all share the table
         row = self.case.glance(self.object, "look", job_id)
         return dict(zip(FIELDS, row, strict=True)) if row else {}
 

@@ -18,7 +18,7 @@ from exercises.harness.statement_log import Logged
 
 FILE = "queue.db"
 COPY = "left_by_the_power_cut.db"
-NO_PATIENCE = 0  # seconds to wait for a lock: its holder runs in this thread, so it can't let go meanwhile
+NO_PATIENCE = 0  # waiting is useless: a lock's holder runs in this thread, so it can't release it
 LOCKED = "locked"
 CARELESS = re.compile(
     r"""
@@ -35,7 +35,10 @@ _opened: list["_Connection"] = []
 
 
 class _WouldWait(BaseException):
-    """Ends a call that needs the interrupted client's lock. A loop that retries on errors doesn't catch it."""
+    """Raised to abort a call that needs the interrupted client's lock.
+
+    It's a `BaseException`, so that an answer's retry loop doesn't catch it.
+    """
 
 
 class _Cursor(sqlite3.Cursor):
@@ -67,7 +70,10 @@ class _Cursor(sqlite3.Cursor):
 
 
 class _Connection(sqlite3.Connection):
-    """An answer's connection. It never waits for a lock, whose holder can't go on before this call ends."""
+    """A connection of the answer, which never waits for a lock.
+
+    The lock's holder can't continue until this connection's call ends.
+    """
 
     database: "Database"
     client: str
@@ -86,7 +92,10 @@ def _ignore_busy_timeout(action: int, name: str | None, value: str | None, *_: o
 
 
 class Database(FailingStatement):
-    """A SQLite file that starts empty. A new `Database` closes the previous one and reuses its file."""
+    """A SQLite file that starts empty.
+
+    A new `Database` closes the previous one and reuses its file.
+    """
 
     error_class = sqlite3.OperationalError
 
@@ -109,6 +118,7 @@ class Database(FailingStatement):
         return opened
 
     def _traced(self, connection: _Connection, text: str) -> None:
+        """Count and log a statement that SQLite's trace callback reports, and note an unsafe PRAGMA."""
         if CARELESS.search(text):
             self._careless.append(text)
         self.statement(connection.client, text)
@@ -116,7 +126,10 @@ class Database(FailingStatement):
         self.note(connection.latest)
 
     def end_waiting_call(self) -> bool:
-        """Roll back what a call had begun before it had to wait. The check makes that call again later."""
+        """Roll back each call that was aborted at a lock, and return whether there was one.
+
+        The check makes that call again later.
+        """
         has_waited = bool(self.waiting)
         while self.waiting:
             self.waiting.pop().rollback()
@@ -131,7 +144,7 @@ class Database(FailingStatement):
         return self._careless
 
     def close(self) -> None:
-        """Close all connections. What was not committed is undone, as when a process ends."""
+        """Close all connections, which rolls back their uncommitted changes as a process exit would."""
         while _opened:
             _opened.pop().close()
 
@@ -146,13 +159,16 @@ class Database(FailingStatement):
         self._path = COPY
 
     def write(self) -> None:
-        """Acquire and release the file's write lock without changing data. Raises if the lock is held."""
+        """Acquire and release the file's write lock without changing data.
+
+        This raises if another connection holds the lock.
+        """
         with closing(_connect(self._path)) as other:
             other.execute("BEGIN IMMEDIATE")
             other.execute("ROLLBACK")
 
     def is_waiting(self, error: BaseException) -> bool:
-        """Whether an error means that another connection holds the lock."""
+        """Return whether an error means that another connection holds the lock."""
         return isinstance(error, sqlite3.OperationalError) and LOCKED in str(error)
 
 
@@ -168,7 +184,10 @@ def _connect(path: str, factory: type[sqlite3.Connection] = sqlite3.Connection) 
 
 
 def _empty(path: str) -> None:
-    """Drop all tables and views that an earlier answer created. That is faster than making a new file."""
+    """Drop all tables and views that an earlier answer created.
+
+    That is faster than making a new file, which is done only if the old file is locked or damaged.
+    """
     try:
         _drop_all(path)
     except sqlite3.Error:  # the answer has left the file locked or damaged

@@ -19,12 +19,12 @@ _LOCKING_SELECT = re.compile(r"\s*SELECT\b.*\bFOR\s+(NO\s+KEY\s+)?UPDATE\b", re.
 
 
 class Watcher(Protocol):
-    """What a `Watched` connection reports to."""
+    """The object to which a `Watched` connection reports its statements and lock timeouts."""
 
     log: list[Logged] | None
 
     def note(self, entry: Logged) -> None:
-        """Called when a statement has ended, if there is a log."""
+        """Add a finished statement to the log, if logging is on."""
 
     def statement(self, caller: str, text: str) -> None:
         """Called before the named client sends a statement."""
@@ -37,7 +37,7 @@ class WatchedCursor(psycopg.Cursor[Any]):
     """A cursor that reports each statement before it is sent, and each lock timeout, to its connection."""
 
     def execute(self, query: Any, *args: Any, **options: Any) -> Any:
-        """Run a statement."""
+        """Report a statement to the connection, then run and log it."""
         connection: Any = self.connection
         text = query if isinstance(query, str) else str(query)
         connection.report_statement(text)
@@ -49,13 +49,16 @@ class WatchedCursor(psycopg.Cursor[Any]):
             raise
 
     def executemany(self, query: Any, *args: Any, **options: Any) -> None:
-        """Run a statement for each set of values. It's logged, but never interrupted."""
+        """Run and log a statement for each set of values.
+
+        Other clients' actions never run before this statement.
+        """
         with self._logged(query, None):
             super().executemany(query, *args, **options)
 
     @contextmanager
     def _logged(self, query: Any, values: Any) -> Iterator[None]:
-        """If there is a log, add the block's statement with its values and its result."""
+        """Log the statement that the `with` block runs, with its values and result, if logging is on."""
         connection: Any = self.connection
         if connection.watcher is None or connection.watcher.log is None:
             yield
@@ -78,7 +81,7 @@ class WatchedCursor(psycopg.Cursor[Any]):
             connection.watcher.note(Logged(words, connection.name, kind=ActKind.NOTE))
 
     def _add_result(self, statement: Logged) -> None:
-        """Copy the rows without fetching them, which is left to the answer."""
+        """Copy the result's rows or row count into the log entry, without consuming the cursor."""
         result = self.pgresult
         if result is None or not result.nfields:
             statement.wrote(self.rowcount)
@@ -92,18 +95,18 @@ class WatchedCursor(psycopg.Cursor[Any]):
 
 
 class Watched(psycopg.Connection[Any]):
-    """A connection whose statements are recorded, also those that psycopg sends itself."""
+    """A psycopg connection that reports its statements, including those that psycopg sends itself."""
 
     watcher: Watcher | None = None  # None while the connection is being set up
     name = ""  # of the client
 
     def report_statement(self, text: str) -> None:
-        """Report a statement that is about to be sent."""
+        """Tell the watcher that a statement is about to be sent."""
         if self.watcher is not None:
             self.watcher.statement(self.name, text)
 
     def report_lock_timeout(self) -> None:
-        """Report a lock timeout."""
+        """Tell the watcher that a statement has timed out waiting for a lock."""
         if self.watcher is not None:
             self.watcher.on_lock_timeout()
 
@@ -114,7 +117,10 @@ class Watched(psycopg.Connection[Any]):
         super().commit()
 
     def rollback(self) -> None:
-        """Roll back. It's logged, but never interrupted."""
+        """Log a ROLLBACK statement, then roll back.
+
+        Other clients' actions never run before a rollback.
+        """
         self._note("ROLLBACK")
         super().rollback()
 

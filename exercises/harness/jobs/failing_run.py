@@ -18,14 +18,15 @@ WIDEST_MARKED_STEP = 87
 WIDEST_OUTCOME = 44
 MOST_LINES = 40
 BEFORE_A_FAULT = 3  # how many steps are shown before the first fault
-STEPS_OF_AN_ATTEMPT = 2  # at its start, or before its fault: enough for a read and a write
+STEPS_OF_AN_ATTEMPT = 2  # shown at an attempt's start or before its fault: enough for a read and a write
 MOST_CLUES = 3
 
 
 def until_it_repeats(lines: list[Line], marked: Line | None = None) -> list[Line]:
-    """Cut a run's lines where later attempts only repeat a failure, or `MOST_LINES` past its last fault.
+    """Return a run's lines without the later attempts that only repeat a failure.
 
-    The `marked` line always stays.
+    The result also ends at most `MAX_LINES_AFTER_FAULT` lines past the last fault. The `marked` line always
+    stays.
     """
     last_fault = max((index for index, line in enumerate(lines) if line.fault), default=0)
     end = last_fault + MOST_LINES
@@ -43,9 +44,10 @@ def until_it_repeats(lines: list[Line], marked: Line | None = None) -> list[Line
 
 
 def line_to_mark(lines: list[Line], harm: Harm) -> Line:
-    """Return the last step that matches the harm, preferably one that changed something.
+    """Return the line of a failing run that the report marks as the cause.
 
-    Without one, a step is missing: return the line at which the job ended without it.
+    That is the last step that matches `harm.step`, preferably one that changed something. If none matches, a
+    step is missing, so return the line at which the job ended without it.
     """
     suspects = harm.among or until_it_repeats(lines)
     matching = [line for line in suspects if _matches(harm.step, line)]
@@ -56,12 +58,12 @@ def line_to_mark(lines: list[Line], harm: Harm) -> Line:
 
 
 def _index_of(marked: Line, lines: list[Line]) -> int:
-    """Find a line by identity: a loop can make equal ones."""
+    """Return the index of `marked`, comparing by identity because a loop can produce equal lines."""
     return next(index for index, line in enumerate(lines) if line is marked)
 
 
 def report_rows(lines: list[Line], marked: Line, harm: Harm) -> tuple[list[str], int, list[int]]:
-    """Return the report's rows, the marked row's index, and the indexes of the rows that decide the failure.
+    """Return the report's rows, the marked row's index, and the indexes of the rows that explain it.
 
     A long start without faults becomes one row. Teachers have recorded that row in verdicts.toml.
     """
@@ -78,7 +80,7 @@ def report_rows(lines: list[Line], marked: Line, harm: Harm) -> tuple[list[str],
 
 
 def deciding_lines(lines: list[Line], marked: Line, harm: Harm) -> Iterator[Line]:
-    """Yield the lines without which a reader can't see why the harm came about."""
+    """Yield the lines of a failing run that a reader needs to understand the failure."""
     for index, line in enumerate(lines):
         if line.fault:
             yield line
@@ -105,7 +107,10 @@ def _matches(pattern: str, line: Line) -> bool:
 
 
 def _row_text(line: Line, width: int) -> str:
-    """Format a line for the report, indented by worker. A long call is cut in the middle to keep its values."""
+    """Format a line for the report, indented by worker.
+
+    A long call is shortened in the middle, so that its values stay visible.
+    """
     indent = "" if line.worker == "A" else "    "
     worker = f"{indent}{line.worker}  "
 

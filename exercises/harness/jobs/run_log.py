@@ -1,7 +1,9 @@
-"""Records what a picture shows beside a run's lines: statements' values and results, rollbacks, and rivals.
+"""Records the extra details that a picture shows beside the lines of a crash-test run.
 
-The log is no attribute of a world. The crash test compares a world's state to see whether a step has changed
-something, and would take each entry for a change.
+The details are the values and results of SQL statements, rollbacks, and other workers' writes.
+
+The log isn't an attribute of a world. The crash test compares a world's state to see whether a step has changed
+something, and would mistake each entry for a change.
 """
 
 from collections import defaultdict
@@ -18,7 +20,7 @@ current_log: ContextVar["RunLog | None"] = ContextVar("current_log", default=Non
 
 
 class RunLog:
-    """The log of one run.
+    """The SQL statements and notes of one crash-test run.
 
     Args:
         story: the run's lines.
@@ -32,7 +34,10 @@ class RunLog:
         self.notes: dict[int, list[Act]] = defaultdict(list)  # by the index of the line that follows
 
     def acts(self, last: Line, waking: str, labels: dict[int, str]) -> list[tuple[Act, Line | None]]:
-        """Return the run's acts up to the `last` line, each with its line if it has one."""
+        """Return the picture's steps up to the `last` line, each paired with its `Line` or None.
+
+        `waking` is the text for the end of a freeze, and `labels` describes each job by its index.
+        """
         acts: list[tuple[Act, Line | None]] = []
         frozen = set[str]()
         begun = set[tuple[int, int]]()
@@ -66,27 +71,30 @@ class RunLog:
 
 
 def act_of_line(line: Line, words: str, outcome: str) -> Act:
-    """Return the fields of a line, whose words and outcome have been cut to fit."""
+    """Convert a crash-test `Line` to an `Act`, using the already shortened `words` and `outcome`."""
     kind = ActKind.CODE if line.name else ActKind.PLAIN
     return Act(words, line.worker, outcome.removeprefix("-> "), ActKind.FAULT if line.fault else kind)
 
 
 def note(act: Act, *, after_this_step: bool = False) -> None:
-    """In a watched run, record something that has no line of its own."""
+    """In a watched run, log an event that isn't one of the crash test's own steps."""
     if log := current_log.get():
         index = len(log.story.lines)
         log.notes[index + 1 if after_this_step else index].append(act)
 
 
 def note_rollback() -> None:
-    """Record that the running attempt's transaction is rolled back, unless a step does that."""
+    """Log a rollback of the running attempt's transaction, unless it happens inside a step."""
     attempt = running_attempt.get()
     if attempt and not attempt.open_step:
         note(Act("its open transaction is rolled back", attempt.lease.worker_id, kind=ActKind.ROLLBACK))
 
 
 def note_statement(sql: str, cursor: Any = None) -> None:
-    """In a watched run, record the running step's statement. It has no cursor if it has raised."""
+    """In a watched run, log the SQL statement of the running step.
+
+    `cursor` is None if the statement has raised.
+    """
     log = current_log.get()
     attempt = running_attempt.get()
     if log and attempt and attempt.open_step:

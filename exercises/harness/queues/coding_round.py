@@ -1,7 +1,8 @@
-"""The queue of ex17: ex07's without `renew`, created with a policy, and with rules about arguments.
+"""Drives the queue of ex17, which is ex07's queue with a policy object, argument rules and no `renew`.
 
 Only `poll`, `complete` and `fail` have to expire leases. When another method still sees an expired lease as
-running, the worker's late report arrives, and the method is called again. So both choices meet one oracle.
+running, the driver sends the worker's late report, and calls the method again. So one oracle fits answers that
+expire leases in every method, and answers that don't.
 """
 
 from collections.abc import Callable
@@ -27,12 +28,12 @@ class CodingRound(WholeQueue):
     has_defaults = False
 
     def __init__(self, case: Case, *args: int, **more: Any) -> None:
-        """Create the queue at t=0; the arguments are those of `WholeQueue`."""
+        """Create the queue at t=0, with the same arguments as `WholeQueue`."""
         super().__init__(case, *args, **more)
         self._overdue: dict[int, HeldLease] = {}  # by job: leases that the answer needn't have expired yet
 
     def at(self, instant: int) -> None:
-        """Let time pass until `instant`, and note the leases that end meanwhile."""
+        """Advance the clock to `instant`, and record the leases that expire by then."""
         for job in self.oracle.jobs.values():
             if job.status == RUNNING and job.lease_until <= instant:
                 self._overdue[job.number] = self.handed_out[job.hand_out]
@@ -75,11 +76,11 @@ class CodingRound(WholeQueue):
         super().dead()
 
     def cancel(self, number: int) -> None:
-        """Cancel a job."""
+        """Cancel a job in both the answer and the oracle, allowing for a lease that isn't expired yet."""
         self._allow_late_refusal("cancel", self._existing(number), PENDING, super().cancel)
 
     def retry_dead(self, number: int) -> None:
-        """Redrive a dead job."""
+        """Redrive a job in both the answer and the oracle, allowing for a lease that isn't expired yet."""
         self._allow_late_refusal("retry_dead", self._existing(number), DEAD, super().retry_dead)
 
     def fail_without_error(self, held: str) -> None:
@@ -87,30 +88,34 @@ class CodingRound(WholeQueue):
         lease = self.queue.find(held)
         number = int(lease.job_id[1:])
         accepted = self.oracle.fail(self.now, number, self._hand_out_of(lease), "failed")
-        if not accepted:  # only in a script that was cut short
+        if not accepted:  # only in a script that was shrunk
             raise KeyError(held)
         words = f"{lease.worker_id} fails {lease.job_id}, error None"
         self.queue.call(words, "fail", lease.job_id, lease.token, None, **ACCEPTED)
         self.view(number)
 
     def bad_submit(self, type: str) -> None:
-        """Submit a job with a type that the queue must refuse."""
+        """Submit a job with an invalid type, and require a `ValueError`."""
         with broken_as("blank type"):
             self._refused(f"submit with type {type!r}", "submit", type, "", 0, None, error="ValueError")
 
     def bad_poll(self, worker_id: str, lease_millis: int) -> None:
-        """Poll with a worker or a lease that the queue must refuse."""
+        """Poll with an invalid worker id or lease length, and require a `ValueError`."""
         words = f"worker {worker_id!r} polls, lease {lease_millis:_} ms"
         with broken_as("blank worker" if lease_millis > 0 else "no lease"):
             self._refused(words, "poll", worker_id, lease_millis, error="ValueError")
 
     def _allow_late_view(self, number: int) -> None:
+        """Make the answer expire a job's overdue lease if its view still shows RUNNING."""
         number = self._existing(number)
         if number in self._overdue and self.queue.glance("view", f"J{number}").get("status") == RUNNING:
             self._expire(number, f"view J{number}")
 
     def _allow_late_refusal(self, method: str, number: int, needs: str, act: Callable[[int], None]) -> None:
-        """Call `act` on a job. If the answer refuses because it hasn't expired a due lease yet, retry once."""
+        """Call `act` on a job, and retry once if the answer rejects it only because of an overdue lease.
+
+        `needs` is the status that the job must have for `method`.
+        """
         job = self.oracle.jobs[number]
         trace = self.queue.case.trace
         if number not in self._overdue or job.status != needs:
@@ -121,7 +126,7 @@ class CodingRound(WholeQueue):
         try:
             act(number)
         except Broken as broken:
-            if broken.how != f"{How.RAISED}, {method}":  # the label that `_change_state` gives a refusal
+            if broken.how != f"{How.RAISED}, {method}":  # the label that `_change_state` gives a rejection
                 raise
             self.oracle.jobs[number] = before
             self._overdue[number] = lease
@@ -130,7 +135,10 @@ class CodingRound(WholeQueue):
             act(number)
 
     def _expire(self, number: int, step: str) -> None:
-        """Make the answer expire an overdue lease by sending its worker's late report; say so in the trace."""
+        """Make the answer expire an overdue lease by sending its worker's late report.
+
+        A trace step explains why the report is sent.
+        """
         allowed = self.queue.words(f"{step} -> hasn't expired the lease on J{number} yet, which is allowed")
         self.queue.case.retell((*self.queue.case.trace, allowed))
         self.report(self._overdue[number])

@@ -1,7 +1,8 @@
-"""Plays a crowded script on an answer, and shrinks one that fails. crowds.py and removals.py write the scripts.
+"""Plays a script with many jobs on an answer, and shrinks a script that fails.
 
 A script is a list of `Step`s. It holds no expected results, since the queue's oracle supplies them. So any part
-of a script is a script too, and shrinking only has to leave steps out.
+of a script is a script too, and shrinking only has to leave steps out. crowds.py and removals.py generate the
+scripts.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -24,7 +25,10 @@ NewQueue = Callable[..., Queue]
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One call of a crowded script, at the instant `at`. `act` is the name of a method of `Queue`."""
+    """One call of a script, made at the time `at`.
+
+    `act` is the name of a method of `Queue`.
+    """
 
     at: int
     act: str
@@ -61,7 +65,10 @@ class Player:
             self.queue.views_changes = False  # a view can expire a lease that the call before it has missed
 
     def play(self, steps: Iterable[Step]) -> Failure | None:
-        """Play the steps until one fails. Each is played before the next is taken from `steps`."""
+        """Play the steps until one fails, and return that failure or None.
+
+        Each step is played before the next is taken from `steps`.
+        """
         try:
             for step in steps:
                 self._play_step(step)
@@ -118,7 +125,10 @@ class Player:
 
 
 def shrunk(case: Case, new_empty_queue: Callable[[], Queue], failure: Failure) -> Broken:
-    """Leave out steps for as long as the script still fails. Return its error, with its trace in the case."""
+    """Shrink a failing script by dropping steps, and return the error of the shortest version.
+
+    That version's trace becomes the check's trace.
+    """
     shrinker = _Shrinker(case, new_empty_queue, failure)
     shrinker.shrink()
 
@@ -131,7 +141,10 @@ def shrunk(case: Case, new_empty_queue: Callable[[], Queue], failure: Failure) -
 
 @dataclass(slots=True)
 class _Shrinker:
-    """Holds the shortest failure so far, and tries shorter scripts until its steps or its time are used up."""
+    """Tries shorter versions of a failing script until its budget of steps or time is used up.
+
+    `failure` is the shortest failure so far.
+    """
 
     case: Case
     new_empty_queue: Callable[[], Queue]
@@ -139,29 +152,35 @@ class _Shrinker:
     steps_played: int = 0
 
     def shrink(self) -> None:
-        """Drop the reads, then whole jobs, then single steps. Repeat that while it helps."""
+        """Drop the reads, then whole jobs, then single steps, and repeat while the script gets shorter."""
         length = None
         while length != len(self.failure.steps):
             length = len(self.failure.steps)
-            self._try_without({place for place, step in enumerate(self.failure.steps) if step.act in READS})
+            self._try_without({index for index, step in enumerate(self.failure.steps) if step.act in READS})
 
             # Without a job's submit alone, its polls would get other jobs and change the whole script.
             submitted = [step.job for step in self.failure.steps if step.act == "submit"]
             for jobs in _ever_smaller_parts(submitted):
-                self._try_without({place for place, step in enumerate(self.failure.steps) if step.job in jobs})
+                self._try_without({index for index, step in enumerate(self.failure.steps) if step.job in jobs})
 
-            for place in reversed(range(len(self.failure.steps))):
-                self._try_without({place})
+            for index in reversed(range(len(self.failure.steps))):
+                self._try_without({index})
 
-    def _try_without(self, places: set[int]) -> None:
-        """Replay the script without the steps at these places. The last step stays: it shows the failure."""
+    def _try_without(self, indexes: set[int]) -> None:
+        """Replay the script without the steps at these indexes.
+
+        The last step always stays, because it shows the failure.
+        """
         *earlier, last = self.failure.steps
-        kept = [step for place, step in enumerate(earlier) if place not in places]
-        if len(kept) < len(earlier) and self.steps_played < SHRINKING_STEPS:
-            self.replay([*kept, last])
+        remaining = [step for index, step in enumerate(earlier) if index not in indexes]
+        if len(remaining) < len(earlier) and self.steps_played < SHRINKING_STEPS:
+            self.replay([*remaining, last])
 
     def replay(self, steps: Sequence[Step]) -> None:
-        """Play these steps, and keep their failure if they have one. With little time left, do nothing."""
+        """Play these steps on a new queue, and store the failure if they fail.
+
+        Do nothing if the check is almost out of time.
+        """
         if self.case.seconds_left() < SPARE_SECONDS:
             return
         player = Player(self.case, self.new_empty_queue)
@@ -170,7 +189,7 @@ class _Shrinker:
 
 
 def _ever_smaller_parts(jobs: Sequence[int | None]) -> Iterator[Sequence[int | None]]:
-    """Yield the halves of a list, then its quarters, and so on down to single items; later ones first.
+    """Yield a list's halves, then its quarters, and so on down to single items, each from the end.
 
     >>> list(_ever_smaller_parts([1, 2, 3, 4]))
     [[3, 4], [1, 2], [4], [3], [2], [1]]

@@ -1,20 +1,20 @@
-"""Generates crowded scripts, which show whether an answer keeps its jobs and leases in order.
+"""Generates scripts with many jobs ("crowds"), to test that an answer keeps its jobs and leases in order.
 
-With three jobs, a broken heap or sorted list is still right by luck. A slip shows only if the script reaches
-the state that the slip damages, and then looks before another call repairs the damage. So a `Crowd` lists
+With three jobs, a broken heap or sorted list is still right by luck. A bug shows only if the script reaches
+the state that the bug damages, and then looks before another call repairs the damage. So a `Crowd` lists
 rounds of actions that aim at one kind of state:
 
     Crowd([{"submit": 20}, {"poll": 20}, {"renew": 30, "wait": 10}], policy=(1,))
 
-This one hands out 20 jobs, and then renews their leases 30 times, while the clock moves on 10 times. Every
-script ends with a drain: it visits each instant at which something is due, and hands out every job.
+This one delivers 20 jobs, and then renews their leases 30 times, while the clock moves on 10 times. Every
+script ends with a drain: it visits each instant at which something is due, and polls every job.
 
 The actions are the queue's methods, and these:
 
     submit earlier, submit later    a submit with a run_at in the past or in the future
     poll                            with a lease that ends during the script; if no job is ready, a submit first
     take                            a poll with a lease that outlasts the script
-    brief renew                     an early lease stays early, so that its new entry has to rise far
+    brief renew                     a short renewal of an early lease, whose new heap entry has to rise far
     idle renew                      a renewal that extends nothing
     tick                            a little time passes, and whichever call comes next has to notice
     wait                            time passes until something is due, and the script checks that it happens
@@ -22,13 +22,13 @@ The actions are the queue's methods, and these:
 An exercise needs crowds of these kinds, for its leases, its delayed jobs and its ready jobs:
 
     steady     As many entries come as go, for long. A heap that only shrinks repairs itself from its end.
-    one call   Only one method removes entries. Another's `heapify` would hide its slip.
+    one call   Only one method removes entries. Another's `heapify` would hide its bug.
     mixed      All calls meet in a large heap, and a job gets a new entry while its outdated one is still there.
     ties       Few instants and priorities, so that jobs come back among equals, into a bucket that is in use.
 
-Any seed shows most slips; the listed ones were picked because they show rare ones too. A change to the order of
+Any seed shows most bugs; the listed ones were picked because they show rare ones too. A change to the order of
 the random draws changes every script. So after a change here, run tests/exercises/test_crowds.py and the long
-tests in test_mechanical.py, which build slips into each alternative with a heap.
+tests in test_mechanical.py, which build bugs into each alternative with a heap.
 
 crowd_player.py plays the steps, and shrinks a failure. removals.py has the states that chance rarely reaches.
 """
@@ -47,7 +47,7 @@ from exercises.harness.random_scripts import SPARE_SECONDS
 
 NEW_DIGIT = 100_000  # a script starts shortly before this instant, where times sort differently as text
 LEAP_SHARE = 0.15  # of the waits: the clock passes several instants, so that several things are due
-FRONT_SHARE = 0.15  # of the calls on a job: it is the first in its line, which an answer may have cached
+FRONT_SHARE = 0.15  # of the calls on a job: they pick the first job in order, which an answer may cache
 EXTRA_POLL_SHARE = 0.25  # of the waits for a job: one more poll shows a job that is ready too early
 SAME_END_SHARE = 0.3  # of the polls after a fail: the new lease ends when the failed one would have
 SMALL_SHARES = (0.2, 0.35, 0.5)  # the sizes of the copies of a failed crowd
@@ -55,7 +55,10 @@ SEARCH_STEPS = 400  # how many steps are played at each of these sizes
 
 
 class Times(NamedTuple):
-    """Every time is a multiple of `grain` milliseconds, and a lease or a delay lasts up to `span` grains."""
+    """How a script's times are spread.
+
+    Every time is a multiple of `grain` milliseconds, and a lease or a delay lasts up to `span` grains.
+    """
 
     grain: int
     span: int
@@ -69,13 +72,13 @@ TIED = Times(grain=500, span=4)
 
 @dataclass(frozen=True, slots=True)
 class Crowd:
-    """The settings of some crowded scripts.
+    """The settings from which scripts with many jobs are generated.
 
     Args:
         rounds: How often each round takes each action. Within a round, their order is random.
         policy: The arguments of the queue and its oracle, such as the maximum number of attempts.
         seeds: One for each script. They're fixed, so that the same answer always gets the same verdict.
-        times: How the ends of leases and the run_ats are spread.
+        times: How the expiry times and the run_ats are spread.
         priorities: Those to choose from, if `submit` takes one.
     """
 
@@ -87,7 +90,7 @@ class Crowd:
 
 
 def crowded_walks(case: Case, new_queue: NewQueue, crowds: Sequence[Crowd], *, sweeps: bool = False) -> None:
-    """Run the scripts of each crowd. If one fails, fail the check with the shortest script that can be found.
+    """Run each crowd's scripts, and fail the check with a shrunken copy of the first that fails.
 
     Args:
         case: The running check.
@@ -119,9 +122,9 @@ def _run(case: Case, new_empty_queue: Callable[[], Queue], crowd: Crowd, seed: i
 def _shortest_among_small_copies(
     case: Case, run: Callable[[Crowd, int], _Run], crowd: Crowd, failure: Failure
 ) -> Failure:
-    """Try small copies of a crowd with many seeds. Return the first shorter failure, or else `failure`.
+    """Search scaled-down copies of a crowd for a shorter failure, and return it or else `failure`.
 
-    Leaving a job out of a large heap moves the others, and often hides the slip. So shrinking alone gets stuck.
+    Leaving a job out of a large heap moves the others, and often hides the bug. So shrinking alone gets stuck.
     """
     for share in SMALL_SHARES:
         small = _scaled(crowd, share)
@@ -137,13 +140,13 @@ def _shortest_among_small_copies(
 
 
 def _scaled(crowd: Crowd, share: float) -> Crowd:
-    """Return the crowd with this share of each action, rounded up."""
+    """Return a copy of the crowd with each action's count multiplied by `share`, rounded up."""
     rounds = [{act: math.ceil(count * share) for act, count in actions.items()} for actions in crowd.rounds]
     return replace(crowd, rounds=rounds)
 
 
 class _Director:
-    """Chooses the steps of one script by the state of the queue's oracle.
+    """Generates the steps of one script, choosing each by the current state of the oracle.
 
     Each step must be played before the next is asked for, since playing it is what changes the oracle.
     """
@@ -159,7 +162,7 @@ class _Director:
         self._can_sweep = sweeps
 
     def steps(self) -> Iterator[Step]:
-        """Yield the steps of each round, and then those of the drain."""
+        """Yield the steps of each round, and then the final steps that drain the queue."""
         for actions in self._crowd.rounds:
             acts = [act for act, count in actions.items() for _ in range(count)]
             self._chance.shuffle(acts)
@@ -168,7 +171,7 @@ class _Director:
         yield from self._drain()
 
     def _act(self, act: str) -> Iterator[Step]:
-        """Yield the steps of one action; none if no job is in the state that it needs."""
+        """Yield the steps of one action, or nothing if no job is in the state that the action needs."""
         match act:
             case "submit" | "submit earlier" | "submit later":
                 yield self._submit(act)
@@ -207,7 +210,11 @@ class _Director:
         return Step(self._now, "poll", millis=lease_millis if self._has_clock else 0)
 
     def _next_lease_end(self) -> int:
-        """Choose when the next poll's lease ends. At its job's old end, it equals an outdated entry."""
+        """Pick the expiry time of the next poll's lease.
+
+        Sometimes this is the job's previous expiry time, so that it equals an outdated entry in the answer's
+        heap.
+        """
         job = self._oracle.best(self._now)
         old_end = self._old_ends.get(job.number, 0) if job else 0
         if self._now < old_end < HOUR and self._chance.random() < SAME_END_SHARE:
@@ -246,12 +253,12 @@ class _Director:
         if dead and act == "retry_dead":
             yield Step(self._now, act, dead[0])
         elif dead:
-            some = tuple(dead[: self._chance.randint(2, 6)])
+            chosen_jobs = tuple(dead[: self._chance.randint(2, 6)])
             spread = self._chance.choice((0, self._grain, self._duration()))
-            yield Step(self._now, act, jobs=some, millis=spread)
+            yield Step(self._now, act, jobs=chosen_jobs, millis=spread)
 
     def _drain(self) -> Iterator[Step]:
-        """Hand out every job as soon as it's ready, and let every short lease end."""
+        """Yield steps that poll every job as soon as it's ready, and let every short lease expire."""
         while True:
             yield from self._look_at_leases()
             while self._oracle.best(self._now) is not None:
@@ -267,7 +274,10 @@ class _Director:
             yield Step(self._now, "dead")
 
     def _wait(self) -> Iterator[Step]:
-        """Go to the next instant at which something is due, or a little further, and check that it happens."""
+        """Advance to the next time at which something is due, and yield steps that check that it happens.
+
+        Sometimes a few due times are skipped, so that several things are due together.
+        """
         ahead = self._instants_ahead()
         if not ahead:
             return
@@ -282,7 +292,10 @@ class _Director:
             yield self._poll(HOUR)
 
     def _look_at_leases(self) -> Iterator[Step]:
-        """Check that the leases that are due have ended, and that none has ended at an outdated end."""
+        """Yield steps that check that due leases have expired, and that no lease has expired early.
+
+        A lease could expire early at its old expiry time, from before a renewal or a failure.
+        """
         running = self._with_status(RUNNING) if self._oracle.leases_expire else []
         due = [job for job in running if job.lease_until <= self._now]
         if not due:
@@ -299,11 +312,14 @@ class _Director:
                 return
 
     def _instants_ahead(self) -> list[int]:
-        """Return the instants at which a short lease will end or a job will become ready, earliest first."""
+        """Return the times at which a short lease will expire or a job will become ready, sorted."""
         return sorted({instant for instant in self._oracle.timers(self._now) if self._now < instant < HOUR})
 
     def _instant_after(self, earliest: int) -> int:
-        """Return a random instant after `earliest`. Half of them are at or beside one that is in use."""
+        """Return a random time after `earliest`.
+
+        Half of the results are at or just before a time at which something else is due.
+        """
         anywhere = earliest + self._duration()
         in_use = [instant for instant in self._instants_ahead() if instant > earliest + self._grain]
         if not in_use:
@@ -316,11 +332,11 @@ class _Director:
     def _duration(self) -> int:
         return self._chance.randint(1, self._crowd.times.span) * self._grain
 
-    def _pick(self, line: Sequence[Job]) -> Job:
-        return line[0] if self._chance.random() < FRONT_SHARE else self._chance.choice(line)
+    def _pick(self, jobs: Sequence[Job]) -> Job:
+        return jobs[0] if self._chance.random() < FRONT_SHARE else self._chance.choice(jobs)
 
     def _place_in_line(self, job: Job) -> tuple[int, int, int]:
-        """Sort the ready jobs as a poll does, and after them the delayed jobs by their time."""
+        """Return a sort key that puts ready jobs in poll order, followed by delayed jobs by run_at."""
         if job.run_at <= self._now:
             return 0, -job.priority, job.run_at
         return 1, job.run_at, 0

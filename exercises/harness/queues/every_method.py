@@ -1,4 +1,4 @@
-"""Tries the rules that ex07 and ex17 state for every method, in each method in turn.
+"""Tests the general rules of ex07 and ex17, such as lease expiry, in each of the queue's methods.
 
 An answer without shared helpers has a copy of such a rule in each method, and any copy can be wrong. An
 exercise asks for these scripts itself, so a teacher's copy without them still fits its verdicts.toml.
@@ -56,7 +56,10 @@ WITHOUT_A_JOB: tuple[Act, ...] = (lambda queue, _: queue.poll("C"), lambda queue
 
 
 def in_every_method(families: tuple[Check, ...], kind: type[WholeQueue]) -> tuple[Check, ...]:
-    """Return the families, with these scripts at the end of the one that mixes all rules."""
+    """Return the hidden checks, with this module's scripts appended to the check "anything".
+
+    `kind` is the driver's class.
+    """
 
     def run(case: Case) -> None:
         case.hidden_how = "in one method"
@@ -70,22 +73,25 @@ def in_every_method(families: tuple[Check, ...], kind: type[WholeQueue]) -> tupl
 
 
 def _sees_expiry(case: Case, kind: type[WholeQueue]) -> None:
-    """Make each method the first call just before, at and after the end of two leases."""
+    """Test each method as the first call just before, at and after the expiry of two leases."""
     calls = (*WITH_A_TOKEN, *WITH_AN_ID, *WITHOUT_A_JOB)
-    for call, most, late in product(calls, (2, 1), (-1, 0, 500)):
-        queue, _ = _leased(case, kind, most)
+    for call, max_attempts, offset_millis in product(calls, (2, 1), (-1, 0, 500)):
+        queue, _ = _leased(case, kind, max_attempts)
         queue.submit()
         held = queue.poll("B", LEASE_MILLIS)
-        queue.at(LEASE_MILLIS + late)
+        queue.at(LEASE_MILLIS + offset_millis)
         call(queue, held)
         _look(queue, 2)
         _look(queue, 1)
 
 
 def _refuses_without_a_change(case: Case, kind: type[WholeQueue]) -> None:
-    """Call each method on a job in each state. The token is a used one, or made up while the job runs."""
+    """Call each method on a job in each state, and compare the job with the oracle afterwards.
+
+    The token has been used already, or is made up if the job is RUNNING.
+    """
     for call, status in product((*WITH_A_TOKEN, *WITH_AN_ID), (RUNNING, SUCCEEDED, PENDING, DEAD, CANCELLED)):
-        queue, held = _leased(case, kind, most=1 if status == DEAD else 2)
+        queue, held = _leased(case, kind, max_attempts=1 if status == DEAD else 2)
         if status == RUNNING:
             held = made_up(1)
         elif status == SUCCEEDED:
@@ -97,16 +103,16 @@ def _refuses_without_a_change(case: Case, kind: type[WholeQueue]) -> None:
 
         queue.at(500)
         call(queue, held)
-        if status == RUNNING:  # the lease must still end on time
+        if status == RUNNING:  # the lease must still expire on time
             queue.at(LEASE_MILLIS)
             queue.poll("B")
         _look(queue, 1)
 
 
 def _refuses_unknown_ids(case: Case, kind: type[WholeQueue]) -> None:
-    """Give each method ids that no job has, with a token that is good for another job."""
+    """Require each method to reject unknown job ids, even with another job's valid token."""
     for job_id in ("J2", "J0", "nope", ""):
-        queue, held = _leased(case, kind, most=2)
+        queue, held = _leased(case, kind, max_attempts=2)
         for method in ("view", "cancel", "retry_dead"):
             queue.unknown(method, job=job_id)
         queue.unknown("complete", held.token, job=job_id)
@@ -115,8 +121,11 @@ def _refuses_unknown_ids(case: Case, kind: type[WholeQueue]) -> None:
 
 
 def _renewal_returns_the_same_lease(case: Case, kind: type[WholeQueue]) -> None:
-    """Renew a second attempt after another worker's poll. Only the lease's end can differ from before."""
-    queue, first = _leased(case, kind, most=2)
+    """Require `renew` to return the same lease, apart from its expiry time.
+
+    The renewal is for a second attempt, and follows another worker's poll.
+    """
+    queue, first = _leased(case, kind, max_attempts=2)
     queue.fail(first, "disk full")
     queue.at(60_000)
     held = queue.poll("B", LEASE_MILLIS)
@@ -126,10 +135,10 @@ def _renewal_returns_the_same_lease(case: Case, kind: type[WholeQueue]) -> None:
     queue.queue.has(renewed, {"job_id": "J1", "type": "mail", "payload": "", "attempt": 2, "worker_id": "B"})
 
 
-def _leased(case: Case, kind: type[WholeQueue], most: int) -> tuple[WholeQueue, HeldLease]:
-    """Begin a new trace, on a queue in which A holds J1."""
+def _leased(case: Case, kind: type[WholeQueue], max_attempts: int) -> tuple[WholeQueue, HeldLease]:
+    """Start a new trace, and return a new queue in which worker A holds J1, together with that lease."""
     case.retell(())
-    queue = kind(case, most=most)
+    queue = kind(case, most=max_attempts)
     queue.views_changes = False
     queue.submit()
     return queue, queue.poll("A", LEASE_MILLIS)
@@ -142,7 +151,10 @@ def _look(queue: WholeQueue, number: int) -> None:
 
 
 def with_waiting_reports(races: tuple[Check, ...], queue: AnswerClass) -> tuple[Check, ...]:
-    """Return the race checks, with waiting reports and renewals at the end of the one about the clock."""
+    """Return the race checks, with races of reports and renewals added to "time_while_waiting".
+
+    The added races test that a call which has waited for another thread doesn't use an outdated time.
+    """
 
     def run(case: Case) -> None:
         reports_after_waiting(case, queue)
@@ -152,7 +164,10 @@ def with_waiting_reports(races: tuple[Check, ...], queue: AnswerClass) -> tuple[
 
 
 def reports_after_waiting(case: Case, queue: AnswerClass) -> None:
-    """Require a report that comes after another thread's submit to use no earlier time than that submit."""
+    """Require that a report which waits for another thread's submit doesn't use an outdated time.
+
+    The report must use a time no earlier than that submit's.
+    """
 
     def judge(seen: Seen) -> Wrong | None:
         reported, viewed = seen.of("A")[0], seen.of("B")[1]
@@ -180,9 +195,10 @@ def reports_after_waiting(case: Case, queue: AnswerClass) -> None:
 
 
 def _renewal_after_waiting(case: Case, queue: AnswerClass) -> None:
-    """Require a renewal that comes after another thread's submit to count from no earlier than that submit.
+    """Require that a renewal which waits for another thread's submit doesn't use an outdated time.
 
-    B's renewal of 1 ms changes nothing. It shows the lease's end, and so whether A has renewed yet.
+    The renewal must count from no earlier than that submit. B's renewal of 1 ms changes nothing. It shows the
+    lease's expiry time, and so whether A has renewed yet.
     """
     renewal_millis = 120_000
 
@@ -237,7 +253,10 @@ def with_due_leases(races: tuple[Check, ...], queue: AnswerClass) -> tuple[Check
 
 
 def _races_for_a_due_lease(queue: AnswerClass) -> dict[str, RaceTest]:
-    """Return a race for each method: A calls it while W holds J1, and the lease on J2 is due."""
+    """Return one race per method, in which A calls the method while B polls for an expired job.
+
+    In each race, worker W holds J1, and the lease on J2 is due to expire.
+    """
 
     def long_poll(worker_id: str) -> Call:
         return Call(f"{worker_id} polls, lease 1 h", "poll", (worker_id, HOUR))
@@ -254,6 +273,7 @@ def _races_for_a_due_lease(queue: AnswerClass) -> dict[str, RaceTest]:
 
 
 def _keeps_its_new_lease(_: RaceTest, seen: Seen) -> Wrong | None:
+    """Return a failure unless exactly one worker gets J2, and J2 is still RUNNING afterwards."""
     if crashed := crash(seen, EXPIRED_UNLOCKED):
         return crashed
     holders = [thread for thread in "AB" if seen.of(thread)[0].field("job_id") == "J2"]

@@ -1,4 +1,8 @@
-"""The rules of ex19. Where a task leaves a choice, the model allows each option, and follows the answer's."""
+"""A model of the rules of ex19, which the learner's queue is compared with.
+
+Where a task leaves a choice, the model allows each option, and follows the answer's choice. The *cycle* is the
+order in which the priority bands take turns, such as "HHHNNL", and a *slot* is an index into it.
+"""
 
 from bisect import bisect_left
 from collections.abc import Iterable
@@ -11,13 +15,15 @@ DEFAULT_TENANT = "default"
 
 # The goal of jitter, for the checks and the page's picture.
 HERD = 200  # jobs that fail together
-MOST_ALIKE = HERD // 4  # with the same wait
-MOST_IN_A_WINDOW = HERD // 2
+MOST_ALIKE = HERD // 4  # the maximum number of those jobs with the same delay
+MOST_IN_A_WINDOW = HERD // 2  # the maximum number whose delays are within `WINDOW_MILLIS`
 WINDOW_MILLIS = 10
 
 
 def windows(waits: Iterable[int]) -> list[list[int]]:
-    """Return, for each wait, the waits in the 10 ms that begin with it. A fixed grid could split a crowd.
+    """Return, for each retry delay, all delays in the 10 ms window that starts at that delay.
+
+    The windows overlap, because a fixed grid could split a cluster of delays.
 
     >>> windows([1_005, 995, 1_004])
     [[995, 1004], [1004, 1005], [1005]]
@@ -36,7 +42,7 @@ class Policy(NamedTuple):
 
 @dataclass(slots=True)
 class Job:
-    """What an answer has to remember of a job."""
+    """The expected state of one job in the answer's queue."""
 
     id: str
     type: str
@@ -55,14 +61,14 @@ class Job:
 
     @property
     def band(self) -> str:
-        """The letter of its band."""
+        """The job's priority band, which is "H", "N" or "L"."""
         if self.priority > 0:
             return "H"
         return "N" if self.priority == 0 else "L"
 
 
 class Model:
-    """The jobs of one queue, and whose turn it can be."""
+    """The expected state of one queue, including which bands and tenants may be served next."""
 
     def __init__(self, policy: Policy, cycle: str) -> None:
         self.policy = policy
@@ -74,7 +80,7 @@ class Model:
         self._overtakers: dict[tuple[str, str], set[str]] = {}
 
     def advance_to(self, instant: int) -> list[Job]:
-        """Let time pass, and return the jobs whose leases expire."""
+        """Advance the time to `instant`, and return the jobs whose leases expire by then."""
         self.now = instant
         due = [job for job in self.jobs.values() if job.status == RUNNING and job.lease_until <= instant]
         for job in due:
@@ -83,7 +89,10 @@ class Model:
         return due
 
     def end_attempt(self, job: Job, at: int, error: str) -> None:
-        """Fail a job's attempt. With jitter, the caller has to ask the answer for the real `run_at`."""
+        """Fail a job's attempt, and schedule a retry or make the job DEAD.
+
+        With jitter, the caller has to ask the answer for the real `run_at`.
+        """
         job.last_error = error
         job.failed_at = at
         if job.attempts >= self.policy.attempts:
@@ -104,23 +113,29 @@ class Model:
         return next((job for job in own if job.request_key == request_key), None)
 
     def ready(self) -> list[Job]:
-        """Return the ready jobs in the order of part one."""
+        """Return the ready jobs, by highest priority, then earliest run_at, then first submitted."""
         ready = [job for job in self.jobs.values() if job.status == PENDING and job.run_at <= self.now]
         return sorted(ready, key=lambda job: (-job.priority, job.run_at))
 
     def due_bands(self) -> list[str]:
-        """Return the band whose turn it is. After a restart, several can be."""
+        """Return the priority bands that the next poll may serve.
+
+        There is usually one, but there can be several after a restart.
+        """
         return sorted({self.cycle[slot] for slot in self._due_slots()})
 
     def overtaken_twice(self, job: Job) -> str | None:
-        """Return a tenant that has been waiting in this job's band since before its tenant's last turn."""
+        """Return a tenant that delivering this job would unfairly skip a second time, or None.
+
+        That tenant has been waiting in the job's band since before the last turn of the job's own tenant.
+        """
         for (band, tenant), overtakers in self._overtakers.items():
             if band == job.band and job.tenant in overtakers:
                 return tenant
         return None
 
     def use_turn(self, job: Job) -> None:
-        """Move the cycle and the tenants' turns on, for a ready job that is about to be handed out."""
+        """Advance the band cycle and the tenants' turns for a job that is about to be delivered."""
         self._slots = {slot + 1 for slot in self._due_slots() if self.cycle[slot] == job.band}
         for other in self.ready():
             if other.band == job.band:
@@ -128,11 +143,11 @@ class Model:
         self.end_wait(job)
 
     def end_wait(self, job: Job) -> None:
-        """Forget how long this job's tenant has waited in its band."""
+        """Forget which other tenants were served while this job's tenant waited in its band."""
         self._overtakers.pop((job.band, job.tenant), None)
 
     def restart(self) -> None:
-        """Allow the cycle and the turns to go on from anywhere."""
+        """Forget the position in the band cycle and the tenants' turns, as a restarted queue may."""
         self._slots = set(range(len(self.cycle)))
         self._overtakers.clear()
 

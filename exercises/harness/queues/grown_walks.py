@@ -1,4 +1,4 @@
-"""The random walks of ex19. A report shows a failing walk after it has been cut down.
+"""Runs random sequences of calls ("walks") on an answer to ex19, and shrinks a walk that fails.
 
 A step is a kind of call and a seed. It draws its arguments when it runs, from the jobs and leases that exist
 by then. So a walk is still valid without some of its steps.
@@ -47,7 +47,10 @@ class _Failure(NamedTuple):
 
 
 def walks(case: Case, family: str, arguments: Collection[str], count: int) -> None:
-    """Run random walks that use these of the new arguments. Some walks go without the cycle or the jitter."""
+    """Run `count` random walks that use the named `arguments`, out of those that ex19 adds.
+
+    Some walks leave out the cycle or the jitter. `family` is the hidden check's name in a report.
+    """
     chance = case.hide(family)
     weights = WEIGHTS | {"power_cut": 2} if "store" in arguments else WEIGHTS
     for number in range(count):
@@ -72,7 +75,7 @@ def walks(case: Case, family: str, arguments: Collection[str], count: int) -> No
 
 
 def _cut_down(failure: _Failure, run: Callable[[list[_Step]], _Failure | None]) -> _Failure:
-    """Leave out ever smaller runs of steps, as long as the walk fails in the same way."""
+    """Drop smaller and smaller chunks of steps, as long as the walk fails in the same way."""
     steps_left = MOST_STEPS_TO_CUT
     for size in (16, 8, 4, 2, 1, 1):
         start = 0
@@ -120,7 +123,10 @@ def _take(queue: GrownQueue, kind: str, chance: Random, arguments: Collection[st
 
 
 def _pick(items: Sequence[T], suits: Callable[[T], bool], chance: Random) -> T:
-    """Return an item, mostly a suitable one. The first and the last tend to stay the same in a cut walk."""
+    """Return a random item, usually one for which `suits` is true.
+
+    The first and the last such items are preferred, because they tend to stay the same when a walk is shrunk.
+    """
     suitable = list(filter(suits, items)) or items
     return chance.choice((suitable[0], suitable[-1], suitable[-1], items[int(chance.random() * len(items))]))
 

@@ -17,7 +17,10 @@ NOW = 0  # this queue has no clock, so the oracle's time stands still
 
 
 class Place(NamedTuple):
-    """Identifies one call of a race test. The setup and the final calls are the threads BEFORE and AFTER."""
+    """The position of one call in a race test.
+
+    The setup and the final calls count as the threads BEFORE and AFTER.
+    """
 
     thread: str
     number: int  # among that thread's calls, from 0
@@ -46,7 +49,10 @@ def is_linearizable(calls: Sequence[Played]) -> bool:
 
 
 def _serial_orders(calls: Sequence[Played]) -> Iterator[list[Played]]:
-    """Yield each order of the calls: the setup, then the racing threads' calls merged, then the final calls."""
+    """Yield each order of the calls that keeps every thread's own calls in sequence.
+
+    The setup always comes first, and the final calls last.
+    """
     setup = [played for played in calls if played.place.thread == BEFORE]
     final = [played for played in calls if played.place.thread == AFTER]
     turns = [played.place.thread for played in calls if played.is_racing]
@@ -92,7 +98,7 @@ class _Replay:
         return _has(played.got, {"job_id": job.id, "attempt": job.attempts, "worker_id": worker_id})
 
     def _report(self, call: Call, got: Got) -> bool:
-        """Complete or fail a job on the oracle, and return whether the answer accepted or refused alike."""
+        """Complete or fail a job on the oracle, and return whether the answer had the same result."""
         job_id = call.args[0]
         if not isinstance(job_id, Take):  # it's not from a poll, so its token is made up
             return got.kind == "raised"

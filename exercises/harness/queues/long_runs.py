@@ -1,4 +1,4 @@
-"""Checks that need thousands of calls. workloads.py makes those calls, in the answer's process.
+"""Checks that need thousands of calls, which workloads.py makes in the answer's process.
 
 An exercise asks for these itself, so a teacher's copy without them still fits its verdicts.toml.
 """
@@ -15,7 +15,10 @@ WORKLOADS = "exercises.harness.queues.workloads"
 
 
 def result_of(case: Case, run: Handle, words: str, expected: str) -> Any:
-    """Let a `LongRun` go on until it ends, and return its result. The trace is one step, with these words."""
+    """Run a `LongRun` batch by batch until it ends, and return its result.
+
+    The trace becomes a single step with the text `words`.
+    """
     while True:
         case.retell(())
         if ended := case.call(words, run, "go_on", expected=expected):
@@ -26,7 +29,7 @@ def result_of(case: Case, run: Handle, words: str, expected: str) -> Any:
 def with_many_leases(
     checks: Iterable[Check], name: str, new_queue: Callable[[Case], QueueDriver]
 ) -> tuple[Check, ...]:
-    """Return the checks, with a search for a repeated token at the end of the named one.
+    """Return the checks, with a test for repeated tokens appended to the check called `name`.
 
     `new_queue` creates a queue that has no backoff, and on which no job dies.
     """

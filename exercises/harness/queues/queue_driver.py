@@ -14,7 +14,7 @@ methods that the exercises' queues have, but no particular exercise. From `Drive
     call(words, method, ...)  calls the answer and adds `words` to the trace; `tell` formats the result
     has(record, wanted)       fails the check unless a result has these field values
     glance(method, ...)       returns a result's fields, without a step in the trace
-    declared                  what the exercise asks for, such as the name of its refusal's `error`
+    declared                  what the exercise asks for, such as the `error` that rejects a call
 
 `case.same` fails the check unless two values are equal, and `case.broken` always does. Both raise `Broken`,
 with a label (`how`) by which the diagnosis tells known mistakes apart. Each exercise's verdicts.toml records
@@ -23,7 +23,7 @@ these labels, so after changing one, run `jobkit verify --write`.
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from exercises.grader.judging.case import IT_RETURNED, Broken, Case
 from exercises.grader.judging.records import How
@@ -51,13 +51,13 @@ from exercises.harness.queues.queue_words import (
     until_in_words,
 )
 
-# The ways in which a check of a queue can fail, beside those that every exercise knows.
+# The ways in which a check of a queue can fail, besides those that every exercise knows.
 TOKEN_AGAIN = "token again"  # noqa: S105  a way to fail
 TOKEN_AGAIN_FOR_ONE_WORKER = "token again for one worker"  # noqa: S105  a way to fail
-TOO_LATE = "too late"  # no label: the error text of a failure report that must be refused
-A_NEW_END = "a new end"  # a renewal that must be refused returns an expiry time
+TOO_LATE = "too late"  # not a label: the error text of a `fail` that must be rejected
+A_NEW_END = "a new end"  # a renewal that must be rejected returns an expiry time
 
-MADE_UP = "please"  # the token of somebody to whom no job was handed out
+MADE_UP = "please"  # a token that no poll has returned
 NOTE = "The disk has space again "  # a redrive's default note
 # The arguments of `Driver.call` for a step that only has to raise nothing.
 ACCEPTED: dict[str, Any] = {"expected": "accepted", "tell": lambda _: "accepted"}
@@ -69,15 +69,18 @@ Outcome = str | tuple[str | int, ...]
 
 
 class Refusal(NamedTuple):
-    """An expected refusal, such as ("refused", "RUNNING"), with what the refused call must leave unchanged."""
+    """An expected rejection, with the job's fields that the rejected call must leave unchanged.
 
-    word: str  # always "refused"
+    An example is ("refused", "RUNNING").
+    """
+
+    word: Literal["refused"]
     status: str
     attempts: int | None = None  # only for a redrive
 
 
 def expected_refusal(gives: Any) -> Refusal | None:
-    """Return the refusal that an `Outcome` expects, or None if the call must be accepted."""
+    """Return the rejection that an `Outcome` expects, or None if the call must be accepted."""
     return None if isinstance(gives, str) else Refusal(*gives)
 
 
@@ -89,7 +92,10 @@ class QueueDriver(Driver):
     """
 
     def __init__(self, declared: AnswerClass, case: Case, *args: int, **more: Any) -> None:
-        """Create the queue. The trace shows its creation if it has settings, or follows another queue."""
+        """Create the answer's queue.
+
+        The trace shows the creation if the queue has settings, or follows another queue.
+        """
         super().__init__(declared, case, *args, **more)
         if self.settings or (declared.clock and case.trace):
             options = "".join(f", {name}={value:_}" for name, value in self.settings.items())
@@ -106,7 +112,10 @@ class QueueDriver(Driver):
     # -- the life of a job ---------------------------------------------------------------------------------
 
     def submit(self, type: str = "mail", payload: str = "", *, gives: Ids, **more: Any) -> None:
-        """Submit one job for each id in `gives`, and require those ids. `more` can hold a `deadline`."""
+        """Submit one job for each id in `gives`, and require the queue to return those ids.
+
+        `more` can hold a `deadline`.
+        """
         words = f"submit {type}"
         if (deadline := more.get("deadline")) is not None:
             words += f", deadline {seconds(deadline)} s"
@@ -132,7 +141,10 @@ class QueueDriver(Driver):
         return held
 
     def _poll(self, worker_id: str, lease_millis: int | None, wanted_id: str | None) -> HeldLease:
-        """Poll once, and require this job. For None, require nothing, and return a lease with an empty id."""
+        """Poll once, require the job `wanted_id`, and return its lease.
+
+        If `wanted_id` is None, require an empty poll, and return a lease with an empty job id.
+        """
         poll = partial(self.poll_whatever, worker_id, lease_millis)
         got = handed_out(self.case, worker_id, wanted_id, poll, lease_words)
         if wanted_id is None:
@@ -156,10 +168,10 @@ class QueueDriver(Driver):
         self.has(self.find(held).record, wanted)
 
     def differ(self, *leases: str | HeldLease) -> None:
-        """Require that no token appears twice."""
+        """Require these leases to have different tokens."""
         found = [self.find(lease) for lease in leases]
-        for place, held in enumerate(found):
-            same = [other for other in found[:place] if other.token == held.token]
+        for index, held in enumerate(found):
+            same = [other for other in found[:index] if other.token == held.token]
             if same:
                 one_worker = all(other.worker_id == held.worker_id for other in same)
                 how = TOKEN_AGAIN_FOR_ONE_WORKER if one_worker else TOKEN_AGAIN
@@ -168,9 +180,10 @@ class QueueDriver(Driver):
     def complete(
         self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Outcome = "accepted"
     ) -> None:
-        """Complete the lease's job, or `job`, with the lease's token. Require `gives`: accepted or refused.
+        """Complete a job with a lease's token, and require the queue to accept or reject it, per `gives`.
 
-        `by` names the worker in the trace, if it isn't the one that got the lease.
+        The job is the lease's own, unless `job` is given. `by` names the worker in the trace, if it isn't the
+        one that got the lease.
         """
         held, job_id, words = self._prepare_report("completes", held, job, by)
         if refusal := expected_refusal(gives):
@@ -180,7 +193,7 @@ class QueueDriver(Driver):
             self.call(words, "complete", job_id, held.token, **ACCEPTED)
 
     def forged(self, held: str | HeldLease, method: str = "complete", *, gives: Outcome) -> None:
-        """Report on a job with near misses of its lease's token, and require each to be refused.
+        """Report on a job with slightly altered copies of its token, and require each to be rejected.
 
         A running job is also tried with None as the token.
         """
@@ -195,7 +208,10 @@ class QueueDriver(Driver):
                 report(HeldLease(held.job_id, None, held.worker_id), *lease_length, gives=gives)
 
     def refuses(self, words: str, method: str, *args: Any, error: str | tuple[str, ...], effect: Any) -> None:
-        """Call a method that must raise the named error. If an argument is None, any exception will do."""
+        """Call a method of the answer, and require it to raise the named error.
+
+        If an argument is None, any exception is accepted.
+        """
         names = (error,) if isinstance(error, str) else error
         if None in args:
             names = (*names, "Exception")
@@ -210,7 +226,10 @@ class QueueDriver(Driver):
         gives: Outcome = "accepted",
         **more: bool,
     ) -> None:
-        """Fail the lease's job, or `job`, with the lease's token. Require `gives`: accepted or refused."""
+        """Fail a job with a lease's token, and require the queue to accept or reject it, per `gives`.
+
+        The job is the lease's own, unless `job` is given.
+        """
         held, job_id, words = self._prepare_report("fails", held, job)
         if refusal := expected_refusal(gives):
             effect = partial(self._effect_of_late_fail, job_id, stays=refusal.status)
@@ -224,7 +243,10 @@ class QueueDriver(Driver):
     def renew(
         self, held: str | HeldLease, lease_millis: int, *, job: str = "", gives: int | Outcome = "whatever"
     ) -> None:
-        """Renew a lease. `gives` is the required new expiry time, "whatever" for any, or a refusal."""
+        """Renew a lease, and require the result `gives`.
+
+        That is the new expiry time, "whatever" for any expiry time, or a `Refusal` tuple.
+        """
         held, job_id, words = self._prepare_report("renews", held, job)
         words += f" for {lease_millis / 1_000:g} s"
         renew = partial(self.call, words, "renew", job_id, held.token, lease_millis, tell=until_in_words)
@@ -240,7 +262,10 @@ class QueueDriver(Driver):
             renew(expected="accepted")
 
     def _refuse_renewal(self, words: str, job_id: str, token: str, lease_millis: int, *, stays: str) -> None:
-        """Require a renewal to be refused. If it returns something instead, label that as a new end."""
+        """Require the queue to reject a renewal.
+
+        If the call returns a value instead, the failure gets the label `A_NEW_END`.
+        """
         effect = partial(self._effect_of_late_renewal, job_id, stays=stays)
         try:
             self.refuses(words, "renew", job_id, token, lease_millis, error=self.declared.error, effect=effect)
@@ -257,7 +282,7 @@ class QueueDriver(Driver):
     # -- looking -------------------------------------------------------------------------------------------
 
     def view(self, job_id: str, **wanted: Any) -> None:
-        """Look at a job; each named field of the view must have this value."""
+        """View a job, and require its fields to have the `wanted` values."""
         expected = ", ".join(value_words(name, value) for name, value in wanted.items())
         view = self.call(f"view {job_id}", "view", job_id, expected=expected, tell=field_words(*wanted))
         with named_failures(self.declared.failures):
@@ -290,15 +315,15 @@ class QueueDriver(Driver):
     # -- what operators do -----------------------------------------------------------------------------------
 
     def retry_dead(self, job_id: str, *, gives: Outcome = "accepted") -> None:
-        """Redrive a job with `retry_dead`, and require `gives`: accepted or refused."""
+        """Redrive a job, and require the queue to accept or reject that as `gives` says."""
         self._redrive(f"retry_dead {job_id}", "retry_dead", job_id, gives=gives)
 
     def retry_each(self) -> None:
-        """Go through the dead letters and redrive each."""
+        """Call `retry_dead` for each dead letter, as one trace step."""
         self.loop("for each job in dead_letters(): retry_dead", "each", "dead_letters", "retry_dead")
 
     def redrive(self, job_id: str, note: str, *, gives: Outcome = "accepted") -> None:
-        """Redrive a dead job with a note."""
+        """Redrive a job with a note, and require the queue to accept or reject that as `gives` says."""
         noted = f", note {note!r}" if gives == "accepted" else ""
         self._redrive(f"redrive {job_id}{noted}", "redrive", job_id, note, gives=gives)
 
@@ -328,7 +353,7 @@ class QueueDriver(Driver):
     # -- shared steps -----------------------------------------------------------------------------------------
 
     def find(self, held: str | HeldLease) -> HeldLease:
-        """Return the held lease of this name."""
+        """Return the lease that is stored under the name `held`, or `held` itself if it is a lease."""
         return self.leases[held] if isinstance(held, str) else held
 
     def _prepare_report(
@@ -351,13 +376,16 @@ class QueueDriver(Driver):
         self.same_list(what, wanted, got, in_words)
 
     def same_list(self, what: str, wanted: list[Any], got: Any, tell: Callable[[Any], str]) -> None:
-        """Require `got` to be a list equal to `wanted`. `tell` formats both for the report."""
+        """Require `got` to be a list equal to `wanted`.
+
+        In the report, `what` names the lists, and `tell` formats them.
+        """
         if not isinstance(got, list) or got != wanted:
             found = str(got) if isinstance(got, Record) else f"{what} {tell(got)}"
             how = How.MISSING if got is None else How.WRONG
             self.case.broken(f"{what} {tell(wanted)}", found, f"{how} {what}")
 
-    # -- what a call did that should have been refused, but raised nothing ------------------------------------
+    # -- what a call did that should have been rejected, but raised nothing -----------------------------------
     # The job is viewed only after such a call, because a view before it could expire a lease. `stays` is the
     # status that the job must keep. The result is one of these:
     #   ACCEPTED  the call took effect
@@ -366,7 +394,10 @@ class QueueDriver(Driver):
     #   NO_ERROR  what it did can't be seen
 
     def _effect_on(self, job_id: str, *, stays: str, becomes: str) -> How:
-        """Judge by the job's status. `becomes` is the one that an accepted call gives it."""
+        """Classify, by the job's status, what a call did that should have been rejected.
+
+        The job must keep the status `stays`. An accepted call gives it the status `becomes`.
+        """
         status = self.glance("view", job_id).get("status")
         if status is None:
             return How.NO_ERROR
@@ -396,7 +427,7 @@ class QueueDriver(Driver):
 
 
 def _wrong_end(got: Any, wanted: int, old: Any) -> str:
-    """Return the label for a renewal that returns `got` as the lease's new end."""
+    """Return the failure label for a renewal that returns `got` instead of the expiry time `wanted`."""
     if got == old:
         return "the old one"
     if type(got) is int and got < wanted:

@@ -17,13 +17,13 @@ from exercises.grader.judging.case import Case
 from exercises.harness.oracle import Job, Oracle
 from exercises.harness.random_scripts import Timed, around, drawn, tell_drawn
 
-LEASES = (1, 1_000, 1_000, 4_000, 10_000)  # lengths that differ let the lease that began last end first
+LEASES = (1, 1_000, 1_000, 4_000, 10_000)  # with different lengths, a later lease can expire first
 WORKERS = ("A", "B", "C")
 THEN_COMPLETED_SHARE = 0.3  # how often the holder completes its job after a report that left its lease in place
 # Texts that look like something else, such as a number or None. {} stands for a job's or a step's number.
 PAYLOADS = ("payload {}", "00{}", "{} ", "it's {}", "None", "", '"{}"')
 ERRORS = ("error {}", "00{}", "it's {}", "None", "")
-HARD_TEXT = 'it\'s "50%" {x} ü; -- \\ ?'  # what SQL, a format string or a shell would take for its own
+HARD_TEXT = 'it\'s "50%" {x} ü; -- \\ ?'  # special characters in SQL, a format string or a shell
 REAL_INSTANT = 1_798_761_600_123  # as a real clock shows it: too large for 32 bits, and no whole second
 HARD_LEASE = 250
 MANY = 12  # jobs, and attempts of one job: "J1" with attempt 11 looks like "J11" with attempt 1
@@ -33,7 +33,9 @@ REPORTS = {"complete", "fail", "renew"}
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One step of a random script. It refers to other steps by number, so it survives when steps are dropped.
+    """One step of a random script.
+
+    A step refers to other steps by their numbers, so it stays valid when steps are dropped.
 
     `job` is the number of the step that submitted the job, because job ids change when steps are dropped.
     `token_from` is the number of the poll whose token is used, or None for a made-up token. `text` replaces the
@@ -60,10 +62,10 @@ class Follows(Protocol):
         """Advance the clock to `instant`, in milliseconds."""
 
     def submit(self, type: str, payload: str) -> Job:
-        """Submit a job."""
+        """Submit a job to both queues, and return the oracle's job."""
 
     def poll(self, worker_id: str, lease_millis: int) -> Any:
-        """Let a worker poll; return its lease, or None."""
+        """Poll both queues as this worker, and return the answer's lease or None."""
 
     def report(self, method: str, held: Any, *args: Any, number: int) -> None:
         """Complete, fail or renew job `number` with the token of `held`, or a made-up token if it's None."""
@@ -94,7 +96,7 @@ class Kind:
 def walk(
     case: Case, kind: Kind, follow: Callable[[Case], Follows], widths: Mapping[int, int], calls: int
 ) -> None:
-    """Run one random script per seed. Shrink the first that fails, and fail the check with it.
+    """Run one random script per seed, and fail the check with a shrunken copy of the first that fails.
 
     Args:
         case: The running check.
@@ -109,10 +111,10 @@ def walk(
 
 
 def hard_walk(case: Case, kind: Kind, follow: Callable[[Case], Follows]) -> None:
-    """Run a script with realistic values that random scripts rarely hit. The queue must allow 12 attempts.
+    """Run a script with realistic values that random scripts rarely contain.
 
     It uses real epoch times, leases under a second, text with quotes and special characters, and two-digit job
-    ids and attempts.
+    ids and attempts. The queue must allow 12 attempts.
     """
     tell_drawn(case, [0], partial(_hard_script, kind), partial(_play, follow), TIMED)
 
@@ -124,12 +126,12 @@ def _play(follow: Callable[[Case], Follows], case: Case, script: Sequence[Step])
 
 
 def _hard_script(kind: Kind, chance: random.Random) -> list[Step]:
-    """Generate the script of `hard_walk`."""
+    """Generate the script for `hard_walk`, with real epoch times, special characters and 12 jobs."""
     writer = _ScriptWriter(kind, MANY, chance, kind.new_oracle(), now=REAL_INSTANT)
     poll = partial(writer.add, "poll", worker="O'Neil", lease_millis=HARD_LEASE if kind.leases else 0)
     writer.add("submit", text=HARD_TEXT)
     first = writer.submits[0]
-    # J1 is handed out `MANY` times. Each attempt but the last fails or expires, and its backoff passes.
+    # J1 is delivered `MANY` times. Each attempt but the last fails or expires, and its backoff passes.
     for attempt in range(1, MANY):
         poll()
         if "fail" in kind.acts and (attempt % 2 or not kind.leases):
@@ -139,7 +141,7 @@ def _hard_script(kind: Kind, chance: random.Random) -> list[Step]:
             writer.oracle.expire_due(writer.now)
         writer.add("view", job=first)
     poll()
-    # Then the other jobs are submitted and handed out, so that all `MANY` are running.
+    # Then the other jobs are submitted and delivered, so that all `MANY` are running.
     for _ in range(1, MANY):
         writer.add("submit", text=HARD_TEXT)
         poll()
@@ -164,7 +166,10 @@ def draw(kind: Kind, width: int, calls: int, chance: random.Random) -> list[Step
 
 @dataclass(slots=True)
 class _ScriptWriter:
-    """A random script under construction. It runs each step on an oracle, to aim the next at edge cases."""
+    """Builds a random script.
+
+    It runs each step on an oracle, so that the next step can aim at an edge case.
+    """
 
     kind: Kind
     width: int
@@ -184,7 +189,7 @@ class _ScriptWriter:
         return self.now
 
     def details(self, act: str) -> tuple[int, dict[str, Any]]:
-        """Pick a random job for an action. Return its number, and the step's other random fields."""
+        """Pick a random job for an action, and return its number with the step's other fields."""
         job = self._pick_job()
         details = dict[str, Any]()
         if act in {"poll", "renew"} and self.kind.leases:
@@ -231,7 +236,7 @@ class _ScriptWriter:
         return self.submits.index(step.job or 0) + 1
 
     def _pick_job(self) -> int:
-        """Pick a random job's number, preferring running jobs, including those whose lease has just run out."""
+        """Pick a random job's number, preferring running jobs, including those whose lease has just expired."""
         jobs = self.oracle.jobs
         held = [number for number, job in jobs.items() if job.status == "RUNNING"]
         due = [number for number in held if self.kind.leases and jobs[number].lease_until <= self.now]
@@ -240,7 +245,10 @@ class _ScriptWriter:
         return self.chance.choice(chosen or list(jobs))
 
     def _pick_token(self, job: int) -> int | None:
-        """Pick the poll whose token a report uses: the job's latest, an older one, another job's, or None."""
+        """Return the number of a random poll step whose token a report will use.
+
+        That is the job's latest poll, an older one, or another job's. None stands for a made-up token.
+        """
         own = self.polls.get(job, [])
         foreign = [poll for number, polls in self.polls.items() if number != job for poll in polls]
         kinds: list[list[int]] = [own[-1:], own[:-1], foreign, []]

@@ -14,7 +14,9 @@ _NAME = re.compile(r"\w+")
 
 
 def near_misses(token: str) -> tuple[str, ...]:
-    """Return near misses of a token: empty, truncated, extended, with swapped case, and padded with a space.
+    """Return slightly altered copies of a token, which a queue must reject.
+
+    The copies are empty, truncated, extended, case-swapped, or padded with a space.
 
     >>> near_misses("J1:1")
     ('', 'J1:', 'J1:11', 'j1:1', ' J1:1', 'J1:1 ')
@@ -38,7 +40,9 @@ def several(gives: Any) -> Sequence[Any]:
 
 
 def in_words(got: Any) -> str:
-    """Format a list of names, or of rows of names, as comma-separated text; any other value with `repr`.
+    """Format a list of names, or of rows of names, as comma-separated text.
+
+    Any other value is formatted with `repr`.
 
     >>> in_words(["J1", "J2"]), in_words([["J1", "done"], ["J9", "unknown"]]), in_words([])
     ('J1, J2', 'J1 done, J9 unknown', 'none')
@@ -86,12 +90,18 @@ def quoted(notes: Any) -> str:
 
 
 def attempt_of(text: str) -> tuple[Any, ...]:
-    """Parse a script's "attempt/generation/outcome/error" into a tuple. The last two parts are optional."""
+    """Parse a script's "attempt/generation/outcome/error" into a tuple.
+
+    The last two parts are optional.
+    """
     attempt, generation, *rest = text.split("/")
     outcome, error = (*rest, None, None)[:2]
     return int(attempt), int(generation), outcome, error
 
 
 def until_in_words(end: object) -> str:
-    """Format a renewed lease's expiry time as "until ... s". A value that isn't an int is shown by `repr`."""
+    """Format a renewed lease's expiry time as "until ... s".
+
+    A value that isn't an int is shown with `repr`.
+    """
     return f"until {seconds(end)} s" if type(end) is int else f"until {end!r}"

@@ -102,7 +102,7 @@ def meet(
         case: The running check.
         before: The setup calls, which run alone.
         after: The final calls, which run alone when the threads have finished.
-        tokens: Whether to report a token that is handed out twice. That bug needs no second thread, so most
+        tokens: Whether to report a token that is issued twice. That bug needs no second thread, so most
             race tests ignore it.
         bounds: How many schedules to try.
         **threads: Each thread's calls, by its letter, like `A=(poll("A"),)`.
@@ -122,7 +122,10 @@ def tell(got: Got) -> str:
 
 
 def judge(story: RaceTest, seen: Seen, *, tokens: bool = True) -> Wrong | None:
-    """Return what is wrong with one run of the race test `story`, or None. For `tokens`, see `meet`."""
+    """Return what is wrong with one run of the race test `story`, or None.
+
+    A repeated token is reported only if `tokens` is true.
+    """
     calls: list[Played] = []
     for thread, planned in story.all.items():
         for number, (call, got) in enumerate(zip(planned, seen.of(thread), strict=True)):
@@ -138,10 +141,13 @@ def judge(story: RaceTest, seen: Seen, *, tokens: bool = True) -> Wrong | None:
 
 
 def _raised(calls: Sequence[Played]) -> Wrong | None:
-    """Detect an exception. Only a `complete` or a `fail` can raise, and only the error for a stale token."""
+    """Return a failure if a call raised an unexpected exception.
+
+    Only a `complete` or a `fail` may raise, and only the error for a stale token.
+    """
     for place, call, got in calls:
-        is_refusal = call.method in REPORTS and ERROR in got.ancestors
-        if got.kind == "raised" and not is_refusal:
+        is_rejection = call.method in REPORTS and ERROR in got.ancestors
+        if got.kind == "raised" and not is_rejection:
             is_programming_error = SLIPS_WHERE_ALL_IS_WELL & set(got.ancestors)  # such as a NameError
             how = How.CRASHED if is_programming_error else How.RAISED
             found = f"{got.error}: {got.message}".rstrip(": ")
@@ -150,7 +156,7 @@ def _raised(calls: Sequence[Played]) -> Wrong | None:
 
 
 def _two_workers(calls: Sequence[Played]) -> Wrong | None:
-    """Detect a job that was leased twice although no job failed, or a token that was issued twice."""
+    """Return a failure if a job was leased twice although no job failed, or a token was issued twice."""
     polls_by_job: dict[object, Played] = {}
     polls_by_token: dict[object, Played] = {}
     has_failed_job = bool(_successful(calls, "fail"))
@@ -173,7 +179,7 @@ def _two_workers(calls: Sequence[Played]) -> Wrong | None:
 
 
 def _one_id(calls: Sequence[Played]) -> Wrong | None:
-    """Detect two submits that returned the same id."""
+    """Return a failure if two submits returned the same id."""
     submits_by_id: dict[object, Place] = {}
     for place, _, got in _successful(calls, "submit"):
         first = submits_by_id.setdefault(got.value, place)
@@ -183,7 +189,7 @@ def _one_id(calls: Sequence[Played]) -> Wrong | None:
 
 
 def _both_accepted(calls: Sequence[Played]) -> Wrong | None:
-    """Detect two accepted reports that used the same token."""
+    """Return a failure if two reports with the same token were both accepted."""
     reports_by_lease: dict[object, Place] = {}
     for place, call, _ in _successful(calls, *REPORTS):
         job_id, token, *_ = call.args
@@ -196,7 +202,10 @@ def _both_accepted(calls: Sequence[Played]) -> Wrong | None:
 
 
 def _no_sum(calls: Sequence[Played]) -> Wrong | None:
-    """Detect counts that don't add up to the number of jobs. Skipped if jobs are submitted after the setup."""
+    """Return a failure if a `counts` result doesn't add up to the number of jobs.
+
+    This is skipped if jobs are submitted after the setup.
+    """
     submits = [played for played in calls if played.call.method == "submit"]
     if any(played.place.thread != BEFORE for played in submits):
         return None
@@ -209,19 +218,19 @@ def _no_sum(calls: Sequence[Played]) -> Wrong | None:
 
 
 def _half_a_change(calls: Sequence[Played]) -> Wrong | None:
-    """Detect a view of a half-updated job, whose status and attempt count contradict each other."""
+    """Return a failure if a view's status and attempt count contradict each other."""
     if any(played.call.method == "fail" for played in calls):  # a failed job is rightly PENDING with 1 attempt
         return None
     for place, _, got in _successful(calls, "view"):
         has_attempt = got.field("attempts") == 1
-        was_handed_out = got.field("status") in {"RUNNING", "SUCCEEDED"}
-        if has_attempt != was_handed_out:
+        was_delivered = got.field("status") in {"RUNNING", "SUCCEEDED"}
+        if has_attempt != was_delivered:
             return Wrong("the job before the poll, or after it", tell(got), HALF_A_CHANGE, calls=(place,))
     return None
 
 
 def _missed_job(calls: Sequence[Played]) -> Wrong | None:
-    """Blame a racing poll that got nothing, if the results would be right without such polls."""
+    """Return a failure if a racing poll got nothing, and the results are right without such polls."""
     empty_polls = [
         played
         for played in calls

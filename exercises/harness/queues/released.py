@@ -1,4 +1,7 @@
-"""Keeps teachers' copies of the ex17 of release 0.3.0 working. Today's checks use two_threads.py instead."""
+"""Keeps teachers' copies of the ex17 of release 0.3.0 working.
+
+The current checks use two_threads.py instead.
+"""
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.race_checks import holds
@@ -20,7 +23,7 @@ def follow(
 ) -> None:
     """Run the calls of A and B concurrently, and require `judge` to accept every interleaving.
 
-    `make` has the queue's clock, its most attempts, and the base and the cap of its backoff.
+    `make` has the queue's clock, its maximum attempts, and the base and the cap of its backoff.
     """
     arguments: tuple[Library | int, ...] = make
     if queue.settings_class:

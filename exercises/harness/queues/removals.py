@@ -1,7 +1,7 @@
 """Fixed scripts that take jobs out of the middle of a heap, a sorted list or a bucket.
 
 A removal that leaves a heap half repaired is right in most states, so a random script rarely shows it. Each
-`Layout` is a state in which one such slip must show. It is built among leases, delayed jobs and ready jobs.
+`Layout` is a state in which one such bug must show. It is built from leases, delayed jobs and ready jobs.
 """
 
 from collections.abc import Callable, Sequence
@@ -17,7 +17,7 @@ RANK_MILLIS = 500  # the time between one rank and the next
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """Jobs in a line, of which some are taken out.
+    """The order of some jobs in an answer's heap, and which of them a script removes.
 
     Args:
         ranks: For J1, J2 and so on, its turn: 1 is first. The ranks already form a binary heap, so an
@@ -34,7 +34,7 @@ SINGLE_REMOVALS = (
     Layout((1, 2, 2, 2, 3), removed=(3,)),
     # The heap's last entry must sink if it fills the gap. Closing the gap by a shift breaks the heap, too.
     Layout((1, 2, 5, 3, 4, 6, 7), removed=(1,)),
-    # The last entry must rise. With fewer jobs, the pops before its turn would move it, and hide the slip.
+    # The last entry must rise. With fewer jobs, the pops before its turn would move it, and hide the bug.
     Layout((1, 6, 2, 7, 8, 3, 5, 9, 10, 11, 12, 4), removed=(4,)),
 )
 MOST_REMOVED = 68  # enough for a limit of 64 outdated entries, whichever of three calls checks it
@@ -44,7 +44,7 @@ Build = Callable[[Layout], list[Step]]
 
 
 def removal_walks(case: Case, new_queue: NewQueue, acts: Sequence[str], policy: tuple[int, ...]) -> None:
-    """Take jobs out of each layout with these calls, and require the others to keep their turns.
+    """Remove jobs from each `Layout` with the calls in `acts`, and require the rest to stay in order.
 
     Args:
         case: The running check.
@@ -74,10 +74,12 @@ def removal_walks(case: Case, new_queue: NewQueue, acts: Sequence[str], policy: 
 
 
 def _mass_removal(count: int) -> Layout:
-    """Return a layout for an answer that leaves outdated entries in its heap, and filters them out at a limit.
+    """Return a layout that removes `count` jobs, to test an answer that purges its heap in bulk.
+
+    Such an answer leaves outdated entries in its heap, and filters them out when there are too many.
 
     J1 stays on top, so no outdated entry is popped early. Once J2 and J3 are filtered out, J4 to J7 move up,
-    and they are in descending order. All later jobs are removed too, but for the last.
+    and they are in descending order. All later jobs are removed too, except for the last.
     """
     later_jobs = range(8, count + 7)
     later_ranks = [job + 3 for job in later_jobs]
@@ -85,7 +87,10 @@ def _mass_removal(count: int) -> Layout:
 
 
 def _among_leases(layout: Layout, acts: Sequence[str]) -> list[Step]:
-    """Return a script in which the ranks are the ends of leases. Each job that stays is viewed at its end."""
+    """Return a script that leases the layout's jobs, with expiry times in the order of their ranks.
+
+    The calls in `acts` remove jobs. Each remaining job is viewed at its expiry time.
+    """
     ends = {job: rank * RANK_MILLIS for job, rank in enumerate(layout.ranks, start=1)}
     viewed = [job for job in ends if job not in layout.removed[1:]]  # and one that must not expire
     return [
@@ -97,7 +102,10 @@ def _among_leases(layout: Layout, acts: Sequence[str]) -> list[Step]:
 
 
 def _among_delayed_jobs(layout: Layout) -> list[Step]:
-    """Return a script in which the ranks are run_ats, with a poll at that of each job that stays."""
+    """Return a script that submits the layout's jobs, with run_at times in the order of their ranks.
+
+    It cancels the removed jobs, and then polls at each remaining job's run_at.
+    """
     run_ats = {job: rank * RANK_MILLIS for job, rank in enumerate(layout.ranks, start=1)}
     polled_at = [run_at for job, run_at in run_ats.items() if job not in layout.removed[1:]]
     return [
@@ -108,7 +116,7 @@ def _among_delayed_jobs(layout: Layout) -> list[Step]:
 
 
 def _among_ready_jobs(layout: Layout) -> list[Step]:
-    """Return a script in which the ranks are priorities.
+    """Return a script that submits the layout's jobs as ready, with priorities set by their ranks.
 
     Many answers move jobs to their heap of ready jobs only in a poll, by run_at. So the run_ats ascend, and
     a poll comes before the removals. It gets an extra job, which leaves the others in place.

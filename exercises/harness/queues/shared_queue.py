@@ -1,4 +1,4 @@
-"""Drives a thread-safe queue from a single thread, to check its behaviour without races.
+"""Drives a thread-safe queue from a single thread, to check its behavior without races.
 
 The queue is a learner's answer to ex06. Each method of a `QueueDriver` is one step of a check: it calls the
 answer, and fails the check unless the result is what `gives` says, such as "accepted" or `("refused",
@@ -21,7 +21,7 @@ from exercises.harness.queues.queue_scripts import Kind
 from exercises.harness.queues.queue_words import lease_words
 
 KIND = "SharedQueue"  # the name of the class that the learner writes
-ERROR = "StaleTokenError"  # what it raises to refuse a report
+ERROR = "StaleTokenError"  # what it raises to reject a report
 # The fields of a view and of a lease that are compared with the oracle's.
 VIEW = ("status", "attempts", "last_error")
 LEASE = ("attempt", "type", "payload", "worker_id")
@@ -36,12 +36,15 @@ DRAWN = Kind(
 class SharedQueue(QueueDriver):
     """Drives the answer's thread-safe queue from a single thread. The queue has no clock.
 
-    For the diagnosis, a wrongly accepted report is labelled with the job's state and the kind of token. A
-    repeated token is labelled with whether the job and the worker were the same.
+    For the diagnosis, a wrongly accepted report is labeled with the job's state and the kind of token. A
+    repeated token is labeled with whether the job and the worker were the same.
     """
 
     def __init__(self, case: Case, called: str = "") -> None:
-        """Create the queue; a second one needs a name."""
+        """Create the answer's queue.
+
+        If a check has a second queue, `called` is that queue's name in the trace.
+        """
         super().__init__(QUEUE, case, called=called)
 
     def counts(self, pending: int, running: int, succeeded: int) -> None:
@@ -51,31 +54,34 @@ class SharedQueue(QueueDriver):
         self.has(self.call("counts", "counts", expected=expected, tell=tell_value), wanted)
 
     def complete(self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Any = "accepted") -> None:
-        """Complete a job with a lease's token, and require the result `gives`: accepted or refused."""
+        """Complete a job with a lease's token, and require the queue to accept or reject it, per `gives`."""
         with self._labelled("complete", held, gives):
             super().complete(held, job, by, gives=gives)
 
     def fail(self, held: str | HeldLease, *args: str, gives: Any = "accepted", **more: Any) -> None:
-        """Fail a job with a lease's token, and require the result `gives`: accepted or refused."""
+        """Fail a job with a lease's token, and require the queue to accept or reject it, per `gives`."""
         with self._labelled("fail", held, gives):
             super().fail(held, *args, gives=gives, **more)
 
     def _labelled(self, method: str, held: str | HeldLease, gives: Any) -> AbstractContextManager[None]:
-        """Return a block that labels a failure, as in "complete with a made-up token while RUNNING"."""
+        """Return a context manager that labels the failure of a report that should be rejected.
+
+        An example of a label is "complete with a made-up token while RUNNING".
+        """
         if gives == "accepted":
             return nullcontext()
         token = self.find(held).token
         if token == MADE_UP:
-            whose = "a made-up token"
+            description = "a made-up token"
         elif any(lease.token == token for lease in self.leases.values()):
-            whose = "a token of a hand-out"
+            description = "a token of a hand-out"
         else:
-            whose = "a token like one of a hand-out"
+            description = "a token like one of a hand-out"
         _refused, status, *_ = gives
-        return broken_as(f"{method} with {whose} while {status}")
+        return broken_as(f"{method} with {description} while {status}")
 
     def differ(self, *leases: str | HeldLease) -> None:
-        """Require that no token appears twice."""
+        """Require these leases to have different tokens."""
         *others, last = map(self.find, leases)
         # The earlier lease with the same token as the last one; without any, the last one itself.
         before = next((other for other in others if other.token == last.token), last)
@@ -93,7 +99,7 @@ class FollowedAlone(Followed):
         super().__init__(self._shared, new_oracle(), token_is_text=False)
 
     def at(self, instant: int) -> None:
-        """Do nothing: this queue has no clock."""
+        """Do nothing, because this queue has no clock."""
 
     def counts(self) -> None:
         """Require the answer's counts by state to match the oracle's."""

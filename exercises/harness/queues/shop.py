@@ -1,11 +1,11 @@
 """Drives the answer to ex12: a queue with request keys, and a payment receiver whose store can lose power.
 
-The answer is the learner's code. Its `KeyedQueue` must recognise a repeated submit, and its `Receiver` must
+The answer is the learner's code. Its `KeyedQueue` must recognize a repeated submit, and its `Receiver` must
 book each payment once, although a job can be delivered twice. The receiver keeps its state in a `Store`, which
 the exercise gives, and whose next commit can be made to raise.
 
 Each public method of `Shop` is a step of the scripts in ex12's exercise.toml. `gives` is the result that the
-step must have, or else the check fails. A token such as "J1:2" is a job's id and the number of its hand-out.
+step must have, or else the check fails. A token such as "J1:2" is a job's id and the number of its delivery.
 
 A `Driver` creates one object of the answer and calls it. Each call adds its `words` to the trace that a report
 shows:
@@ -31,12 +31,14 @@ QUEUE = AnswerClass("KeyedQueue", (Method("waiting()", words="who waits?", retur
 DELIVERY = "{job} is delivered, token {token}: {account} {amount:+}"
 HANDLE = Method("handle(job, token, account, amount)", words=DELIVERY, returns="answer")
 BALANCE = Method("balance(account)", words="what is in {account}'s account?", returns="balance")
-# Creating one of these in the answer's process simulates a restart: new string hashes, and emptied globals.
 RECEIVER = AnswerClass("Receiver", (HANDLE, BALANCE))
 
 
 class Shop:
-    """Drives the answer's `KeyedQueue`, and its `Receiver` with a store. Each is created on first use."""
+    """Drives the answer's `KeyedQueue`, and its `Receiver` with a store.
+
+    Each of these objects is created on first use.
+    """
 
     def __init__(self, case: Case) -> None:
         self.case = case
@@ -103,7 +105,7 @@ class Shop:
     # -- the receiver ------------------------------------------------------------------------------------------
 
     def handle(self, token: str, account: str, amount: int, *, gives: Any = None) -> None:
-        """Deliver a payment job to the receiver, and require the result or refusal in `gives`, if any."""
+        """Deliver a payment job to the receiver, and require the result or rejection in `gives`, if any."""
         delivery = ("handle", token.partition(":")[0], token, account, amount)
         if gives is None:
             self._receiver.ask(*delivery, expected="a result")
@@ -126,21 +128,27 @@ class Shop:
         self._receiver.loop(f"{number:,} other jobs are delivered: Bob +1", "times", number, *delivery)
 
     def restart(self) -> None:
-        """Simulate a process restart: create a new receiver on the same store."""
+        """Simulate a process restart by creating a new receiver on the same store."""
         # This read changes nothing. It only puts the restart into the trace.
         self._store.call(as_fault("the receiver is restarted"), "get", "anything", tell=lambda _: "it is back")
         self.case.make(NEW_PROCESS, library=True)
         self._receiver = Driver(RECEIVER, self.case, self._store.object)
 
     def cut_power(self, when: str) -> None:
-        """Let the power fail in the next commit, before or after it is written."""
+        """Make the power fail during the store's next commit.
+
+        `when` is "before" or "after" the commit's data is written.
+        """
         written = {"before": "nothing of it is written", "after": "all of it is written"}[when]
         words = f"the power will fail in the next commit; {written}"
         assert self._receiver  # noqa: S101  creates the receiver, so that this happens before the power cut
         self._store.call(as_fault(words), "cut_power", when, tell=lambda _: "nobody knows yet")
 
     def tries(self, token: str, account: str, amount: int, when: str) -> None:
-        """Deliver a job that should change no balance, with a power cut set. Ignore the result."""
+        """Deliver a payment job with a power cut scheduled for the next commit, and ignore the result.
+
+        This is for a job that should change no balance.
+        """
         self.cut_power(when)
         # If the receiver commits, the power cut raises, which would fail the check with `Broken`.
         with suppress(Broken):

@@ -1,4 +1,4 @@
-"""Runs two threads, A and B, on the whole queue of ex07 or ex17. whole_queue_races.py has the checks.
+"""Runs two threads, A and B, on the queue of ex07 or ex17, for the checks in whole_queue_races.py.
 
 A check describes a `Race`, which is then run in many interleavings. `require_results` lists the pairs of
 results that a right queue can give. For any other rule, `require` takes a judge of the check's own:
@@ -35,7 +35,10 @@ def poll(worker_id: str) -> Call:
 
 
 def report(method: str, poll_index: int) -> Call:
-    """Return a complete, a fail or a renew on the lease from the setup's call at this index."""
+    """Return a race-test call of `complete`, `fail` or `renew`.
+
+    The call uses the lease that the setup's poll at `poll_index` returned.
+    """
     lease = (Take(BEFORE, poll_index, "job_id"), Take(BEFORE, poll_index, "token"))
     arguments = {"complete": (), "fail": ("disk full",), "renew": (20_000,)}[method]
     return Call(f"{method}, with the token from above", method, (*lease, *arguments))
@@ -86,7 +89,7 @@ class Results(NamedTuple):
 
 
 def either_way(first: str, second: str) -> list[Results]:
-    """Allow either thread to get the first result, if the other gets the second."""
+    """Return both ways of assigning these two results to the threads A and B."""
     return [Results(first, second), Results(second, first)]
 
 
@@ -112,7 +115,10 @@ def require(case: Case, queue: AnswerClass, race: Race, judge: Judge) -> None:
 def constructor_arguments(
     queue: AnswerClass, clock: Library, max_attempts: int, backoff: int = 0
 ) -> tuple[Library | int, ...]:
-    """Return the arguments of the answer's queue. ex17 takes its policy as one object."""
+    """Return the constructor arguments of the answer's queue.
+
+    ex17 takes its policy as one object.
+    """
     policy = (max_attempts, backoff, backoff)  # the base is also the cap
     if queue.settings_class:
         return clock, Library(queue.settings_class, policy, answers_first=True)
@@ -144,10 +150,10 @@ def _misses_its_job(call: Call, result: str, allowed: Sequence[str]) -> bool:
 
 
 def crash(seen: Seen, label: str) -> Wrong | None:
-    """Return a failure if thread A or B raised an error other than the queue's own refusals, else None.
+    """Return a failure if thread A or B raised an error other than the queue's own rejections, else None.
 
     After a thread switch, such an error is a symptom of the race and gets the race's `label`. Without a switch,
-    it is labelled as a plain error.
+    it is labeled as a plain error.
     """
     for thread in ("A", "B"):
         for index, got in enumerate(seen.of(thread)):
@@ -175,7 +181,7 @@ def rejected_with(error: str) -> str:
 
 
 def describer(queue: AnswerClass) -> Callable[[Got], str]:
-    """Return `describe` for one exercise: only the errors that its task names count as refusals."""
+    """Return a `describe` function that treats only one exercise's errors as rejections."""
     return partial(describe, refusals=(queue.error, *COMMON_REFUSALS))
 
 

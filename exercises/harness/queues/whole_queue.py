@@ -1,4 +1,4 @@
-"""Drives the whole queue of ex07 and ex17: each call goes to the answer and the oracle, and they must agree.
+"""Drives the queue of ex07 and ex17, making each call on both the answer and the oracle.
 
 Visible and hidden checks use the same steps. When a result is wrong, the oracle's state is used to label the
 failure with the known mistake that would give that result. The diagnosis matches those labels with each
@@ -37,7 +37,7 @@ UNKNOWN = "UnknownJobError"
 MADE_UP = "a made-up token"
 SETTINGS = {"max_attempts": 3, "base_backoff": 1_000, "max_backoff": 60_000}
 QUEUE = AnswerClass("JobQueue", clock=True, settings=SETTINGS, error=STALE)
-RENEWED_SHARE = 0.3  # of the leases in a `walk`: they are renewed at once
+RENEWED_SHARE = 0.3  # of the leases in a `walk`: they are renewed immediately
 ALPHABETICAL = "in alphabetical order"
 SHORTENED = "shortened"
 # The steps of a `walk`, each with its weight.
@@ -54,7 +54,11 @@ class WholeQueue:
     def __init__(
         self, case: Case, most: int = 3, base: int = 1_000, cap: int = 60_000, *, tokens: bool = False
     ) -> None:
-        """Create the queue at t=0 with this retry policy. With `tokens`, require every token to be new."""
+        """Create the queue at t=0 with this retry policy.
+
+        `most` is the maximum number of attempts, and `base` and `cap` are the first and the longest backoff.
+        With `tokens`, every token must be new.
+        """
         self.oracle = Oracle(most, base, cap)
         self.queue = QueueDriver(self.declared, case, most, base, cap)
         self.queue.leases["somebody"] = made_up(1)
@@ -79,7 +83,7 @@ class WholeQueue:
         return self.queue.now
 
     def at(self, instant: int) -> None:
-        """Let time pass until `instant`."""
+        """Advance the clock to `instant`, in milliseconds."""
         self.queue.at(instant)
 
     def passes(self, millis: int) -> None:
@@ -90,7 +94,7 @@ class WholeQueue:
     def submit(
         self, type: str = "mail", payload: str = "", priority: int = 0, run_at: int | None = None
     ) -> int:
-        """Submit a job; return its number."""
+        """Submit a job to both the answer and the oracle, and return its number."""
         number = self.oracle.submit(self.now, priority, run_at).number
         when = "" if run_at is None else f", run_at {seconds(run_at)} s"
         words = f"submit {type}, priority {priority}{when}"
@@ -101,7 +105,10 @@ class WholeQueue:
         return number
 
     def poll(self, worker_id: str = "A", lease_millis: int = 10_000, called: str = "") -> HeldLease:
-        """Let a worker poll; it must get the best ready job, or nothing."""
+        """Poll as this worker, require the same job as from the oracle, and return the lease.
+
+        If no job is ready, the lease has an empty job id.
+        """
         job = self.oracle.poll(self.now, lease_millis, len(self.handed_out))
         gives = None if job is None else job.id
         with self._labelling_missed_job(gives):
@@ -118,15 +125,15 @@ class WholeQueue:
         return held
 
     def forged(self, held: str) -> None:
-        """Try to complete a running job with near misses of its token, and require each to be refused."""
+        """Try to complete a running job with slightly altered tokens, and require each to be rejected."""
         self.queue.forged(held, gives=("refused", RUNNING))
 
     def complete(self, held: str | HeldLease) -> None:
-        """Complete a lease's job, and require the queue to accept or refuse that as the oracle does."""
+        """Complete a lease's job, and require the queue to accept or reject that as the oracle does."""
         self.report(held)
 
     def fail(self, held: str | HeldLease, error: str) -> None:
-        """Fail a lease's job, and require the queue to accept or refuse that as the oracle does."""
+        """Fail a lease's job, and require the queue to accept or reject that as the oracle does."""
         self.report(held, error)
 
     def report(self, held: str | HeldLease, error: str | None = None, number: int | None = None) -> None:
@@ -145,7 +152,10 @@ class WholeQueue:
         self._view_change(job.number)
 
     def renew(self, held: str | HeldLease, lease_millis: int) -> None:
-        """Renew a lease, and require the same outcome as in the oracle. Skipped if the queue has no `renew`."""
+        """Renew a lease, and require the same outcome as in the oracle.
+
+        This does nothing if the exercise's queue has no `renew`.
+        """
         if "renew" in self.declared.lacks:
             return
         held = self.queue.find(held)
@@ -180,12 +190,12 @@ class WholeQueue:
         return (number - 1) % len(self.oracle.jobs) + 1
 
     def cancel(self, number: int) -> None:
-        """Cancel a job."""
+        """Cancel a job, and require the queue to accept or reject that as the oracle does."""
         number = self._existing(number)
         self._change_state("cancel", number, accepted=self.oracle.cancel(self.now, number))
 
     def retry_dead(self, number: int) -> None:
-        """Redrive a job, and require the queue to accept or refuse that as the oracle does."""
+        """Redrive a job, and require the queue to accept or reject that as the oracle does."""
         number = self._existing(number)
         accepted = self.oracle.retry_dead(self.now, number)
         self._has_redriven = self._has_redriven or accepted
@@ -196,11 +206,11 @@ class WholeQueue:
         self.oracle.expire_due(self.now)
         for number in numbers:
             job = self.oracle.jobs[self._existing(number)]
-            seen: dict[str, object] = {"status": job.status, "attempts": job.attempts}
+            wanted: dict[str, object] = {"status": job.status, "attempts": job.attempts}
             if job.priority:
-                seen["priority"] = job.priority
+                wanted["priority"] = job.priority
             with broken_as(f"when {job.status}"):
-                self.queue.view(job.id, **seen, last_error=job.last_error)
+                self.queue.view(job.id, **wanted, last_error=job.last_error)
 
     def view_run_at(self, number: int) -> None:
         """View a job, and require its `next_run_at` to match the oracle's."""
@@ -255,7 +265,10 @@ class WholeQueue:
         self.queue.refuses(words, method, *args, error=error, effect=lambda: How.ACCEPTED)
 
     def _require_new_token(self, held: HeldLease) -> None:
-        """Require a new token. Label a repeated one with the job and the time of its earlier hand-out."""
+        """Require that no earlier lease had this lease's token.
+
+        The failure label says whether the earlier lease was for another job, or from the same millisecond.
+        """
         for earlier, polled_at in zip(self.handed_out, self._polled_at, strict=True):
             if earlier.token != held.token:
                 continue
@@ -268,7 +281,11 @@ class WholeQueue:
                 self.queue.differ(earlier, held)
 
     def _label_choice(self, wanted: str, got: Any) -> str:
-        """Label a poll's wrong job. After a right choice, a wrong one doesn't show a reversed comparison."""
+        """Return the failure label for a poll that delivered the job `got` instead of `wanted`.
+
+        If an earlier poll has rightly preferred a higher priority, the answer's comparison can't be reversed.
+        So the label "lowest priority" isn't used then.
+        """
         label = _wrong_choice(self.oracle, wanted, got, self.now)
         if label == "lowest priority" and self._has_preferred:
             return "a lower priority this time"
@@ -286,7 +303,10 @@ class WholeQueue:
 
     @contextmanager
     def _labelling_acceptance(self, method: str, job: Job) -> Iterator[None]:
-        """Label a wrongly accepted report in the `with` block with whether the answer had expired the lease."""
+        """If the `with` block wrongly accepts a report, add details to the failure label.
+
+        The details are the method, the job's status, and whether the answer had expired the lease.
+        """
         try:
             with broken_as(f"{method} of {job.status}"):
                 yield
@@ -296,15 +316,21 @@ class WholeQueue:
             raise
 
     def _hand_out_of(self, held: HeldLease) -> int | None:
-        """Return the oracle's name for a lease, its place in `handed_out`; None for a made-up one."""
+        """Return the oracle's identifier for a lease, or None for a made-up lease.
+
+        The identifier is the lease's index in `handed_out`.
+        """
         return self.handed_out.index(held) if held in self.handed_out else None
 
 
-# -- in which way a wrong value is wrong; whether it is wrong, is not decided here --------------------
+# -- failure labels, which are used only if the caller finds that the value is wrong -------------------
 
 
 def _wrong_choice(oracle: Oracle, wanted: str, got: Any, now: int) -> str:
-    """Say what is wrong with handing out the job `got` instead of `wanted`. The oracle has polled already."""
+    """Return the failure label for delivering the job `got` instead of `wanted`.
+
+    The oracle has polled already.
+    """
     jobs = {job.id: job for job in oracle.jobs.values()}
     best = jobs[wanted]
     other = jobs.get(got) if isinstance(got, str) else None
@@ -332,23 +358,23 @@ def _wrong_date(oracle: Oracle, job: Job, got: Any, now: int) -> str:
     base = oracle.base
     doubled = oracle.base * 2 ** max(job.attempts - 1, 0)
     # First the wrong instants, then the wrong lengths of the backoff. Of equal keys, the later one wins.
-    names = {
+    labels_by_time = {
         job.run_at_before: "as before",
         now + min(oracle.cap, doubled): "counted from now",
         job.ended_at: "no rest",
     }
-    rests = {
+    labels_by_delay = {
         2 * doubled: "twice as long",
         doubled: "longer than the longest",
         base * job.attempts: "one base more each time",
         base: "always the base",
         doubled // 2: "half as long",
     }
-    return names.get(got) or rests.get(got - job.ended_at) or "other"
+    return labels_by_time.get(got) or labels_by_delay.get(got - job.ended_at) or "other"
 
 
 def _wrong_letters(wanted: list[str], got: Any) -> str:
-    """Say what is wrong with a list of dead letters."""
+    """Return the failure label for a list of dead letters that differs from `wanted`."""
     if not isinstance(got, list):
         return "no list"
     if got == sorted(wanted):
@@ -389,7 +415,7 @@ class Noted:
 
 
 def walk(noted: Noted, chance: random.Random, calls: int) -> None:
-    """Make `calls` random calls on the queue, at and around the times at which leases and backoffs end."""
+    """Make `calls` random calls on the queue, near the times when leases expire or jobs become ready."""
     queue = noted.queue
     leases = list[str]()  # the names of the leases so far; each poll's last argument names its lease
 

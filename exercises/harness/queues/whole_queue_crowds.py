@@ -1,6 +1,6 @@
-"""The crowded scripts of ex07 and ex17, for their family "anything". crowds.py explains a `Crowd`.
+"""The scripts with many jobs that the hidden check "anything" of ex07 and ex17 runs.
 
-A policy is the maximum number of attempts, the base of the backoff, and its cap.
+crowds.py explains a `Crowd`. A policy is the maximum number of attempts, the base of the backoff, and its cap.
 """
 
 from exercises.grader.judging.case import Case
@@ -106,7 +106,10 @@ CROWDS = (
 
 
 def check_order_in_crowds(case: Case, kind: type[WholeQueue]) -> None:
-    """Require the answer to keep many jobs and leases in order. `kind` is the driver's class."""
+    """Require the answer to keep many jobs and leases in order.
+
+    `kind` is the driver's class.
+    """
     if "renew" in kind.declared.lacks:
         removal_walks(case, kind, ("complete", "fail", "cancel"), policy=(1,))
         crowded_walks(case, kind, (*CROWDS, *LEASES_WITHOUT_RENEWALS))

@@ -1,8 +1,8 @@
-"""The hidden checks of ex07 and ex17, and one visible check that needs code. `kind` is the driver's class.
+"""The hidden checks of ex07 and ex17, and one visible check that needs code.
 
 A family is a script with random values. A report names only the family, so that a learner can't fit the answer
 to the script. The scripts state no results: `WholeQueue` compares every call with the oracle. Each check's
-docstring is shown to the learner.
+docstring is shown to the learner. The argument `kind` is the driver's class.
 """
 
 import random
@@ -48,7 +48,7 @@ def _letters(views: Any) -> str:
 
 
 RUNS_PER_FAMILY = 3
-ABOUT_TOKENS = {"tokens", "anything"}  # only there a repeated token breaks the promise
+ABOUT_TOKENS = {"tokens", "anything"}  # only these families treat a repeated token as a failure
 
 
 def run_hidden(
@@ -352,7 +352,10 @@ def anything(case: Case, kind: type[WholeQueue]) -> None:
 
 
 def _double_up_to_a_year(case: Case, kind: type[WholeQueue]) -> None:
-    """Require each backoff from 1 ms up to a cap of a year, which takes 35 doublings."""
+    """Require the right backoff after each failure, from 1 ms up to a cap of one year.
+
+    Reaching that cap takes 35 doublings.
+    """
     case.retell(())
     queue = kind(case, most=40, base=1, cap=YEAR_MILLIS)
     queue.views_changes = False

@@ -1,7 +1,8 @@
-"""The race checks of ex07 and ex17: two workers at the same time. `queue` declares the answer's class.
+"""The checks of ex07 and ex17 in which two threads call the queue at the same time.
 
 Each check describes one or more races, and two_threads.py runs them. A function that takes a `Seen` judges one
-interleaving, and returns what is wrong with it, or None. Each check's docstring is shown to the learner.
+interleaving, and returns what is wrong with it, or None. Each check's docstring is shown to the learner. The
+argument `queue` declares the answer's class.
 """
 
 from functools import partial
@@ -81,7 +82,10 @@ def no_deadlock(case: Case, queue: AnswerClass) -> None:
 
 
 def _call_of_each_method(queue: AnswerClass, job_id: str, poll_index: int) -> dict[str, Call]:
-    """Return one call of each of the queue's methods, for the job that this call of the setup has leased."""
+    """Return one race-test call for each of the queue's methods, by the method's name.
+
+    The calls are about `job_id`, which the setup's poll at `poll_index` has leased.
+    """
     reports = [report(method, poll_index) for method in ("complete", "fail", "renew")]
     by_id = [on_job(method, job_id) for method in ("cancel", "retry_dead", "view")]
     calls = [*reports, *by_id, SUBMIT, poll("B"), DEAD_LETTERS]
@@ -183,6 +187,7 @@ def seen_and_had(case: Case, queue: AnswerClass) -> None:
 
 
 def _b_gets_the_job_that_it_saw_pending(seen: Seen) -> Wrong | None:
+    """Return a failure if B saw J1 as PENDING but its poll missed J1, or if a thread crashed."""
     view, lease = seen.of("B")
     if view.field("status") == "PENDING" and lease.field("job_id") != "J1":
         found = f"J1 is PENDING; B gets {describe(lease)}"
@@ -302,7 +307,10 @@ def _first_submit_goes_first(seen: Seen) -> Wrong | None:
 
 
 def _redriven_job_goes_last(seen: Seen) -> Wrong | None:
-    """J1 dies only after J2's submit. So if its redrive is accepted, it's ready later than J2."""
+    """Return a failure if J1 was redriven, and the next poll doesn't get J2.
+
+    J1 dies only after J2's submit. So if its redrive is accepted, J1 is ready later than J2.
+    """
     (redrive,) = seen.of("A")
     (lease,) = seen.of(AFTER)
     if redrive.kind == "value" and lease.field("job_id") != "J2":
@@ -311,14 +319,15 @@ def _redriven_job_goes_last(seen: Seen) -> Wrong | None:
 
 
 def _ready_before_it_is_handed_out(seen: Seen) -> Wrong | None:
+    """Return a failure if J1 was delivered before its `next_run_at`."""
     lease_until = seen.of("B")[0].field("lease_until")
     run_at = seen.of(AFTER)[0].field("next_run_at")
     if lease_until is None or run_at is None:
         return None
-    handed_out_at = lease_until - LEASE_MILLIS
-    if run_at <= handed_out_at:
+    delivered_at = lease_until - LEASE_MILLIS
+    if run_at <= delivered_at:
         return None
-    found = f"delivered at {seconds(handed_out_at)} s, ready at {seconds(run_at)} s"
+    found = f"delivered at {seconds(delivered_at)} s, ready at {seconds(run_at)} s"
     return Wrong("J1 is ready before it is delivered", found, "handed out before its run_at")
 
 

@@ -1,7 +1,7 @@
-"""Long runs of calls to an answer's queue. They run in its process, since a round trip for each is too slow.
+"""Makes long runs of calls to an answer's queue, inside the answer's process.
 
-A `LongRun` makes its calls in short batches, because a time limit applies to a command as a whole. long_runs.py
-is the grader's side of that.
+A round trip from the grader for each call would be too slow. A `LongRun` makes its calls in short batches,
+because a time limit applies to a command as a whole. long_runs.py is the grader's side of that.
 
 reports/interview.py uses `steps_per_poll` to show how a poll's cost grows. It counts steps instead of timing
 them: lines through `sys.settrace`, and comparisons through `_Number`.
@@ -36,14 +36,17 @@ Calls = Generator[None, None, Any]
 
 
 class LongRun:
-    """Makes a generator's calls, a batch at a time."""
+    """Runs a generator that calls the queue, one batch of calls at a time."""
 
     def __init__(self, calls: Calls) -> None:
         self._calls = calls
         self._batches = 0
 
     def go_on(self) -> list[Any] | None:
-        """Make the next batch of calls. After the last, return a list that holds the result."""
+        """Make the next batch of calls.
+
+        Return None while calls remain. After the last call, return a list that holds the result.
+        """
         self._batches += 1
         deadline = perf_counter() + BATCH_SECONDS
         # A print in each of thousands of calls would break the limit on output.
@@ -59,7 +62,7 @@ class LongRun:
 
 
 class ManyLeases(LongRun):
-    """Has jobs handed out and fail, on a queue without backoff, until a token repeats.
+    """Polls and fails jobs on a queue without backoff, until a token repeats.
 
     The result is None, or the token with the number and the job of both its leases.
     """
@@ -72,7 +75,7 @@ class ManyLeases(LongRun):
 
     def _until_a_token_repeats(self) -> Calls:
         earlier: dict[Any, list[Any]] = {}  # by token
-        with suppress(Exception):  # whatever else goes wrong is another check's business
+        with suppress(Exception):  # other checks report any other error
             for lease in self._leases():
                 if lease is not None:
                     place = [len(earlier) + 1, lease.job_id]
@@ -83,7 +86,10 @@ class ManyLeases(LongRun):
         return None
 
     def _leases(self) -> Generator[Any, None, None]:
-        """Yield after each call: the lease after a poll, and None after any other."""
+        """Submit, poll and fail jobs many times, yielding after each call.
+
+        The value is the lease after a poll, and None after any other call.
+        """
         for _ in range(JOBS):
             self._queue.submit(*self._submit_args)
             yield None
@@ -99,7 +105,7 @@ class ManyLeases(LongRun):
 
 
 class ManyFailures(LongRun):
-    """Runs `Workload.failures`."""
+    """A `LongRun` that fails one job many times, through `Workload.failures`."""
 
     def __init__(self, workload: "Workload", attempts: int, base: int, cap: int, **options: bool) -> None:
         super().__init__(workload.failures(attempts, base, cap, **options))
@@ -131,17 +137,20 @@ class Workload:
         self._calls_sqlite = False
 
     def now(self) -> int:
-        """Return the time. The workload is the queue's clock."""
+        """Return the simulated time, since the queue uses this workload as its clock."""
         return self._number(self._instant)
 
     def failures(self, attempts: int, base: int, cap: int, **options: bool) -> Calls:
-        """Fail one job `attempts` times, and return its last backoff in ms; None if a poll finds nothing."""
-        # A limit that is off by one is another check's business.
+        """Fail one job `attempts` times, yielding after each poll and each failure.
+
+        The generator returns the last backoff in milliseconds, or None if a poll finds nothing.
+        """
+        # Allow twice the attempts, because another check reports a limit that is off by one.
         queue = self._create(2 * attempts, base, cap, **options)
-        longest_wait = 2 * cap if options.get("jitter") else cap
+        max_delay = 2 * cap if options.get("jitter") else cap
         job_id = queue.submit("mail", "", 0, None)
         for _ in range(attempts):
-            self._instant += longest_wait
+            self._instant += max_delay
             lease = queue.poll("A", LEASE_MILLIS)
             if lease is None:
                 return None
@@ -151,7 +160,10 @@ class Workload:
         return queue.view(job_id).next_run_at - self._instant
 
     def fail_often(self, attempts: int, base: int, cap: int) -> Any:
-        """Return the result of `failures` in one command. Teachers' copies of ex17 call this."""
+        """Fail one job `attempts` times in one command, and return the result of `failures`.
+
+        Teachers' copies of ex17 call this.
+        """
         run = LongRun(self.failures(attempts, base, cap))
         while (result := run.go_on()) is None:
             pass
@@ -212,7 +224,10 @@ class Workload:
         self._submit(number, later=False)
 
     def _count_poll(self, number: int) -> int:
-        """Count the steps of one poll. `_Number` has its counting comparisons only during that poll."""
+        """Poll once, and return the number of lines and comparisons that the poll executes.
+
+        `_CountedInt` counts its comparisons only during that poll.
+        """
         self._steps = 0
         for name in COMPARISONS:
             setattr(_Number, name, self._counting(getattr(int, name)))
@@ -236,7 +251,7 @@ class Workload:
         return counted
 
     def _trace(self, frame: FrameType, event: str, _: Any) -> Any:
-        """Count each line that runs, except those of this module. It's the function for `sys.settrace`."""
+        """Count each line that runs outside this module, as the callback for `sys.settrace`."""
         if frame.f_globals is globals():
             return None
         if event == "line":
