@@ -1,9 +1,9 @@
-"""`jobkit grade`: a whole class, from the course system's download to its gradebook.
+"""Implements `jobkit grade`, which grades a class from a course system's download and fills in its gradebook.
 
 In the order of the work:
 
     downloads/         reads a course system's download
-    owners/            finds out whose file is which
+    owners/            finds which learner each file belongs to
     learner_work/      decides which of a learner's files count
     rosters/           reads the class list, and matches learners with it
     answer_code/       finds an answer's code in a notebook or a file

@@ -1,4 +1,6 @@
-"""A Gradescope autograder: `write_autograder` packs it, and its `run_autograder` script runs this module.
+"""Builds and runs a Gradescope autograder.
+
+`write_autograder` packs the zip file, and the `run_autograder` script in that file runs this module.
 
 Source: Gradescope's autograder specification. The zip's content is unpacked to /autograder/source, a learner's
 files are in /autograder/submission, and the result belongs in /autograder/results/results.json.
@@ -43,7 +45,7 @@ def write_autograder(exercises: Sequence[Exercise], path: Path, *, replace: bool
 
     Raises:
         ExerciseError: The file exists already.
-        OSError: The system doesn't allow it.
+        OSError: The file can't be written.
     """
     # A checkout on Windows can have other line ends, which bash doesn't accept.
     files = {script.name: script.read_bytes().replace(b"\r\n", b"\n") for script in SCRIPTS.iterdir()}
@@ -68,7 +70,10 @@ def write_autograder(exercises: Sequence[Exercise], path: Path, *, replace: bool
 
 
 def _wheel() -> dict[str, bytes]:
-    """Return a wheel of the installed kit, by file name. It's packed here: an install has no build tools."""
+    """Build a wheel of the installed kit, and return its content by its file name.
+
+    The wheel is packed by hand, because an installed kit has no build tools.
+    """
     installed = distribution("jobkit")
     stem = f"jobkit-{installed.version}"
     files: dict[str, bytes] = {}
@@ -89,7 +94,10 @@ def _digest(content: bytes) -> str:
 
 
 def _files_in(folder: Path) -> Iterator[tuple[str, bytes]]:
-    """Yield each file's path, from the folder's name on, and its content. Skip hidden files and caches."""
+    """Yield the path and content of each file in a folder, except hidden files and caches.
+
+    Each path starts with the folder's own name.
+    """
     for path in sorted(folder.rglob("*")):
         name = path.relative_to(folder.parent)
         if path.is_file() and not any(part[0] == "." or part == "__pycache__" for part in name.parts):
@@ -101,7 +109,7 @@ def _zipped(files: Mapping[str, bytes]) -> bytes:
     with zipfile.ZipFile(content, "w") as archive:
         for name, data in files.items():
             member = zipfile.ZipInfo(name)
-            member.create_system = 3  # Unix, also when packed on Windows: only then the mode counts
+            member.create_system = 3  # Unix, even on Windows, or else the file mode is ignored
             mode = EXECUTABLE_FILE if data.startswith(b"#!") else PLAIN_FILE
             member.external_attr = mode << 16  # the upper 16 bits hold the Unix mode
             archive.writestr(member, data, zipfile.ZIP_DEFLATED)
@@ -120,14 +128,14 @@ def results_for(root: Path) -> str:
         exercises[assigned[0]] = with_tasks(exercises[assigned[0]], tasks)
 
     try:
-        found = sort_out(files_below(root / "submission"), list(exercises.values()), LEARNER, only=assigned)
+        download = sort_out(files_below(root / "submission"), list(exercises.values()), LEARNER, only=assigned)
     except ExerciseError as problem:
         expected = ", ".join(f"{name}.py" for name in assigned)
         return json.dumps({"score": 0, "output": f"Not graded: {problem} Hand in only {expected}."})
 
-    found.learners.setdefault(LEARNER, Learner(LEARNER))  # an empty submission needs a record too
+    download.learners.setdefault(LEARNER, Learner(LEARNER))  # an empty submission needs a record too
     with working_folder() as scratch:
-        run = Run(found, exercises, Results(scratch, file_names([LEARNER]), formats=()))
+        run = Run(download, exercises, Results(scratch, file_names([LEARNER]), formats=()))
         run.go(WorkerPool(exercises), at_once=1, on_graded=lambda _: None)
     return gradescope(run.records[0])
 

@@ -1,4 +1,4 @@
-"""Kept for the nbgrader notebooks that release 056418b wrote: their test cell imports `points` from here."""
+"""Re-exports `points` for the nbgrader notebooks from release 056418b, which import it from here."""
 
 from exercises.grader.classroom.notebook import points
 

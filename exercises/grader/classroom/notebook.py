@@ -1,10 +1,10 @@
-"""Writes an exercise as an nbgrader notebook: the task, a cell for the answer, a locked cell that grades it.
+"""Writes an exercise as an nbgrader notebook, with the task, an answer cell and a locked grading cell.
 
 nbgrader takes the number that a test cell shows as the points earned, so partial points count there too.
 Writing the notebook needs neither Jupyter nor nbgrader.
 Source: the notebook format 4.5, and nbgrader's cell metadata, schema version 3.
 
-The answer cell begins with the exercise's starter code, in which a *hole* is a `raise NotImplementedError`.
+The answer cell begins with the exercise's starter code, in which a *stub* is a `raise NotImplementedError`.
 Notebooks that were handed out import `points` from this module, so it must keep its name and its place.
 """
 
@@ -18,6 +18,7 @@ from typing import Any
 from exercises.cell_starter import for_a_cell
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.answer_code.answer_cells import newest_answer
+from exercises.grader.classroom.answer_code.cells import CellKind
 from exercises.grader.classroom.answer_code.required_code import what_to_define
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find, patient
@@ -42,10 +43,8 @@ points("{short}")"""
 def notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
     """Return an exercise's nbgrader notebook, as a dictionary to save as JSON.
 
-    Args:
-        exercise: The exercise.
-        source: Whether nbgrader's marks stand around each hole, for `nbgrader generate_assignment`. Without
-            them it is what learners get.
+    With `source`, nbgrader's solution marks surround each stub, for `nbgrader generate_assignment`. Without
+    the marks, the notebook is the version that learners get.
     """
     starter = for_a_cell(exercise.text("starter.py"), "the last cell").rstrip("\n")
     cells = [
@@ -94,7 +93,13 @@ def write_notebook(exercise: Exercise, path: Path, *, source: bool = False, repl
 
 
 def _cell(
-    name: str, text: str, kind: str, *, solution: bool = False, locked: bool = False, points: int | None = None
+    name: str,
+    text: str,
+    kind: CellKind,
+    *,
+    solution: bool = False,
+    locked: bool = False,
+    points: int | None = None,
 ) -> dict[str, Any]:
     nbgrader: dict[str, Any] = {
         "schema_version": 3,
@@ -120,12 +125,12 @@ def _cell(
 
 
 def points(name: str, cells: Sequence[str] | None = None) -> int:
-    """Check the newest cell with an answer to this exercise; print the report and return the points.
+    """Check the newest cell that answers an exercise, print the report, and return the points earned.
 
-    Nothing goes to standard error: nbgrader would take it for a failure.
+    Nothing is written to standard error, because nbgrader would treat that as a failure.
 
     Args:
-        name: The exercise.
+        name: The exercise's name, such as "ex03".
         cells: The texts of the cells that were run, oldest first; by default those of this notebook.
     """
     exercise = find(name)

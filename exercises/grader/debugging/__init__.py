@@ -1,4 +1,4 @@
-"""Runs one check with the answer in this process, under a debugger: without time limits, and without points.
+"""Runs one check on a learner's code in this process, under a debugger, with no time limits or points.
 
 session.py       chooses the check, and the call to stop at
 plan.py          the records of that choice

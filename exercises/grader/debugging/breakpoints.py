@@ -6,7 +6,7 @@ from exercises.grader.judging.syntax import parse
 
 
 def first_breakpoint(source: str) -> int | None:
-    r"""Return the number of the first line that calls `breakpoint` or `set_trace`; None if there is none.
+    r"""Return the number of the first line that calls `breakpoint` or `set_trace`, or None.
 
     >>> first_breakpoint("# breakpoint()\nimport pdb; pdb.set_trace()")
     2

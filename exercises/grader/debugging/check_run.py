@@ -17,7 +17,10 @@ from jobqueue.installation import jobkit
 
 @dataclass(frozen=True, slots=True)
 class AnswerCode:
-    """The code of an answer to an exercise. `helpers` has the learner's modules that it imports, by path."""
+    """The code of a learner's answer to an exercise.
+
+    `helpers` has the learner's modules that the answer imports, by path.
+    """
 
     exercise: Exercise
     path: Path  # absolute, because the answer runs in a temporary folder
@@ -36,7 +39,7 @@ def run_check(
     load_command: Message,
     carry_out: Callable[[Message, Step], Message],
 ) -> str:
-    """Run the check that gave this result again, and return a sentence on how it ended.
+    """Rerun the check that gave this result, and return a sentence that says how it ended.
 
     Args:
         answer: What to check.
@@ -45,7 +48,7 @@ def run_check(
         carry_out: Gets each command with its step, and returns the answer's reply.
 
     Raises:
-        CannotDebugError: The check steers threads.
+        CannotDebugError: The check controls the order in which threads run.
     """
     kits_handles: set[str] = set()
 

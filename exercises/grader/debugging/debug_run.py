@@ -1,7 +1,7 @@
 """Runs a check under the debugger, and stops where session.py has planned it.
 
-A check can run many scripts, each on a new object, and the learner debugs only one. The steps before that
-script run silently, and their breakpoints are ignored.
+A *script* is a sequence of calls to the learner's code. A check can run many scripts, each on a new object, and
+the learner debugs only one. The steps before that script run silently, and their breakpoints are ignored.
 """
 
 import io
@@ -18,9 +18,9 @@ from exercises.grader.debugging.plan import Message, Plan, Step
 
 
 def debug_run(answer: AnswerCode, plan: Plan, announce: Callable[[str], None]) -> str | None:
-    """Run the planned check, and call `announce` with each call of the debugged script.
+    """Run the planned check under the debugger, and call `announce` with each call being debugged.
 
-    Return a sentence on how the check ended; None if the learner quit.
+    Return a sentence that says how the check ended, or None if the learner quit.
     """
     debugger = debugger_for(answer.path)
     stops = _Stops(plan, debugger, announce)
@@ -47,11 +47,14 @@ def debug_run(answer: AnswerCode, plan: Plan, announce: Callable[[str], None]) -
 
 
 class _Quit(BaseException):
-    """The learner has quit the debugger. It's no `Exception`, so that no check catches it."""
+    """The learner has quit the debugger.
+
+    This isn't a subclass of `Exception`, so that no check catches it.
+    """
 
 
 class _Stops:
-    """Counts the steps of a run, and stops the debugger in those that the plan names."""
+    """Counts the steps of a check, and stops the debugger at the steps that the plan names."""
 
     def __init__(self, plan: Plan, debugger: Debugger, announce: Callable[[str], None]) -> None:
         self._plan = plan
@@ -66,12 +69,15 @@ class _Stops:
 
     @property
     def reply_from_dry_run(self) -> Message | None:
-        """The reply that the dry run saved for the current step, if that comes before the debugged script."""
+        """The reply that the dry run recorded for the current step, or None.
+
+        Only the steps before the debugged script reuse a recorded reply.
+        """
         earlier_steps = self._plan.earlier_steps
         return earlier_steps[self._step_index].reply if self._step_index < len(earlier_steps) else None
 
     def begin(self, step: Step) -> None:
-        """Move on to the next step."""
+        """Advance to the next step, and announce its call if it's part of the debugged script."""
         self._step_index += 1
         if self.is_in_script:
             self._debugger.heed_breakpoints(on=True)
@@ -79,12 +85,15 @@ class _Stops:
                 self._announce(step.words)
 
     def at_breakpoint(self, *_: object, **__: object) -> None:
-        """Stop in the caller. The answer calls this in place of `breakpoint`."""
+        """Stop the debugger in the calling frame, if the current step is being debugged.
+
+        The learner's code calls this method in place of `breakpoint`.
+        """
         if self.is_in_script:
             self._debugger.stop_in(sys._getframe(1))  # noqa: SLF001  the documented way to the caller
 
     def wrap(self, function: Function) -> Function:
-        """Return the function. In the step to stop at, it's wrapped so that the debugger stops before it."""
+        """Return the function, wrapped so that the debugger stops before it if the plan stops at this step."""
         if self._debugger.has_quit:
             raise BdbQuit  # the crash test retries a job, and nothing would end an endless one
         stop_at = self._plan.stop_at

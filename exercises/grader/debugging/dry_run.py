@@ -1,4 +1,4 @@
-"""Runs a check once, silently and without a stop, to list its steps. session.py plans from those."""
+"""Runs a check once, silently and without stopping, to list the steps from which session.py plans."""
 
 import io
 from contextlib import closing, redirect_stdout, suppress
@@ -14,7 +14,7 @@ from exercises.grader.process.workspace import working_folder
 
 
 def dry_run(answer: AnswerCode, check: CheckResult) -> list[Step]:
-    """Return the steps of a check, with the answer in this process."""
+    """Run a check silently with the learner's code in this process, and return the check's steps."""
     steps: list[Step] = []
 
     def note_breakpoint(*_: object, **__: object) -> None:
@@ -32,7 +32,10 @@ def dry_run(answer: AnswerCode, check: CheckResult) -> list[Step]:
 
 
 def dry_run_in_own_process(answer: AnswerCode, check: CheckResult) -> list[Step]:
-    """Return the steps of a check, up to a call that takes too long. Only a process can be ended for that."""
+    """Run a check with the learner's code in a separate process, and return the check's steps.
+
+    The steps end at a call that takes too long. Only a separate process can be stopped during such a call.
+    """
     exercise = answer.exercise
     steps: list[Step] = []
 

@@ -1,4 +1,6 @@
-"""Lets an answer run in this process, where a debugger can reach it. The grader never does that.
+"""Runs an answer in this process, where a debugger can reach it.
+
+Normal grading never does that.
 
 An answer is a learner's file. dry_run.py goes through a check once to list its steps, and debug_run.py does it
 again under the debugger. Both enter `answer_environment`, and create a `LocalAnswer` inside it.
@@ -28,7 +30,7 @@ Function = Callable[..., Any]
 def answer_environment(
     answer: AnswerCode, debugger: Debugger, on_breakpoint: Callable[..., None]
 ) -> Iterator[None]:
-    """Prepare this process for an answer, and undo all of that afterwards.
+    """Set up this process to run a learner's code, and restore the process afterward.
 
     The answer gets a working folder, its helper modules, and a fixed seed. Its `breakpoint()` calls
     `on_breakpoint`, and the debugger's own breakpoints start switched off.
@@ -54,7 +56,9 @@ def answer_environment(
 
 
 class LocalAnswer(LoadedAnswer):
-    """A `LoadedAnswer` with two hooks. Its methods override those in process/loaded_answer.py.
+    """A `LoadedAnswer` with two hooks for the debugger.
+
+    Its methods override those in process/loaded_answer.py.
 
     Args:
         on_job_run: Gets a step each time the crash test begins a run. All those runs are within one command.
@@ -72,14 +76,17 @@ class LocalAnswer(LoadedAnswer):
         self._job_name: str | None = None  # the job function's, once a crash test has begun
 
     def _run(self, function: Function, args: list[Any], options: dict[str, Any]) -> Any:
-        """Call a function of the answer through `wrap`. An argument can be a handle to one of its objects."""
+        """Call one of the learner's functions through the `wrap` hook.
+
+        An argument can be a handle that stands for one of the learner's objects.
+        """
         if self._wrap is None:
             return super()._run(function, args, options)
         resolved = [self._resolve(arg) for arg in args]
         return self._wrap(function)(*resolved, **options)
 
     def _crash_test(self, order: dict[str, Any]) -> Any:
-        """Run the crash test with the arguments in `order`, and have it announce each of its runs."""
+        """Run the crash test with the arguments in `order`, calling `on_job_run` before each run of the job."""
         self._job_name = order["function"]
         return super()._crash_test(order | {"before_run": self._begin_job_run})
 
@@ -87,7 +94,10 @@ class LocalAnswer(LoadedAnswer):
         self._on_job_run(Step(trace=(), is_call=True, is_job=True))
 
     def _execute(self, code: CodeType) -> dict[str, Any]:
-        """Execute the file. The crash test does that for each attempt, and calls the job without `_run`."""
+        """Execute the learner's file, and return its global names with the job function wrapped.
+
+        The crash test executes the file for each attempt, and calls the job directly instead of through `_run`.
+        """
         names = super()._execute(code)
         if self._wrap and self._job_name is not None and self._job_name in names:
             names[self._job_name] = self._wrap(names[self._job_name])

@@ -1,4 +1,4 @@
-"""The records of a debugging session: the steps of a check, and the plan for where to stop in them."""
+"""Defines the steps of a check, and the plan for where the debugger stops in them."""
 
 from dataclasses import dataclass
 from typing import Any
@@ -19,15 +19,15 @@ class CannotDebugError(ExerciseError):
 
 @dataclass(slots=True)
 class Step:
-    """One command to the answer, or one run of a job under the crash test.
+    """One step of a check, which is a command to the learner's code or one crash test run of a job.
 
     Attributes:
         trace: The check's trace when the step began.
         is_call: Whether it calls the answer for the check, and doesn't only prepare or inspect.
         is_job: Whether it runs a job under the crash test.
-        is_kits_own: Whether it only called an object of the kit, as a look at a table does.
+        is_kits_own: Whether it only called an object of the kit, for example to read a table.
         has_breakpoint: Whether the answer reached a breakpoint in it. The dry run sets this.
-        reply: The reply to a call in the answer's own process. Such a call might never return in this one.
+        reply: The reply to a call that ran in a separate process. The call might never return in this process.
     """
 
     trace: tuple[str, ...]
@@ -39,7 +39,10 @@ class Step:
 
     @property
     def words(self) -> str:
-        """The call as the report shows it, without its result; empty if the report doesn't show it."""
+        """The text of this step's call as the report shows it, without the result.
+
+        It's empty if the report doesn't show the call.
+        """
         if self.trace and self.trace[-1].endswith(UNANSWERED):
             return self.trace[-1].removesuffix(UNANSWERED)
         return ""
@@ -47,7 +50,9 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """Where to stop in a check. Steps are counted from 0.
+    """The place in a check where the debugger stops.
+
+    Steps are counted from 0.
 
     Attributes:
         check: The result that the check got from the grader.

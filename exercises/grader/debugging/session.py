@@ -1,7 +1,8 @@
-"""Chooses the check to debug, and where to stop in it: at a breakpoint, or at the call that the report marks.
+"""Chooses the check to debug, and the breakpoint or call at which the debugger stops.
 
-A failing check runs many scripts while it looks for the shortest, and the report shows only the last one. So
-the check runs twice. A silent dry run counts the calls. The second run heeds breakpoints only in that script.
+A *script* is a sequence of calls that a check makes to the learner's code. A failing check runs many scripts
+while it looks for the shortest, and the report shows only the last one. So the check runs twice. A silent dry
+run counts the calls. The second run stops at breakpoints only in the script that the report shows.
 """
 
 from collections.abc import Callable
@@ -22,32 +23,41 @@ from jobqueue.installation import argument, program
 
 @dataclass(frozen=True, slots=True)
 class Session:
-    """One answer under a debugger: `jobkit check --debug` and `pytest --pdb` get a `Plan`, and `run` it."""
+    """A debugging session for one answer.
+
+    `jobkit check --debug` and `pytest --pdb` get a `DebugPlan` from the session, and pass it to `run`.
+    """
 
     exercise: Exercise
     file: AnswerFile
     text: bytes
 
     def choose(self, result: Result) -> Plan:
-        """Plan a run of the reported check, or else of another that fails, or of one that reaches a breakpoint.
+        """Choose the check to debug, and return the plan for where to stop in it.
+
+        The reported check is preferred, then another failing check. If no check fails, one that reaches a
+        breakpoint is chosen.
 
         Raises:
             CannotDebugError: There is no such check, or none that can run under a debugger.
         """
         failing = [check for check in result.checks if _fails(check)]
         failing.sort(key=lambda check: check is not result.reported_check)  # the reported check first
-        refusals = []
+        errors = []
         for check in failing:
             try:
                 return self.plan(check)
-            except CannotDebugError as refusal:
-                refusals.append(refusal)
-        if refusals:
-            raise refusals[0]
+            except CannotDebugError as error:
+                errors.append(error)
+        if errors:
+            raise errors[0]
         return self._plan_for_breakpoint(result)
 
     def _plan_for_breakpoint(self, result: Result) -> Plan:
-        """Plan a run of the first check that reaches a breakpoint in the answer. No check has failed."""
+        """Return a plan for the first check that reaches a breakpoint in the learner's code.
+
+        This is used when no check has failed.
+        """
         code = code_of(self.file, self.text)
         if code is None or first_breakpoint(code.source) is None:
             state = result.reported_check.reason.rstrip(".") if result.reported_check else "All checks pass"
@@ -63,7 +73,7 @@ class Session:
         )
 
     def plan(self, check: CheckResult) -> Plan:
-        """Make a dry run of a check, and return where to stop in it.
+        """Do a dry run of a check, and return the plan for where the debugger stops in it.
 
         Raises:
             CannotDebugError: The check can't run under a debugger.
@@ -78,9 +88,9 @@ class Session:
         return _plan_from_steps(check, steps)
 
     def run(self, plan: Plan, announce: Callable[[str], None]) -> str | None:
-        """Run the planned check under the debugger, and call `announce` with each call of the script.
+        """Run the planned check under the debugger, and call `announce` with each call being debugged.
 
-        Return a sentence on how the check ended; None if the learner quit.
+        Return a sentence that says how the check ended, or None if the learner quit.
         """
         return debug_run(self._code(), plan, announce)
 
@@ -106,7 +116,7 @@ class Session:
 
 
 def _plan_from_steps(check: CheckResult, steps: list[Step]) -> Plan:
-    """Choose the script to debug, and the step in it to stop at."""
+    """Return a plan that says which of a check's steps to debug, and at which step to stop."""
     calls = [index for index, step in enumerate(steps) if step.is_call]
     if not calls:
         raise CannotDebugError(f"The check ends before it calls your code. {check.reason}".strip())
@@ -133,14 +143,17 @@ def _plan_from_steps(check: CheckResult, steps: list[Step]) -> Plan:
 
 
 def _fails(check: CheckResult) -> bool:
-    """Return whether a check has gone wrong. A task that seems not begun can have a failing script."""
+    """Return whether a check has failed or was stopped.
+
+    A check marked as not attempted also counts as failed if it has a trace of calls.
+    """
     if check.verdict is Verdict.NOT_ATTEMPTED:
         return bool(check.trace)
     return check.verdict in {Verdict.FAIL, Verdict.STOPPED}
 
 
 def _script_start(steps: list[Step], index: int) -> int:
-    """Return the first step of the script that has this step.
+    """Return the index of the first step in the script (sequence of calls) that contains step `index`.
 
     A script's trace starts empty and only grows. So go back until the step before has a longer trace, or until
     a call with an empty trace, such as a constructor or one run of a job.

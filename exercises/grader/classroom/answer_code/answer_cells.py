@@ -49,8 +49,8 @@ class Answer:
 
     Args:
         cell: The cell that holds it.
-        source: Its Python.
-        is_marked: Whether that is an answer cell: it starts with `%%exercise`, or nbgrader marks it.
+        source: Its Python code.
+        is_marked: Whether the cell starts with `%%exercise`, or nbgrader marks it as the answer cell.
     """
 
     cell: Cell
@@ -59,7 +59,9 @@ class Answer:
 
 
 class Notebook:
-    """A notebook that was handed in for one exercise. Nothing in it changes after it's read.
+    """A notebook that was handed in for one exercise.
+
+    The object doesn't change after it's created.
 
     Attributes:
         exercise: That exercise.
@@ -98,20 +100,28 @@ class Notebook:
         self.answers = sorted(answers, key=lambda answer: (not answer.is_marked, -answer.cell.number))
 
     def usable_code(self, cell: Cell, answer: Answer) -> str:
-        """Return a cell's Python without the code that only tries the answer out; "" if it can't be parsed."""
+        """Return a cell's Python code without the statements that only try out the answer.
+
+        Return "" if the cell can't be parsed.
+        """
         try:
             return without_try_outs(as_python(cell.text), self.required, answer.source)
         except (BadNotebookError, *UNREADABLE):
             return ""
 
     def _complete_answers(self, written: Sequence[Answer]) -> list[Answer]:
-        """Return the answers that are complete in one cell. In a test-writing exercise: the answer cells."""
+        """Return the answers that define all required names in one cell.
+
+        For a test-writing exercise, return the answers in marked answer cells.
+        """
         if self.exercise.kind == "tests":
             return [answer for answer in written if answer.is_marked]
         return [answer for answer in written if self.names[answer.cell] == self.required]
 
     def _answers_from_parts(self, parts: Sequence[Answer]) -> list[Answer]:
-        """Join cells that hold one class or test each. Where two define the same name, each gives an answer.
+        """Build complete answers by joining cells that each hold one class or test.
+
+        If two cells define the same name, each of them gives a separate answer.
 
         Cells with `class Queue` and `class Receiver` give one answer. With a second `class Queue` they give
         two, each with the `Receiver` and with another `Queue` that wins.
@@ -128,7 +138,10 @@ class Notebook:
         return answers
 
     def _answers_without_the_class(self) -> list[Answer]:
-        """Return the `%%exercise` cells without the class: they may import it, or misspell its name."""
+        """Return the answers in `%%exercise` cells that don't define the required class.
+
+        Such a cell may import the class, or misspell its name.
+        """
         answers = []
         for cell in self.code_cells:
             magic = EXERCISE_LINE.search(cell.text)
@@ -158,7 +171,10 @@ def _has_nbgraders_mark(exercise: Exercise, cell: Cell) -> bool:
 
 
 def _with_answer_cell_joined(exercise: Exercise, cells: list[Cell]) -> list[Cell]:
-    """Join the pieces of nbgrader's answer cell. Splitting a cell in Jupyter gives each piece its mark."""
+    """Return the cells, with the pieces of a split nbgrader answer cell joined into one.
+
+    When a cell is split in Jupyter, each piece keeps nbgrader's mark.
+    """
     pieces = [cell for cell in cells if _has_nbgraders_mark(exercise, cell)]
     was_duplicated = _defined_twice(required_names_in(exercise, piece.text) for piece in pieces)
     if not pieces or was_duplicated:
@@ -170,7 +186,9 @@ def _with_answer_cell_joined(exercise: Exercise, cells: list[Cell]) -> list[Cell
 
 
 def answer_in(exercise: Exercise, content: bytes) -> str:
-    """Return a notebook's likeliest answer without grading any: its last answer cell, or its last answer.
+    """Return the code of a notebook's most likely answer, without grading anything.
+
+    That is the last marked answer cell, or else the last cell with an answer.
 
     Raises:
         BadNotebookError: The file isn't a notebook, or none of its cells holds an answer.
@@ -179,7 +197,10 @@ def answer_in(exercise: Exercise, content: bytes) -> str:
 
 
 def answer_text(exercise: Exercise, file_name: str, content: bytes) -> str:
-    """Return the Python of a script, or of a notebook's likeliest answer; "" if the file can't be read."""
+    """Return the Python code of a script, or of a notebook's most likely answer.
+
+    Return "" if the file can't be read.
+    """
     try:
         return answer_in(exercise, content) if is_notebook(file_name) else without_magics(source_of(content))
     except (BadNotebookError, ValueError):
@@ -187,7 +208,7 @@ def answer_text(exercise: Exercise, file_name: str, content: bytes) -> str:
 
 
 def newest_answer(exercise: Exercise, texts: Sequence[str]) -> str | None:
-    """Return the Python of the last of these cells that defines all that the task asks for, or None."""
+    """Return the code of the last cell that defines everything that the exercise requires, or None."""
     for cell in reversed(python_cells([Cell(number, text) for number, text in enumerate(texts, 1)])):
         names = required_names_in(exercise, cell.text)
         if names and (exercise.kind == "tests" or names == set(required_names(exercise))):
@@ -202,6 +223,9 @@ def _defined_twice(names_by_cell: Iterable[set[str]]) -> set[str]:
 
 
 def join_sources(texts: Sequence[str]) -> str:
-    """Join Python texts. Imports from `__future__` move to the top, where Python demands them."""
+    """Join pieces of Python code into one text.
+
+    Imports from `__future__` move to the top, where Python requires them.
+    """
     whole = "\n".join(texts)
     return "\n".join([*FUTURE.findall(whole), FUTURE.sub("", whole)])

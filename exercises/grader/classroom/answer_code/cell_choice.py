@@ -1,7 +1,7 @@
 """Decides which of a notebook's answers counts, once single.py has graded each of them.
 
 The learner's intention decides, and not simply the most points: the cell that was run last counts if it's
-among the best, or if the learner clearly gave the better ones up. Otherwise the teacher is asked.
+among the best, or if the learner clearly abandoned the better ones. Otherwise the teacher is asked.
 docs/reference/grading.md has the rules.
 """
 
@@ -22,7 +22,10 @@ CALLED_FINAL = re.compile(r"(?i)\bfinal\b|(?<!not )(?<!n.t )\bgrade this\b")
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """The answer that counts, with a `note` on why, or a `flag` if the teacher has to decide."""
+    """The notebook answer that counts for the grade.
+
+    A `note` explains the choice. A `flag` is set instead if the teacher has to decide.
+    """
 
     answer: Answer
     note: str = ""
@@ -32,7 +35,10 @@ class Choice:
 def choose_answer(
     notebook: Notebook, points: Mapping[Answer, int], ungraded: Collection[Answer] = ()
 ) -> Choice:
-    """Decide which answer counts, given the points of each. The `ungraded` ones couldn't run."""
+    """Decide which of a notebook's answers counts for the grade, given the points of each.
+
+    `ungraded` lists the answers that couldn't run.
+    """
     choice = _by_points_and_order(notebook, points)
     if choice.flag:
         return choice
@@ -84,7 +90,7 @@ def _by_points_and_order(notebook: Notebook, points: Mapping[Answer, int]) -> Ch
 
 
 def _was_given_up(better: Answer, points: int, last: Answer, cells: Sequence[Cell]) -> bool:
-    """Return whether the learner saw the `points` of a better answer, and then went on with a worse one."""
+    """Return whether the learner saw a better answer's points, and still moved on to a worse answer."""
     were_both_checked = better.is_marked and last.is_marked and better.cell.count is not None
     reasons_to_doubt = (
         better.cell.shown_points not in {None, points},  # it was edited after its last run

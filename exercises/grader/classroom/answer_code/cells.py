@@ -1,4 +1,4 @@
-"""Reads a notebook's cells: their text, and what the file records of when each one was run.
+"""Reads a notebook's cells, with their text and any record of when they were run.
 
 answer_cells.py looks for answers in these cells, and cell_choice.py uses the order of their runs.
 Source: the notebook format 4.5; nbgrader's cell metadata; the times that JupyterLab and nbclient can record.
@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 from itertools import takewhile
-from typing import Any
+from typing import Any, Literal
 
 from exercises.grader import ExerciseError
 
@@ -25,6 +25,9 @@ STARTS_WITH_METHOD = re.compile(r"(?:[ \t]*(?:#.*)?\n)*[ \t]+(?:def \w+\( *self\
 
 class BadNotebookError(ExerciseError):
     """A notebook that was handed in can't be read, or holds no answer."""
+
+
+CellKind = Literal["code", "markdown", "raw"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +46,7 @@ class Cell:
 
     number: int
     text: str
-    kind: str = "code"
+    kind: CellKind = "code"
     grade_id: str = ""
     count: int | None = None
     ran_at: int | None = None
@@ -51,7 +54,7 @@ class Cell:
 
     @property
     def is_code(self) -> bool:
-        """Whether Jupyter runs it."""
+        """Whether this is a code cell."""
         return self.kind == "code"
 
 
@@ -90,7 +93,10 @@ def _shown_points(saved: dict[str, Any]) -> int | None:
 
 
 def _run_times(saved: dict[str, Any]) -> Iterator[int]:
-    """Yield when a cell was run: as `%%exercise` notes it in its output, then as Jupyter recorded it."""
+    """Yield each recorded time of a cell's run, in milliseconds since the epoch.
+
+    The times that `%%exercise` saved in its output come first, and then the time that Jupyter recorded.
+    """
     for output in saved.get("outputs") or ():
         with suppress(KeyError, TypeError, ValueError, OverflowError):
             yield int(output["metadata"]["jobkit"]["ran_at"])
@@ -109,7 +115,7 @@ def code_in(content: bytes) -> str:
 
 
 def definition_in_text(cells: Sequence[Cell], names: Collection[str]) -> str:
-    """Say which Markdown or raw cell defines one of these names; "" if none does.
+    """Return a message if a Markdown or raw cell defines one of these names, or else "".
 
     One key press in Jupyter turns a code cell into Markdown, and the answer is then only text.
 
@@ -125,7 +131,10 @@ def definition_in_text(cells: Sequence[Cell], names: Collection[str]) -> str:
 
 
 def python_cells(cells: Sequence[Cell]) -> list[Cell]:
-    """Return the cells that hold Python. One that starts with an indented method joins the cell above it."""
+    """Return the cells that hold Python code.
+
+    A cell that starts with an indented method is joined to the cell above it.
+    """
     joined: list[Cell] = []
     for cell in cells:
         if not cell.is_code or not cell.text.strip() or NOT_PYTHON.match(cell.text):
@@ -138,7 +147,7 @@ def python_cells(cells: Sequence[Cell]) -> list[Cell]:
 
 
 def run_last(cells: Sequence[Cell], notebook: Sequence[Cell]) -> Cell | None:
-    """Return which of some cells was run last; None if the notebook doesn't show that.
+    """Return the cell among `cells` that was run last, or None if the notebook doesn't show that.
 
     Recorded times decide, or else the execution counts. Those start again at 1 in a new kernel, so they prove
     nothing if any two cells of the notebook have the same count.
@@ -155,14 +164,14 @@ def run_last(cells: Sequence[Cell], notebook: Sequence[Cell]) -> Cell | None:
 
 
 def _sole_highest(numbers: Mapping[Cell, int]) -> Cell | None:
-    """Return the cell with the highest number; None if there is a tie, or no cell."""
+    """Return the cell with the highest number, or None if there is a tie or no cell."""
     highest = max(numbers.values(), default=None)
     cells = [cell for cell, number in numbers.items() if number == highest]
     return cells[0] if len(cells) == 1 else None
 
 
 def were_run_in_a_row(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> bool:
-    """Return whether Run All could have given two cells their counts.
+    """Return whether two cells' execution counts could have come from Jupyter's Run All.
 
     The counts of the cells between them prove nothing: those may have been run again, or added, since.
     """
@@ -173,7 +182,10 @@ def were_run_in_a_row(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> boo
 
 
 def label_of(cell: Cell, notebook: Sequence[Cell]) -> str:
-    """Return what the learner calls a cell: the last line of a text cell above it, and its opening comments."""
+    """Return the text with which the learner describes a cell.
+
+    That is the last line of the text cell directly above, followed by the cell's opening comments.
+    """
     lines = list(takewhile(_is_no_code, cell.text.split("\n")))
     cells_above = notebook[: cell.number - 1]
     if cells_above and not cells_above[-1].is_code:

@@ -20,7 +20,7 @@ TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILI
 
 
 def as_python(cell: str) -> str:
-    r"""Return a cell's text without its magics and shell commands. Every line keeps its number.
+    r"""Return a cell's text without its magics and shell commands, keeping the line numbers.
 
     >>> as_python("%%exercise ex03\nx = 1\n")
     '\nx = 1\n'
@@ -51,12 +51,18 @@ def without_magics(script: str) -> str:
 
 
 def is_exported(script: str) -> bool:
-    """Return whether a script has an `%%exercise` cell as Jupyter exports it: with its code in a string."""
+    """Return whether a script was exported from a notebook that has an `%%exercise` cell.
+
+    Jupyter exports such a cell with its code inside a string.
+    """
     return bool(re.search(r"""(?m)^get_ipython\(\)\.run_cell_magic\(['"]exercise['"]""", script))
 
 
 def _without_line_magics(code: str) -> str:
-    """Replace each line magic and shell command by `None`. Code that IPython can't read stays as it is."""
+    """Replace each line magic and shell command with `None`.
+
+    Code that IPython can't read is returned unchanged.
+    """
     try:
         transformer = importlib.import_module("IPython.core.inputtransformer2").TransformerManager()
         transformed = transformer.transform_cell(TIMED.sub(r"\1", code))

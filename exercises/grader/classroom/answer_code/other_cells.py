@@ -14,14 +14,17 @@ from exercises.grader.classroom.answer_code.trimming import SILENT_PRINT, patche
 
 
 def other_code(notebook: Notebook, answer: Answer) -> str:
-    """Return the Python of all other cells. Untouched starters come first, so the learner's code wins."""
+    """Return the Python code of all of a notebook's cells except the answer's cell.
+
+    Unchanged starter cells come first, so that the learner's definitions replace theirs.
+    """
     starters = [starter.cell for starter in notebook.starters]
     cells = starters + [cell for cell in notebook.code_cells if cell not in starters]
     return "\n".join(notebook.usable_code(cell, answer) for cell in cells if cell != answer.cell)
 
 
 def continued(notebook: Notebook, answer: Answer) -> str | None:
-    """Return an answer's source extended by the cells that add to it or patch it; None if none does."""
+    """Return an answer's source plus the cells that extend or patch it, or None if no cell does."""
     cells = _parts_above(notebook, answer) + _cells_below(notebook, answer)
     more_code = "\n".join(notebook.usable_code(cell, answer) for cell in cells)
     more_code = FUTURE.sub("", more_code)  # Python allows these imports only at the top
@@ -55,14 +58,17 @@ def stray_work(notebook: Notebook) -> Cell | None:
 
 
 def _parts_above(notebook: Notebook, answer: Answer) -> list[Cell]:
-    """Return the cells above an answer that define a required name, or patch its class, but are no answers."""
+    """Return the cells above an answer that define a required name or patch its class.
+
+    Cells that are answers or unchanged starter code are left out.
+    """
     excluded = {other.cell for other in (*notebook.answers, *notebook.starters)}
     above = [cell for cell in notebook.code_cells if cell.number < answer.cell.number and cell not in excluded]
     return [cell for cell in above if notebook.names[cell] or _is_patch(notebook, cell, answer)]
 
 
 def _cells_below(notebook: Notebook, answer: Answer) -> list[Cell]:
-    """Return the cells between an answer and the next one, without untouched starters."""
+    """Return the code cells between this answer and the next answer, except unchanged starter code."""
     starters = {starter.cell for starter in notebook.starters}
     answer_cells = {other.cell for other in notebook.answers}
     below = [cell for cell in notebook.code_cells if cell.number > answer.cell.number and cell not in starters]

@@ -1,4 +1,4 @@
-"""Finds the code that an exercise asks for: which names its starter requires, and which a text defines.
+"""Finds the classes and functions that an exercise requires, and which of them a learner's code defines.
 
 The starter is the file that a learner begins with. A stub in it is a `raise NotImplementedError`. In an
 exercise of the kind "tests" no names are required; any test that takes the fixture `make_queue` counts.
@@ -17,14 +17,17 @@ STUB = "raise NotImplementedError"
 
 
 def required_names(exercise: Exercise) -> list[str]:
-    """Return the names of the starter's classes and functions that contain a stub; all if none does."""
+    """Return the names of the starter's classes and functions that the learner has to complete.
+
+    Those are the definitions that mention `NotImplementedError`, or all definitions if none does.
+    """
     definitions = definitions_in(exercise.text("starter.py"))
     to_write = [definition for definition in definitions if "NotImplementedError" in ast.unparse(definition)]
     return [definition.name for definition in to_write or definitions]
 
 
 def what_to_define(exercise: Exercise) -> str:
-    """Name what an answer has to define, for a message."""
+    """Return a phrase that lists the names that an answer has to define, for use in a message."""
     return (
         "a test, like test_order(make_queue)"
         if exercise.kind == "tests"
@@ -33,7 +36,10 @@ def what_to_define(exercise: Exercise) -> str:
 
 
 def required_names_in(exercise: Exercise, cell: str) -> set[str]:
-    """Return which of the task's names a cell defines, even with a syntax error; not `class Queue(Queue)`."""
+    """Return the exercise's required names that a cell defines, even if the cell has a syntax error.
+
+    A class that extends an earlier one of the same name, like `class Queue(Queue)`, doesn't count.
+    """
     if exercise.kind == "tests":
         return set(A_TEST.findall(cell))
 
@@ -50,7 +56,7 @@ def required_names_in(exercise: Exercise, cell: str) -> set[str]:
 
 
 def is_untouched(exercise: Exercise, source: str) -> bool:
-    """Return whether the functions to write are as in the starter, apart from comments and docstrings."""
+    """Return whether the required functions still match the starter, apart from comments and docstrings."""
     own_bodies = {_body(function) for function in required_functions(exercise, source)}
     given_bodies = {_body(function) for function in required_functions(exercise, exercise.text("starter.py"))}
     # Untouched means that a stub is left, and that no function has a body that the starter lacks.
@@ -58,7 +64,10 @@ def is_untouched(exercise: Exercise, source: str) -> bool:
 
 
 def required_functions(exercise: Exercise, source: str) -> list[ast.FunctionDef | ast.AsyncFunctionDef]:
-    """Return the functions and methods that the task asks for in a text; none if Python can't read it."""
+    """Return the syntax nodes of the required functions and methods in `source`.
+
+    The list is empty if the source can't be parsed.
+    """
     try:
         definitions = definitions_in(source)
     except UNREADABLE:
@@ -73,6 +82,9 @@ def required_functions(exercise: Exercise, source: str) -> list[ast.FunctionDef 
 
 
 def _body(function: ast.FunctionDef | ast.AsyncFunctionDef) -> str:
-    """Return a function's code without its docstring and its stub's message, which differ between releases."""
+    """Return a function's body without its docstring and without any `NotImplementedError` message.
+
+    Those two texts differ between releases.
+    """
     steps = function.body if ast.get_docstring(function) is None else function.body[1:]
     return re.sub(rf"{STUB}.*", STUB, "\n".join(map(ast.unparse, steps)))

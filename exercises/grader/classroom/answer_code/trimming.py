@@ -1,6 +1,6 @@
-"""Trims an answer down to what the exercise asks for: its classes, and what they need.
+"""Trims an answer down to the classes that the exercise requires and the code that they need.
 
-Learners leave `input()`, `sys.exit()` and experiments below a right class. Those shouldn't cost points.
+Learners leave `input()`, `sys.exit()` and experiments below a correct class. Those shouldn't cost points.
 single.py grades the `trimmed` text if the answer as handed in can't run. answer_cells.py passes a notebook's
 other cells through `without_try_outs` before it joins them with the answer.
 """
@@ -57,7 +57,7 @@ def extends_its_namesake(definition: ast.stmt) -> bool:
 
 
 def _unneeded(body: Sequence[ast.stmt], wanted: set[str]) -> set[ast.stmt]:
-    """Return the statements that none of the wanted names depends on, directly or not."""
+    """Return the statements that none of the `wanted` names depends on, directly or indirectly."""
     # A star import can provide any name, and one from __future__ changes how the rest is read.
     needed = wanted | {"*", "__future__"}
     # All statements start as unneeded, with the names that they bind. Each round moves some to the needed.
@@ -74,7 +74,7 @@ def _is_docstring(statement: ast.stmt) -> bool:
 
 
 def without_try_outs(cell: str, wanted: set[str], answer: str) -> str:
-    r"""Return a notebook cell's code without the statements that only try the answer out.
+    r"""Return a notebook cell's code without the statements that only try out the answer.
 
     Imports that would replace the answer's own names are always removed. If the cell calls the answer without
     patching it, only its imports and definitions are kept.
@@ -121,7 +121,7 @@ def _replaces_answer(statement: ast.stmt, own_names: set[str]) -> bool:
 
 
 def patches(cell: str, wanted: set[str]) -> bool:
-    """Return whether a cell's Python changes one of these classes, as `Queue.poll = poll` does."""
+    """Return whether a cell's code modifies one of the `wanted` classes, as `Queue.poll = poll` does."""
     for node in ast.walk(parse(cell)):
         match node:
             case (

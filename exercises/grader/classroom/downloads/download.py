@@ -1,11 +1,12 @@
-"""Reads a class's download: a folder or a zip file, and the zip files in it. Nothing is unpacked to disk.
+"""Reads a class's download, which is a folder or a zip file and can contain further zip files.
 
-`files_below` returns a `Listing` with each file's content, which submissions.py sorts. A download holds what
-learners made, so there are limits on its size, and links aren't followed. A file that breaks a limit is listed
-as refused, with the reason; only a download that is too large as a whole raises an error. A first pass
-opens only the zip files and adds up the sizes, so such a download is refused before it fills the memory.
+`read_download` returns a `DownloadListing` with each file's content, which submissions.py sorts. Nothing is
+unpacked to disk. Paths get forward slashes and composed accents (NFC), whichever system packed them.
 
-Paths get forward slashes and composed accents (NFC), whichever system packed them.
+Learners control a download's content, so its size is limited and links aren't followed. A file that exceeds a
+limit is listed in `refused`, with the reason. Only a download that is too large as a whole raises an error. A
+first pass opens only the zip files and adds up the sizes, so that such a download is rejected before it fills
+the memory.
 """
 
 import io
@@ -31,7 +32,7 @@ from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, read_regular
 MEGABYTE = 1_000_000
 MOST_FILES = 50_000
 MOST_UNPACKED_BYTES = 1_000_000_000  # of the files that are read; a picture or a video never is
-DEEPEST_ZIP = 3  # the teacher's, around the course system's, around a learner's
+DEEPEST_ZIP = 3  # a learner's zip file, inside the course system's, inside the teacher's
 LARGEST_NOTEBOOK_BYTES = 10_000_000  # with pictures in it
 LARGEST_ZIP_BYTES = 200_000_000
 GRADESCOPE_METADATA = "submission_metadata.yml"
@@ -43,7 +44,9 @@ DAMAGED = (zipfile.BadZipFile, zlib.error, lzma.LZMAError, RuntimeError, OSError
 
 @dataclass(slots=True)
 class Listing:
-    """The files in a course system's download of submissions. A zip file inside it counts as a folder.
+    """The files in a course system's download of submissions.
+
+    A zip file inside the download counts as a folder.
 
     Args:
         name: The download's own name, without `.zip`.
@@ -60,7 +63,9 @@ class Listing:
 
 
 def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
-    """Read all files in a folder or a zip file. It skips hidden files, and folders like `__pycache__`.
+    """Read all files in a folder or a zip file, except hidden files and folders like `__pycache__`.
+
+    `most` is the maximum number of files.
 
     Raises:
         ExerciseError: It doesn't exist, is damaged, or is beyond a limit.
@@ -78,9 +83,9 @@ def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
                 reader.add_zip(archive, PurePosixPath(), depth=1)
         else:
             raise ExerciseError(f"There is no folder {folder}.")
-    except _RefusedError as refused:
+    except _RefusedError as rejection:
         raise ExerciseError(
-            f"{folder}: {refused}. Is this the file of submissions that you downloaded?"
+            f"{folder}: {rejection}. Is this the file of submissions that you downloaded?"
         ) from None
     except _TooLargeError as excess:
         raise ExerciseError(
@@ -99,12 +104,12 @@ def _without_projects(listing: Listing) -> Listing:
 
 
 def is_notebook(name: str) -> bool:
-    """Whether a file's name is a notebook's, also if a browser has added an ending."""
+    """Return whether a file name is that of a notebook, even if a browser has added an extension."""
     return name.lower().endswith((".ipynb", ".ipynb.txt", ".ipynb.json"))
 
 
 def size_limit(name: str) -> int:
-    """Return the size limit for a file of this name, in bytes; 0 for a kind of file that is never read."""
+    """Return the size limit in bytes for a file of this name, or 0 if such files are never read."""
     if is_notebook(name):
         return LARGEST_NOTEBOOK_BYTES
     if name.lower().endswith(".zip") or name == GRADESCOPE_METADATA:
@@ -129,11 +134,11 @@ def _open_zip(file: Path | IO[bytes]) -> zipfile.ZipFile:
 
 
 class _RefusedError(Exception):
-    """A zip file isn't read; the message says why."""
+    """A zip file is rejected for the reason in the message."""
 
 
 class _TooLargeError(Exception):
-    """The download as a whole is beyond a limit; the message says which."""
+    """The download as a whole exceeds the limit that the message names."""
 
 
 class _Reader:
@@ -142,9 +147,9 @@ class _Reader:
     With `only_measures`, it reads nothing but zip files, and its listing is incomplete.
     """
 
-    def __init__(self, listing: Listing, most_files: int, *, only_measures: bool) -> None:
+    def __init__(self, listing: Listing, max_files: int, *, only_measures: bool) -> None:
         self.listing = listing
-        self._most_files = most_files
+        self._most_files = max_files
         self._only_measures = only_measures
         self._total_files = 0
         self._total_bytes = 0
@@ -193,13 +198,16 @@ class _Reader:
             self.listing.refused[path] = f"it can't be read: {problem.strerror}"
 
     def add_zip(self, archive: zipfile.ZipFile, below: PurePosixPath, depth: int) -> None:
-        """Add a zip file's members under the path `below`. `depth` counts the zip files around them."""
+        """Add a zip file's members to the listing, under the path `below`.
+
+        `depth` is the number of zip files that enclose the members.
+        """
         members = members_to_read(archive)
         is_download = below == PurePosixPath()
         if not members and not is_download:
             raise _RefusedError("it's empty")
 
-        # The directory has the sizes, and zipfile reads no more than it says: a bomb is refused unopened.
+        # zipfile reads no more than the sizes in the zip's directory, so a zip bomb is rejected unread.
         sizes = [
             member.info.file_size for member in members if member.info.file_size <= size_limit(member.name)
         ]
@@ -229,7 +237,10 @@ class _Reader:
             self.listing.refused[path] = "it can't be unpacked: it's damaged, or has a password"
 
     def _add_unread(self, path: PurePosixPath, size: int) -> None:
-        """List a file that isn't read: as refused if it could hold an answer, or else without content."""
+        """Add a file to the listing without reading its content.
+
+        A file that could hold an answer goes into `refused`. Any other file is listed with empty content.
+        """
         limit = size_limit(path.name)
         name = path.name.lower()
         if is_notebook(name) or name.endswith((".py", ".py.txt", ".zip")) or path.name == GRADESCOPE_METADATA:
@@ -240,7 +251,7 @@ class _Reader:
             self.listing.files[path] = b""
 
     def _store_or_unzip(self, path: PurePosixPath, content: bytes, depth: int) -> None:
-        """Add a file that was read. A zip file is opened, and its members are added instead."""
+        """Add a file's content to the listing, or its members if it's a zip file."""
         if not _is_zip(path):
             self.listing.files[path] = content
         elif depth >= DEEPEST_ZIP:
@@ -249,18 +260,21 @@ class _Reader:
             try:
                 with _open_zip(io.BytesIO(content)) as archive:
                     self.add_zip(archive, path, depth + 1)
-            except _RefusedError as refused:  # one learner's zip file doesn't stop the class
-                self.listing.refused[path] = str(refused)
+            except _RefusedError as rejection:  # one learner's zip file doesn't stop the class
+                self.listing.refused[path] = str(rejection)
 
     def _count(self, *, files: int = 0, size: int = 0) -> None:
-        """Add files or bytes to the download's totals. Raise `_TooLargeError` if they pass a limit."""
+        """Add files or bytes to the download's totals.
+
+        Raise `_TooLargeError` if a total exceeds its limit.
+        """
         self._total_files += files
         self._total_bytes += size
         if excess := self._excess(self._total_files, self._total_bytes):
             raise _TooLargeError(excess)
 
     def _excess(self, files: int, size: int) -> str | None:
-        """Say which of the download's limits this many files or bytes exceed; None if they fit."""
+        """Describe the download limit that this many files or bytes exceed, or return None."""
         if files > self._most_files:
             return f"when unpacked, it exceeds the limit of {self._most_files:,} files"
         if size > MOST_UNPACKED_BYTES:
@@ -268,7 +282,10 @@ class _Reader:
         return None
 
     def _unique_path(self, path: PurePosixPath) -> PurePosixPath:
-        """Return a path, with a number added if it's taken: a zip file can hold one name twice."""
+        """Return the path, with a number added if the listing already has that path.
+
+        A zip file can hold the same name twice.
+        """
         free = path
         number = len(self.listing.files)  # not 1, so that many files of one name don't try the same numbers
         while free in self.listing.files:

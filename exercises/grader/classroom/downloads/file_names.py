@@ -1,4 +1,4 @@
-"""Reads the name of one file or folder: the exercise, the person and the version that it names.
+"""Parses the name of a file or folder into the exercise, the person and the version that it mentions.
 
 People name files freely. A name is split at its exercise, and what is left on either side, without words like
 "final" or "copy", is taken for the person:
@@ -26,7 +26,7 @@ EXERCISE = re.compile(
 )
 # Only the kit's own form, "ex01". That is surer than `EXERCISE`: any course can have an "Exercise 1".
 KITS_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")
-# These are cut off a name. None is a surname, so cutting them can't make one person of two.
+# These words are removed from a name. None is a surname, so removing them can't merge two people.
 _EXTRA_WORDS = rf"""
     final | draft | fixed | corrected | revised | updated | backup
     | solutions? | answers? | submissions | test
@@ -49,7 +49,10 @@ GENERIC_NAME = re.compile(
 
 
 class Version(NamedTuple):
-    """The version in a name, such as "final" or "v2". A later one is greater. Without a number, it's 0."""
+    """The version in a file's name, such as "final" or "v2".
+
+    A later version compares as greater. `number` is 0 if the name has no version number.
+    """
 
     is_final: bool
     number: int
@@ -57,13 +60,13 @@ class Version(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Name:
-    """What the name of a file or folder says.
+    """The information in the name of a file or folder.
 
     Args:
         exercises: The ids of the exercises that it names.
         is_numbered: Whether it has a number like ex99, even if there's no such exercise.
         person: What is left once the exercise and words like `final` are gone; empty if nothing is.
-        is_person_first: Whether the person stands before the exercise. Behind it, any word could be a remark.
+        is_person_first: Whether the person comes before the exercise. After it, any word could be a remark.
         is_late: Whether it's marked as late.
         is_test: Whether it's named as pytest's files are.
         is_old: Whether it's marked as a draft, a backup or the like.
@@ -92,7 +95,10 @@ class NameReader:
     """
 
     def __init__(self, exercises: Iterable[str], classes: Iterable[str] = ()) -> None:
-        """Take the exercises' ids and class names. With those, waiting_room.py isn't taken for a person."""
+        """Create a reader from the exercises' ids and class names.
+
+        The words in those are topics, so that a file like waiting_room.py isn't mistaken for a person.
+        """
         self._ids_by_number = {int(short_name(id).removeprefix("ex")): id for id in exercises}
         self._folders: dict[str, Name] = {}  # a cache: each file in a folder asks for its name again
 
@@ -104,11 +110,15 @@ class NameReader:
         self._topic = re.compile(rf"(?i)(?:^|{GAP}+)(?:{any_topic})(?={GAP}|\(|$)")
 
     def file(self, name: str) -> Name:
-        """Return the exercise, person and version in a file's name."""
+        """Parse a file's name into the exercise, person and version that it mentions."""
         return self._read(name, is_file=True)
 
     def folder(self, name: str) -> Name:
-        """Like `file`, for a folder. A `(1)` stays in the person's name, because it can mark a namesake."""
+        """Parse a folder's name into the exercise, person and version that it mentions.
+
+        Unlike in a file's name, a `(1)` stays in the person's name, because it can distinguish two people with
+        the same name.
+        """
         if name not in self._folders:
             self._folders[name] = self._read(name, is_file=False)
         return self._folders[name]
@@ -123,7 +133,7 @@ class NameReader:
         if has_late_mark:
             text = CALLED_LATE.sub("", text)
 
-        # The person stands before the first exercise, or else behind the last.
+        # The person's name comes before the first exercise, or else after the last.
         before, *rest = EXERCISE.split(text)  # "ada_ex01_v2" gives "ada_", "01" and "_v2"
         after = rest[-1] if rest else ""
         person_before = self._person(before, is_file=is_file)
@@ -149,7 +159,10 @@ class NameReader:
         )
 
     def _person(self, part: str, *, is_file: bool) -> str:
-        """Return what is left of a part of a name without its topic and extra words; "" if that's nobody."""
+        """Return the person's name in part of a file or folder name, or "" if there is none.
+
+        The exercise's topic and extra words such as "final" are removed.
+        """
         person = self._topic.sub("", part)
         previous = None
         while person != previous:  # cutting one word off can bring the next to the end: ada_final_v2
@@ -160,9 +173,9 @@ class NameReader:
         return "" if GENERIC_NAME.fullmatch(person) else person
 
 
-def _has_word(remarks: str, words: str) -> bool:
-    """Return whether a text has one of the `words`, which are a pattern like "old|draft"."""
-    return bool(re.search(rf"{GAP}(?:{words})\d*{GAP}", remarks))
+def _has_word(remarks: str, pattern: str) -> bool:
+    """Return whether `remarks` contains a word that matches a pattern like "old|draft"."""
+    return bool(re.search(rf"{GAP}(?:{pattern})\d*{GAP}", remarks))
 
 
 def _version_in(remarks: str) -> Version:
@@ -173,7 +186,7 @@ def _version_in(remarks: str) -> Version:
 
 
 def short_name(exercise_id: str) -> str:
-    """Return an exercise's name for a message.
+    """Return the short form of an exercise's id, for use in messages.
 
     >>> short_name("ex03_tokens")
     'ex03'

@@ -1,4 +1,4 @@
-"""Says which files and folders of a download are nobody's work, so that download.py doesn't read them.
+"""Identifies the files and folders of a download that aren't a learner's work, which download.py skips.
 
 Those are hidden files, what tools leave behind, virtual environments, copies of the kit itself, and the project
 that a lesson builds from an answer. The learner's copies of the lessons are read, but hold no answer to grade.
@@ -11,12 +11,12 @@ from pathlib import PurePosixPath
 from exercises.grader.judging.answers import PROJECT
 
 LEFT_BY_TOOLS = {"__pycache__", "__macosx", "node_modules", "site-packages", "venv", "thumbs.db", "desktop.ini"}
-# A learner who hands in a whole clone of the kit hands in its solutions too. These folders give it away.
+# A learner who hands in a whole clone of the kit hands in its solutions too. These folders identify a clone.
 SIGNS_OF_THE_KIT = {"jobqueue", "exercises", "webui"}
 SKIPPED_IN_A_KIT = {*SIGNS_OF_THE_KIT, "notebooks", "tests", "docs"}
 # The folders of a virtual environment, skipped where they are beside a pyvenv.cfg.
 SKIPPED_IN_AN_ENVIRONMENT = {"bin", "Scripts", "lib", "lib64", "Lib", "include", "Include", "share"}
-# jobkit writes two folders into answers/. That can have any name by now, so their own files identify them.
+# jobkit writes two folders into answers/. A learner can rename answers/, so their files identify them.
 SIGNS_OF_THE_LESSONS = {"lesson.py", "00_contents.ipynb", "00_start_here.ipynb"}
 SIGNS_OF_THE_PROJECT = {"worker.py", "server.py", "test_project.py"}
 SIGN_OF_ANSWERS = re.compile(r"progress\.json|ex\d\d_\w+\.(?:py|md)")
@@ -31,7 +31,10 @@ def is_skipped(name: str) -> bool:
 
 
 def folders_to_enter(folders: Sequence[str], file_names: Sequence[str]) -> list[str]:
-    """Return a folder's subfolders, without those of tools, of a copy of the kit, or of an environment."""
+    """Return the subfolders to search for answers.
+
+    Folders that belong to a tool, a copy of the kit or a virtual environment are left out.
+    """
     wanted = {folder for folder in folders if not is_skipped(folder)}
     if SIGNS_OF_THE_KIT.issubset(folders):
         wanted -= SKIPPED_IN_A_KIT
@@ -56,7 +59,7 @@ def kit_folders_in(paths: Iterable[Parts]) -> set[Parts]:
 
 
 def lesson_folders_in(paths: Iterable[PurePosixPath]) -> set[Parts]:
-    """Return the folders with a learner's copies of the lessons, and jobkit's notebook for each exercise."""
+    """Return the `lessons` folders, which hold a learner's lesson copies and jobkit's exercise notebooks."""
     return {
         path.parent.parts
         for path in paths
@@ -66,7 +69,10 @@ def lesson_folders_in(paths: Iterable[PurePosixPath]) -> set[Parts]:
 
 
 def project_folders_in(paths: Collection[PurePosixPath]) -> set[Parts]:
-    """Return each `answers/my-queue`. It has a copy of the answer beside it, and code that runs that copy."""
+    """Return each `answers/my-queue` project folder among the paths.
+
+    Such a folder holds only a copy of the learner's answer and code that runs the copy.
+    """
     answer_folders = {path.parent for path in paths if SIGN_OF_ANSWERS.fullmatch(path.name)}
     return {
         path.parent.parts

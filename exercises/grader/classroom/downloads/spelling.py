@@ -1,4 +1,4 @@
-"""Normalises names, so that different spellings of one name compare as equal."""
+"""Normalizes names, so that different spellings of one name compare as equal."""
 
 import re
 import unicodedata
@@ -10,7 +10,7 @@ PLAIN_LETTERS = str.maketrans(
 
 
 def spaced(text: str) -> str:
-    r"""Write every kind of space as one plain space, and drop what is invisible.
+    r"""Replace each run of whitespace with one plain space, and remove invisible characters.
 
     >>> spaced("2:15\u202fPM \u00a0x\u200b")
     '2:15 PM x'
@@ -21,7 +21,7 @@ def spaced(text: str) -> str:
 
 
 def folded(name: str) -> str:
-    """Return a name in lower case with single spaces for underscores and gaps, to compare spellings."""
+    """Return a name in lower case, with single spaces in place of underscores and whitespace."""
     return " ".join(name.replace("_", " ").casefold().split())
 
 
@@ -37,6 +37,9 @@ def letters(text: str) -> str:
 
 
 def words_of(name: str) -> list[str]:
-    """Split a person's name into lower-case words, given names first: `Quill, Ada` gives ada, quill."""
+    """Split a person's name into lowercase words, with the given names first.
+
+    For example, "Quill, Ada" gives ["ada", "quill"].
+    """
     last, _, first = name.casefold().partition(",")
     return [word for word in re.split(r"[\s_.,]+", f"{first} {last}") if any(map(str.isalnum, word))]

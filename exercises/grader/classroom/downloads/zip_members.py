@@ -13,7 +13,10 @@ UTF8_FLAG = 0x800  # set in a zip member's flags if its name is in UTF-8
 
 
 class Member(NamedTuple):
-    """A file in a zip file. `saved_at` is in seconds since the epoch; None if its time means nothing."""
+    """A file in a zip file.
+
+    `saved_at` is in seconds since the epoch, or None if the file has no meaningful time.
+    """
 
     info: zipfile.ZipInfo
     parts: Parts
@@ -50,7 +53,10 @@ def _saved_at(info: zipfile.ZipInfo) -> float | None:
 
 
 def _parts(member: zipfile.ZipInfo) -> Parts:
-    """Split a zip member's path. Dropping ".." keeps the path inside the download."""
+    """Split a zip member's path into its parts.
+
+    Each ".." is dropped, so that the path stays inside the download.
+    """
     name = member.filename
     if not member.flag_bits & UTF8_FLAG:  # macOS writes UTF-8 without saying so; zipfile then takes it as cp437
         with suppress(UnicodeError):
@@ -59,7 +65,7 @@ def _parts(member: zipfile.ZipInfo) -> Parts:
 
 
 def normalised(name: str) -> str:
-    """Return a path with forward slashes and composed accents."""
+    """Return a path with forward slashes, in Unicode's composed form (NFC)."""
     try:
         name.encode()
     except UnicodeEncodeError:  # unpacked on Linux from a Windows zip file

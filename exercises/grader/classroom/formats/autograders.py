@@ -1,4 +1,4 @@
-"""Writes one learner's result as Gradescope's `results.json`: each check is a test.
+"""Writes one learner's result as Gradescope's `results.json`, with one test for each check.
 
 Source: Gradescope's autograder specification, output format.
 """
@@ -31,7 +31,7 @@ def gradescope(record: Record) -> str:
 
 
 def _summary(record: Record) -> Iterator[str]:
-    """Yield the lines that the learner reads above the tests."""
+    """Yield the lines of the summary that Gradescope shows above the test results."""
     for grade in record.grades:
         if grade.problem:
             yield f"{grade.short} {grade.title}: not graded: {grade.problem}"
@@ -39,7 +39,7 @@ def _summary(record: Record) -> Iterator[str]:
             yield f"{grade.short} {grade.title}: {grade.points} of {grade.possible} points"
         if grade.short not in grade.file.lower():
             yield f"  Expected a file named {grade.exercise}.py; graded {grade.file} in its place."
-        yield from (f"  {words}" for words in (grade.note, grade.flag, grade.undecided) if words)
+        yield from (f"  {remark}" for remark in (grade.note, grade.flag, grade.undecided) if remark)
     yield from record.flags
     for exercise in record.missing:
         yield f"{short_name(exercise)}: no answer found. Hand in a file named {exercise}.py."
@@ -48,7 +48,10 @@ def _summary(record: Record) -> Iterator[str]:
 
 
 def _tests(grade: Grade) -> Iterator[dict[str, Any]]:
-    """Yield a test for each check, or a single one with the problem if the answer couldn't be graded."""
+    """Yield a Gradescope test result for each check of a grade.
+
+    If the answer couldn't be graded, yield one failed test that gives the reason.
+    """
     if grade.problem:
         yield {
             "name": f"{grade.short}: not graded",

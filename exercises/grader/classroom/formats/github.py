@@ -1,4 +1,4 @@
-"""Writes one learner's result as GitHub's grading reporter takes it: each check is a test.
+"""Writes one learner's result for GitHub's grading reporter, with one test for each check.
 
 The reporter, made for GitHub Classroom, is a step of any Actions workflow. It reads, for each runner, the
 variable `<RUNNER>_RESULTS`: this JSON in base64, which an earlier step writes as its output `result`
@@ -44,7 +44,10 @@ def as_output(result: str) -> str:
 
 
 def _tests(grade: Grade) -> list[dict[str, Any]]:
-    """Return a test for each check, or a single one with the problem if the answer couldn't be graded."""
+    """Return a test result in the reporter's format for each check of a grade.
+
+    If the answer couldn't be graded, return one test that gives the reason.
+    """
     if grade.problem:
         return [
             {

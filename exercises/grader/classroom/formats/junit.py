@@ -1,4 +1,4 @@
-"""Writes a class's results as JUnit XML: a test suite for each grade, and a test case for each check.
+"""Writes a class's results as JUnit XML, with a test suite per grade and a test case per check.
 
 Source: the schema that Jenkins reads (testsuites, testsuite, testcase; failure, error and skipped).
 """
@@ -58,7 +58,7 @@ def _case(classname: str, check: CheckMark) -> Element:
 
 
 def _add_counts(element: Element) -> None:
-    """Set the attributes that count the test cases below an element, in all and by outcome."""
+    """Set an XML element's attributes that count its test cases, in total and by outcome."""
     element.set("tests", str(len(element.findall(".//testcase"))))
     for tag, attribute in COUNT_ATTRIBUTES.items():
         element.set(attribute, str(len(element.findall(f".//testcase/{tag}"))))

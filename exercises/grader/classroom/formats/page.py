@@ -1,10 +1,10 @@
-"""Renders the HTML pages of results, for a learner and for the class. Each is one file without scripts.
+"""Renders the HTML result pages for each learner and for the class.
 
-They quote learners' names and code. So the templates escape everything, and each page's content security
-policy forbids loading or running anything.
+Each page is one file without scripts. The pages quote learners' names and code, so the templates escape
+everything, and each page's content security policy forbids loading or running anything.
 
 A `Course` has a `Record` for each learner, and that has a `Grade` for each exercise that they handed in.
-A learner's `label` is their name, made unique. Four things need the teacher's look:
+A learner's `label` is their name, made unique. The teacher has to review four things:
 
     flag       a question about one learner's work, such as which file counts
     doubt      a question that belongs to no learner
@@ -19,7 +19,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from exercises.grader.classroom.downloads.file_names import short_name
 from exercises.grader.classroom.grading.record import BROKEN, UNDECIDED, CheckMark, Course, Grade, Record
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 
 class Link(NamedTuple):
-    """A learner's name, and the file of their page; "" if they have none."""
+    """A learner's name and the path of their result page, which is "" if they have no page."""
 
     name: str
     page: str
@@ -47,15 +47,24 @@ class HandedIn(NamedTuple):
     grade: Grade
 
 
+TaskCellState = Literal["full", "partial", "zero"]
+
+
 class TaskCell(NamedTuple):
-    """A learner's points for one task. `state` is a class in page.css: "full", "partial" or "zero"."""
+    """A table cell with a learner's points for one task.
+
+    `state` is the name of a class in page.css.
+    """
 
     points: str
-    state: str
+    state: TaskCellState
 
 
 class GridRow(NamedTuple):
-    """A learner's row in the grid of points by task. If it has no `cells`, `remark` says why."""
+    """A learner's row in the table of points by task.
+
+    If the row has no `cells`, `remark` gives the reason.
+    """
 
     learner: Link
     cells: Sequence[TaskCell] = ()
@@ -65,7 +74,7 @@ class GridRow(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class ExerciseSection:
-    """What class.html shows about one exercise."""
+    """The data that class.html shows about one exercise."""
 
     id: str
     heading: str
@@ -133,7 +142,10 @@ def _templates() -> "Environment":
 
 
 def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
-    """Summarise the answers to one exercise. There is at least one."""
+    """Summarize the answers to one exercise for the class's page.
+
+    `answers` must not be empty.
+    """
     any_grade = answers[0].grade
     labels = {answer.record.label for answer in answers}
     tasks = _points_by_task(next((grade.checks for _, grade in answers if not grade.problem), ()))
@@ -156,7 +168,10 @@ def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
 
 
 def _without_work(records: Iterable[Record]) -> list[str]:
-    """Return the names of these learners, except those whose work may be in a file that needs a look."""
+    """Return the learners' names, for a list of those who handed in no answer.
+
+    A flagged learner who has ungraded files is left out, because the answer may be in one of those files.
+    """
     return [record.full_name for record in records if not (record.not_graded and record.flags)]
 
 
@@ -198,7 +213,7 @@ def _mistake_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
 
 
 def _skipped_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
-    """Yield a table row for each answer with a failure, and more than half of all points in skipped checks."""
+    """Yield a table row for each answer that fails a check and has most of its points in skipped checks."""
     for record, grade in answers:
         if grade.mostly_skipped:
             yield _links(course, [record]), f"{grade.points} of {grade.possible}", grade.mostly_skipped
@@ -243,7 +258,7 @@ def _similarity_rows(course: Course, exercise_id: str) -> Iterator[Row]:
 
 
 def _rows_to_decide(course: Course) -> Iterator[Row]:
-    """Yield a table row for each problem that needs the teacher's look: the learner, and the reason."""
+    """Yield a table row with the learner and the reason for each problem that the teacher must review."""
     yield from (("unknown", doubt) for doubt in course.doubts)
     for record in course.records:
         links = _links(course, [record])

@@ -1,4 +1,4 @@
-"""Writes a class's results as one table, in CSV and for Excel. results.py calls `table` and `workbook`.
+"""Writes a class's results as one table, in CSV and for Excel.
 
 Learners choose their names and file names, so no text may become a formula in a spreadsheet.
 """
@@ -11,7 +11,7 @@ from exercises.grader.classroom.downloads.file_names import short_name
 from exercises.grader.classroom.formats.junit import NOT_IN_XML
 from exercises.grader.classroom.grading.record import Course, Grade, Record, scaled
 
-FORMULA_STARTS = ("=", "+", "-", "@", "\t", "\r")  # a spreadsheet would run a text that starts so
+FORMULA_STARTS = ("=", "+", "-", "@", "\t", "\r")  # a spreadsheet runs text that starts with one of these
 REMARKS = ("problems", "undecided", "not counted", "late", "id", "notes", "similar to")
 
 
@@ -22,7 +22,9 @@ def table(
     maximum: float | None = None,
     tasks: Sequence[int] = (),
 ) -> str:
-    """Return the class's grades as CSV. It has no byte order mark, so Excel would misread its accents.
+    """Return the class's grades as CSV text.
+
+    The text has no byte order mark, so Excel would misread its accented letters.
 
     The arguments are the fields of a `Course`; `assigned` is its `exercises`.
     """
@@ -34,7 +36,10 @@ def table(
 
 
 def workbook(course: Course) -> bytes:
-    """Return the class's grades as an .xlsx file. Points are numbers; all else is text, never a formula."""
+    """Return the class's grades as the content of an .xlsx file.
+
+    Points are stored as numbers. Everything else is stored as text, never as a formula.
+    """
     from openpyxl import Workbook  # noqa: PLC0415  the autograder has only Python's own library
 
     book = Workbook()
@@ -51,7 +56,7 @@ def workbook(course: Course) -> bytes:
             elif value:
                 cell = sheet.cell(row_number, column_number, NOT_IN_XML.sub("\ufffd", value))
                 cell.data_type = "s"  # a string, even if it starts with =
-                cell.number_format = "@"  # and still one after the teacher edits it
+                cell.number_format = "@"  # the cell stays text after the teacher edits it
 
     written = io.BytesIO()
     book.save(written)
@@ -65,7 +70,11 @@ def _rows(
     maximum: float | None,
     tasks: Sequence[int],
 ) -> Iterator[list[str | float]]:
-    """Yield the headings, then each learner's sum, possible points, exercises, `tasks` and remarks."""
+    """Yield the table's row of headings, and then one row for each learner.
+
+    A learner's row has the total and the possible points, the points for each exercise and for each of `tasks`,
+    and the remarks.
+    """
     exercise_ids = set(assigned)
     for record in records:
         exercise_ids.update(grade.exercise for grade in record.grades)
@@ -100,7 +109,7 @@ def _remarks(record: Record, similar: Mapping[str, str]) -> dict[str, Sequence[s
         "late": record.late,
         "id": [record.id],
         "notes": [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note],
-        "similar to": [f"{short_name(exercise)}: {whose}" for exercise, whose in similar.items()],
+        "similar to": [f"{short_name(exercise)}: {classmates}" for exercise, classmates in similar.items()],
     }
 
 
@@ -113,7 +122,7 @@ def _points_cell(grade: Grade | None, task: int | None = None) -> str | int:
 
 
 def harmless(text: str) -> str:
-    """Keep a spreadsheet from running a text as a formula.
+    """Put an apostrophe before text that a spreadsheet would run as a formula.
 
     >>> harmless("=1+1"), harmless("ada")
     ("'=1+1", 'ada')

@@ -18,8 +18,10 @@ MOST_WITH_BONUS = 1.2  # a grade beyond this multiple of the possible points is 
 IMPLAUSIBLE_MAXIMUM = 10_000  # no assignment has as many points, so 10.000 is ten with three decimals
 
 
-def with_maximum(column: Column, given: float | None, gradebook: Roster) -> Column:
-    """Return a column with the maximum to scale to. `given` is --max-points.
+def with_maximum(column: Column, max_points: float | None, gradebook: Roster) -> Column:
+    """Return the column with the maximum that its points are scaled to.
+
+    `max_points` is the value of --max-points.
 
     Raises:
         ExerciseError: The column doesn't show points, or its maximum is unclear.
@@ -33,26 +35,31 @@ def with_maximum(column: Column, given: float | None, gradebook: Roster) -> Colu
         raise ExerciseError(f"The maximum of {where} is {column.maximum_text!r}, not a number.")
     has_decimal_dot = "." in column.maximum_text and gradebook.table.has_decimal_dots
     if AMBIGUOUS.fullmatch(column.maximum_text) and not has_decimal_dot:
-        return _with_separator_settled(column, given, where)
+        return _with_separator_settled(column, max_points, where)
 
     if column.maximum:
-        if given and given != column.maximum:
-            raise ExerciseError(f"The maximum of {where} is {column.maximum:g}, but --max-points is {given:g}.")
+        if max_points and max_points != column.maximum:
+            raise ExerciseError(
+                f"The maximum of {where} is {column.maximum:g}, but --max-points is {max_points:g}."
+            )
         return column
-    if given:
-        return replace(column, maximum_text=f"{given:.10g}")
+    if max_points:
+        return replace(column, maximum_text=f"{max_points:.10g}")
     if column.maximum_text:
         raise ExerciseError(f"The maximum of {where} is 0. Set the maximum with --max-points.")
     return column  # without any maximum, the points aren't scaled
 
 
-def _with_separator_settled(column: Column, given: float | None, where: str) -> Column:
-    """Read a maximum like 1,000 in the way that `--max-points` confirms, or else refuse to guess."""
+def _with_separator_settled(column: Column, max_points: float | None, where: str) -> Column:
+    """Return the column with an ambiguous maximum such as "1,000" resolved by --max-points.
+
+    Raise `ExerciseError` if the maximum stays ambiguous.
+    """
     digits = re.sub(r"[.,]", "", column.maximum_text)
-    if given == column.maximum or (given is None and int(digits) >= IMPLAUSIBLE_MAXIMUM):
+    if max_points == column.maximum or (max_points is None and int(digits) >= IMPLAUSIBLE_MAXIMUM):
         return column
-    if given == int(digits):
-        # gradebook.py writes points with a comma if the maximum has one. Where "." marks thousands, it must.
+    if max_points == int(digits):
+        # Where "." marks thousands, points need a decimal comma. gradebook.py uses one if the maximum does.
         return replace(column, maximum_text=f"{digits},0" if "." in column.maximum_text else digits)
     raise ExerciseError(
         f"The maximum of {where} is {column.maximum_text!r}. That could mean {digits} or {column.maximum:g}. "
@@ -74,10 +81,10 @@ def objection_to(
 
     Args:
         column: The column, as `with_maximum` returned it.
-        evidence: What its title and cells say.
+        evidence: The facts about the column's title and cells.
         full_marks: The possible points of the exercises that would go into it.
         was_named: Whether the teacher chose it with --column.
-        has_tasks: Whether --tasks is given. One exercise then gives the marks of several weeks.
+        has_tasks: Whether --tasks is given. One exercise then provides the grades of several weeks.
     """
     if evidence.is_self_filled and not was_named:
         return Objection(

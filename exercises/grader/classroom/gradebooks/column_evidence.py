@@ -1,4 +1,4 @@
-"""Collects what the title and the cells of a gradebook's column say about it. columns.py decides from that."""
+"""Collects facts about a gradebook column's title and cells, from which columns.py chooses the columns."""
 
 import re
 from dataclasses import dataclass, replace
@@ -23,13 +23,13 @@ SELF_FILLED = re.compile(
     re.IGNORECASE | re.VERBOSE,
 )
 """Titles of columns that a course system fills itself: attendance, totals, Moodle's self-grading activities."""
-# A second number behind an exercise's, as in "ex01-03" or "Exercise 3.1"; but no date, and no "- 10 points".
+# A second number after the exercise's, as in "ex01-03" or "Exercise 3.1", but not a date or "- 10 points".
 MORE_NUMBERS = re.compile(r"(?i)\d ?(?:[-\u2013+&,./]|and|to) ?\d\d?(?![\d/.-]| ?p)")
 
 
 @dataclass(frozen=True, slots=True)
 class Evidence:
-    """What a column's title and cells say about it.
+    """The facts about a gradebook column that help to decide whether it should get the points.
 
     Args:
         column: The column. Its `exercises` are the assigned ones that its title names.
@@ -53,22 +53,25 @@ class Evidence:
 
     @property
     def is_empty(self) -> bool:
-        """Whether no learner has a grade in it."""
+        """Whether no learner has a grade in the column."""
         return not self.numbers and not self.words
 
 
 def gather_evidence(column: Column, roster: Roster, names: NameReader) -> Evidence:
-    """Examine one column of a gradebook. `names` knows the assigned exercises."""
+    """Collect the facts about one gradebook column from its title and its cells.
+
+    `names` finds the assigned exercises in the title.
+    """
     system = roster.export.system
     numbers = []
-    words = []
+    text_grades = []
     for entry in roster.entries:
         text = cell(roster.table.rows[entry.row], column.index)
         if not is_grade(text, system):
             continue
         number = number_in(text)
         if number is None:
-            words.append(text)
+            text_grades.append(text)
         else:
             numbers.append(number)
 
@@ -82,7 +85,7 @@ def gather_evidence(column: Column, roster: Roster, names: NameReader) -> Eviden
         is_other_work=bool(OTHER_WORK.search(column.title)),
         is_self_filled=bool(SELF_FILLED.search(column.title)),
         numbers=tuple(numbers),
-        words=tuple(words),
+        words=tuple(text_grades),
     )
 
 

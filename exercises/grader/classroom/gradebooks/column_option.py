@@ -1,4 +1,4 @@
-"""Finds the column that `jobkit grade --column` names, and words the advice on what to pass."""
+"""Finds the column that `jobkit grade --column` names, and builds the messages about that option."""
 
 import re
 from collections import Counter
@@ -12,7 +12,10 @@ from exercises.grader.classroom.rosters.roster import Roster
 
 
 def columns_named(wanted: str, roster: Roster) -> list[Column]:
-    """Return the columns that a text names: by the whole heading, else the title, else some words."""
+    """Return the gradebook's columns that match the value of --column.
+
+    A match of the whole heading is preferred, then a match of the title, then a match of some words.
+    """
     assignments = roster.export.assignments
     with_points = [column for column in assignments if column.is_points]
     words = _padded_words(wanted)
@@ -31,7 +34,7 @@ def columns_named(wanted: str, roster: Roster) -> list[Column]:
 
 
 def unknown_columns(roster: Roster) -> list[Column]:
-    """Return the columns that neither identify the learner nor were recognised as assignments."""
+    """Return the columns that neither identify the learner nor were recognized as assignments."""
     known = {*roster.people, *(column.index for column in roster.export.assignments)}
     headings = roster.table.rows[0]
     return [Column(index, spaced(heading)) for index, heading in enumerate(headings) if index not in known]
@@ -53,12 +56,15 @@ def _padded_words(title: str) -> str:
 
 
 def column_advice(columns: Sequence[Column], roster: Roster) -> str:
-    """Tell the teacher to name one of these columns."""
+    """Return a sentence that asks the teacher to pass one of these columns as --column."""
     return f"Pass --column with one of: {_titles(columns, roster)}."
 
 
 def _titles(columns: Sequence[Column], roster: Roster) -> str:
-    """List the values for --column: each title, or the whole heading where two share a title."""
+    """Return the columns' quoted titles, separated by commas, as possible values for --column.
+
+    If two columns share a title, their whole headings are used instead.
+    """
     headings = roster.table.rows[0]
     title_counts = Counter(column.title for column in columns)
     names = [
@@ -68,7 +74,10 @@ def _titles(columns: Sequence[Column], roster: Roster) -> str:
 
 
 def no_such_column_error(wanted: str, columns: Sequence[Column], roster: Roster) -> ExerciseError:
-    """Return the error for a --column that fits none. It recommends no other: that may be another week's."""
+    """Return the error for a --column value that matches no column.
+
+    The message recommends no particular column, because that column may belong to another week.
+    """
     others = f" Its columns are {_titles(columns, roster)}." if columns else ""
     return ExerciseError(
         f'{roster.path} has no column "{wanted}".{others} Check the title in --column, or add the '

@@ -1,11 +1,11 @@
-"""Chooses the gradebook's columns that get the points. gradebook.py calls `choose_columns` before any grading.
+"""Chooses the gradebook's columns that get the points, before any grading starts.
 
 Points in the wrong column would overwrite other grades, so a column is chosen only if the teacher named it
 (column_option.py) or if it's certain. column_evidence.py examines each column, and column_checks.py checks the
 chosen ones. docs/reference/grading.md has the rules.
 
 A `Roster` is the gradebook's file, and `roster.export` has its course system and its assignments' columns.
-`exports.WORKSHEET` is Moodle's grading worksheet. An `Evidence` says this about one column:
+`exports.WORKSHEET` is Moodle's grading worksheet. A `ColumnEvidence` has these facts about one column:
 
     column.exercises  the assigned exercises that its title names
     has_kits_id       the title has an id like "ex03", which is surer than "Exercise 3"
@@ -42,7 +42,7 @@ class Request:
     """The assigned exercises, and the teacher's options for the gradebook.
 
     Args:
-        points: What each assigned exercise gives, by its id.
+        points: The possible points of each assigned exercise, by its id.
         is_explicit: Whether `--only` named those exercises.
         column: The title of the column, or some words of it (`--column`).
         maximum: What full marks are scaled to, where the file has no maximum (`--max-points`).
@@ -66,7 +66,7 @@ class Chosen:
         columns: The columns that get points, each with its exercises and its maximum.
         to_add: The title of a column to add, where the gradebook has no assignment yet.
         doubt: Why the teacher has to decide. Then there are no columns, and no gradebook is written.
-        notes: What the teacher should know, although it changes nothing.
+        notes: Remarks for the teacher that don't affect the choice.
     """
 
     columns: tuple[Column, ...] = ()
@@ -105,7 +105,11 @@ def choose_columns(roster: Roster, request: Request) -> Chosen:
 
 
 def _candidate_columns(roster: Roster) -> Sequence[Column]:
-    """Return the assignments that show points. If none does, return the others, for an error that says so."""
+    """Return the assignment columns that show points.
+
+    If there are none, return the other assignment columns, so that an error can explain why they don't fit.
+    That fallback doesn't apply to Canvas.
+    """
     with_points = [column for column in roster.export.assignments if column.is_points]
     # Canvas's totals are there even where a course has no assignment yet.
     if with_points or roster.export.system == exports.CANVAS:
@@ -119,7 +123,10 @@ def _columns_to_suggest(roster: Roster) -> Sequence[Column]:
 
 
 def _title_to_add(roster: Roster, request: Request) -> str:
-    """Return the title for a new column, like "jobkit ex01 ex02". Raise if this table can't get one."""
+    """Return the title for a new column, like "jobkit ex01 ex02".
+
+    Raise `ExerciseError` if no column can be added to this kind of table.
+    """
     if roster.export.system == exports.WORKSHEET:
         raise ExerciseError(f"{roster.path} has no maximum grade. Set the assignment's grade type to Point.")
     if not roster.export.system:
@@ -131,7 +138,11 @@ def _title_to_add(roster: Roster, request: Request) -> str:
 
 
 def _certain_columns(candidates: Sequence[Evidence], title: str) -> list[Evidence]:
-    """Return the columns named after the assignment or its exercises, else a sole empty column, else []."""
+    """Return the columns that are clearly meant for the points, or an empty list.
+
+    Those are the columns named after the assignment or its exercises. Failing that, the gradebook's only
+    candidate column can count if it's empty.
+    """
     titled = [evidence for evidence in candidates if same_words(evidence.column.title, title)]
     if title and len(titled) == 1:
         return titled
@@ -146,7 +157,10 @@ def _certain_columns(candidates: Sequence[Evidence], title: str) -> list[Evidenc
 
 
 def _named_after_exercises(candidates: Sequence[Evidence]) -> list[Evidence]:
-    """Return the columns whose titles are only exercises' names; none if two name the same exercise."""
+    """Return the columns whose titles consist only of exercise names.
+
+    Return an empty list if two of the columns name the same exercise.
+    """
     named = [
         evidence
         for evidence in candidates
@@ -164,7 +178,11 @@ def _named_after_exercises(candidates: Sequence[Evidence]) -> list[Evidence]:
 
 
 def _question_about_likely_column(candidates: Sequence[Evidence], roster: Roster, request: Request) -> str:
-    """Ask the teacher to confirm the one empty column that its title or maximum suggests; else raise."""
+    """Return a message that asks the teacher to confirm the most likely column.
+
+    That is the one empty column whose title or maximum fits the exercises. Raise `ExerciseError` unless there
+    is exactly one such column.
+    """
     columns = [evidence.column for evidence in candidates]
     empty = [evidence.column for evidence in candidates if evidence.is_empty]
     by_title = [column for column in empty if column.exercises]
@@ -183,7 +201,10 @@ def _question_about_likely_column(candidates: Sequence[Evidence], roster: Roster
 def _checked(
     found: Sequence[Evidence], candidates: Sequence[Evidence], roster: Roster, request: Request
 ) -> Chosen:
-    """Give each column that was found its exercises and its maximum. An objection to one holds all back."""
+    """Set the exercises and the maximum of each found column, and return the columns as a `ColumnChoice`.
+
+    If there is an objection to any column, the choice has no columns, and its `doubt` gives the reason.
+    """
     columns = []
     for evidence in found:
         column = replace(evidence.column, exercises=_exercises_for(evidence, request))
@@ -201,7 +222,9 @@ def _checked(
 
 
 def _exercises_for(evidence: Evidence, request: Request) -> tuple[str, ...]:
-    """Return the exercises whose points go into a column: those in its title, or all that were assigned.
+    """Return the ids of the exercises whose points go into a column.
+
+    Those are either the exercises in the column's title or all assigned exercises.
 
     For example, with `--only` naming ex01 and ex02, `--column "Week 3"` and `--column "Exercise 1"` get the
     points of both, but `--column ex01` gets only those of ex01.
@@ -217,7 +240,7 @@ def _exercises_for(evidence: Evidence, request: Request) -> tuple[str, ...]:
 def _notes_on_other_columns(
     chosen: Sequence[Column], candidates: Sequence[Evidence], roster: Roster
 ) -> Iterator[str]:
-    """Yield a note for each unchosen column whose title names an exercise that a chosen column gets."""
+    """Yield a note for each unchosen column that mentions an exercise whose points go elsewhere."""
     chosen_indexes = {column.index for column in chosen}
     chosen_exercises = set(_exercises_of(chosen))
     for evidence in candidates:

@@ -19,17 +19,17 @@ from exercises.grader.classroom.rosters.table_cells import cell, number_in
 
 FILE = "gradebook.csv"
 NEEDED_HEADINGS = {"section", "integrationid", "rootaccount", "endoflineindicator"}
-"""Besides the learners' own columns, an importer expects these. They are without case and gaps."""
+"""The headings that an import needs besides those that identify learners, in lower case without spaces."""
 
 
 @dataclass(slots=True)
 class Filled:
-    """A gradebook with the points in it.
+    """A gradebook with the points filled in, and a summary of the changes.
 
     Args:
         content: The file to upload.
         rows: How many learners got points.
-        replaced: Each earlier grade that is replaced by a different one: whose, from what and to what.
+        replaced: A description of each earlier grade that changed, with the learner and both values.
         left: Why a learner who handed something in got no points, by the learner's label.
     """
 
@@ -46,7 +46,7 @@ class Gradebook:
         roster: The file, read as a class list.
         system: The course system that exported it; empty if that is unknown.
         columns: The columns that get points.
-        doubt: Why the teacher has to decide on the column. Then `columns` is empty, and nothing is filled in.
+        doubt: Why the teacher has to choose the column. If set, `columns` is empty and nothing is filled in.
         notes: What the teacher should know about the other columns.
 
     Raises:
@@ -68,7 +68,10 @@ class Gradebook:
             self.columns = (self._add_column(chosen.to_add, request.maximum),)
 
     def _add_column(self, title: str, maximum: float | None) -> Column:
-        """Add a gradebook column and return it. Canvas and Brightspace can import it as an assignment."""
+        """Add a column to the gradebook, and return it.
+
+        Canvas and Brightspace can import the new column as an assignment.
+        """
         headings = [letters(heading) for heading in self._rows[0]]
         # Brightspace's last column has to stay the last.
         index = headings.index("endoflineindicator") if "endoflineindicator" in headings else len(headings)
@@ -82,11 +85,14 @@ class Gradebook:
         return Column(index, title, maximum_text, exercises=tuple(self._points))
 
     def total(self, column: Column) -> int:
-        """Return the possible points of the exercises that go into a column."""
+        """Return the sum of the possible points of the exercises that go into a column."""
         return sum(self._points[exercise] for exercise in column.exercises)
 
     def plan(self) -> Iterator[str]:
-        """Yield a phrase for each column: which exercises go into it, and how their points are scaled."""
+        """Yield a description of each chosen column's exercises and of how their points are scaled.
+
+        Also yield a description of each exercise that has no column.
+        """
         for column in self.columns:
             work = f"{' + '.join(map(short_name, column.exercises))} {self._tasks}".strip()
             phrase = f'{work} into "{column.title}"'
@@ -102,7 +108,10 @@ class Gradebook:
                 yield f"no column is chosen for the points of {short_name(exercise)}"
 
     def awaits_grading(self, entry: Entry) -> bool:
-        """Return whether Blackboard marks this learner's work as ungraded, by a word instead of points."""
+        """Return whether a Blackboard gradebook shows this learner's work as still to be graded.
+
+        Blackboard then has text such as "Needs Grading" in place of the points.
+        """
         if self.system != exports.BLACKBOARD:
             return False
         texts = [cell(self._rows[entry.row], column.index) for column in self.columns]
@@ -111,7 +120,10 @@ class Gradebook:
         return any(text not in NO_GRADE and not is_grade(text, self.system) for text in texts)
 
     def filled(self, records: Sequence[Record], entries: Mapping[str, Entry]) -> Filled:
-        """Return the gradebook with the points filled in. `entries` has each learner's row, by label."""
+        """Return the gradebook with the learners' points filled in.
+
+        `entries` maps each learner's label to their roster entry.
+        """
         width = len(self._rows[0])
         rows = [row + [""] * (width - len(row)) for row in self._rows]
 
@@ -133,7 +145,7 @@ class Gradebook:
         return filled
 
     def _fill_row(self, row: list[str], record: Record, filled: Filled) -> None:
-        """Write a learner's points into their row, and count in `filled` what happened."""
+        """Write a learner's points into their row, and record the changes in `filled`."""
         has_points = False
         for column in self.columns:
             earned = [grade.points for grade in record.grades if grade.exercise in column.exercises]
@@ -163,22 +175,25 @@ class Gradebook:
         return table.as_bytes()
 
     def _columns_to_upload(self) -> list[int]:
-        """Return the indexes of the columns to upload. Other assignments are left out, to keep newer grades."""
+        """Return the indexes of the columns to upload.
+
+        Other assignments are left out, so that the upload doesn't overwrite their newer grades.
+        """
         headings = self._rows[0]
         indexes = range(len(headings))
         if not self.system or self.system == exports.WORKSHEET:  # no column is known to be another assignment
             return list(indexes)
 
-        kept = {*self.roster.people, *(column.index for column in self.columns)}
-        kept.update(index for index in indexes if letters(headings[index]) in NEEDED_HEADINGS)
+        included = {*self.roster.people, *(column.index for column in self.columns)}
+        included.update(index for index in indexes if letters(headings[index]) in NEEDED_HEADINGS)
         if self.system == exports.MOODLE_GRADEBOOK:
-            # Keep all before and after the assignments: by the last column, Moodle notices changed grades.
+            # Keep the columns before and after the assignments. Moodle detects changed grades by the last one.
             assignments = [column.index for column in self.roster.export.assignments]
-            kept.update(index for index in indexes if index < min(assignments) or index > max(assignments))
-        return [index for index in indexes if index in kept]
+            included.update(index for index in indexes if index < min(assignments) or index > max(assignments))
+        return [index for index in indexes if index in included]
 
     def _cell_text(self, points: int, column: Column) -> str:
-        """Scale points to a column's maximum, and write them with the same decimal mark."""
+        """Scale points to a column's maximum, and format them with the decimal mark of that maximum."""
         total = self.total(column)
         text = scaled(points, total, column.maximum or total)
         return text.replace(".", ",") if "," in column.maximum_text else text

@@ -1,4 +1,6 @@
-r"""Writes a class's results to a folder, each file atomically. It refuses a folder with other files in it.
+r"""Writes a class's results to a folder, each file atomically.
+
+A folder that contains unrelated files is rejected. These files are written:
 
 class.html  grades.json  grades.csv  grades.xlsx  junit.xml    the class
 gradebook.csv                                                  with --gradebook
@@ -23,10 +25,10 @@ from exercises.grader.classroom.formats.table import table, workbook
 from exercises.grader.classroom.grading.record import VERSION, Course, Record
 
 GRADES_JSON = "grades.json"  # it also marks a folder as one that an earlier run wrote
-RESERVED = re.compile(r"(?i)(con|prn|aux|nul|com\d|lpt\d)(\..*)?")  # Windows opens devices under these
+RESERVED = re.compile(r"(?i)(con|prn|aux|nul|com\d|lpt\d)(\..*)?")  # device names on Windows
 NOT_IN_NAMES = re.compile(r'[<>:"/\\|?*%\x00-\x1f]')
-LONGEST_NAME = 80  # characters
-LONGEST_BYTES = 200  # many file systems allow 255, and a number and an ending are still added
+LONGEST_NAME = 80
+LONGEST_BYTES = 200  # many file systems allow 255, and a number and an extension are added later
 
 
 FORMATS = ("json", "csv", "html", "junit", "gradescope", "github")
@@ -50,8 +52,8 @@ class Results:
         """Create the results folder, or check that an earlier run wrote the existing one.
 
         Raises:
-            ExerciseError: It holds something that no earlier run wrote, or the marks for other tasks.
-            OSError: The system does not allow it.
+            ExerciseError: The folder holds files that no earlier run wrote, or the grades for other tasks.
+            OSError: The folder can't be created or written to.
         """
         self.folder.mkdir(parents=True, exist_ok=True)
         if any(self.folder.iterdir()) and not (self.folder / GRADES_JSON).is_file():
@@ -99,7 +101,7 @@ class Results:
             self._write("junit.xml", junit(course.records))
 
     def left_over(self) -> list[Path]:
-        """Return the files that an earlier run wrote and this one didn't. They may be out of date."""
+        """Return the files that an earlier run wrote and this run didn't, which may be out of date."""
         existing = set(self.folder.glob("gradebook.csv"))
         for subfolder in ("learners", "gradescope", "github"):
             existing.update(path for path in (self.folder / subfolder).rglob("*") if path.is_file())

@@ -4,6 +4,6 @@ class_run.py       collects the grades; worker_pool.py runs a process for each, 
 assigned_tasks.py  narrows an exercise to the tasks in --tasks
 single.py          that process; failure_causes.py says why an answer couldn't run
 comparison.py      asks the teacher if another of a learner's files earns more
-similarity.py      notices copies, by comparing statement_bags.py
+similarity.py      detects copies, by comparing statement_bags.py
 record.py          the grades of a learner and of the class; from_result.py makes a grade
 """

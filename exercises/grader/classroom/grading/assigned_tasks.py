@@ -1,4 +1,4 @@
-"""Reads `--tasks`, and narrows an exercise to those tasks. `jobkit grade` and the autograder use it."""
+"""Parses `--tasks` and narrows an exercise to those tasks, for `jobkit grade` and the autograder."""
 
 import re
 from collections.abc import Collection, Sequence
@@ -30,7 +30,7 @@ def task_numbers(text: str) -> tuple[int, ...]:
 
 
 def tasks_label(numbers: Sequence[int]) -> str:
-    """Name some tasks, for a message or a title. The numbers are in order.
+    """Format sorted task numbers as a label for a message or a title.
 
     >>> tasks_label([2]), tasks_label([1, 2, 3]), tasks_label([1, 3])
     ('task 2', 'tasks 1-3', 'tasks 1,3')
@@ -48,7 +48,9 @@ def assignment_name(exercise: Exercise) -> str:
 
 
 def with_tasks(exercise: Exercise, numbers: Collection[int]) -> Exercise:
-    """Return a copy of an exercise with only these tasks. Their checks wait for no check of another task.
+    """Return a copy of an exercise that has only the tasks with these numbers.
+
+    The remaining checks lose their dependencies on checks of other tasks.
 
     Without numbers, return the whole exercise.
 

@@ -1,4 +1,4 @@
-"""Grades a class's submissions, and writes the results, also after Ctrl-C.
+"""Grades a class's submissions and writes the results, even if Ctrl-C interrupts the grading.
 
 `jobkit grade` and the autograder create a `Run`, and call `go`. That collects the grades from worker_pool.py,
 has comparison.py weigh each learner's other answers, has similarity.py look for similar answers, and passes
@@ -23,7 +23,9 @@ NOT_REACHED = "Grading was stopped before it reached this answer."
 
 
 class Run:
-    """The grading of one class, with the grades so far. `records` can be read before it has finished.
+    """The grading of one class, with the grades so far.
+
+    `records` can be read before the grading has finished.
 
     Attributes:
         found: The learners and their submissions.
@@ -64,7 +66,10 @@ class Run:
             self._by_learner[submission.learner].append(submission)
 
     def go(self, pool: WorkerPool, at_once: int, on_graded: Callable[[Outcome], None]) -> None:
-        """Grade everything; write each learner's files as soon as they are complete, the class's at the end.
+        """Grade all submissions, and write the result files.
+
+        A learner's files are written as soon as their grades are complete, and the class's files at the end.
+        `at_once` is the number of grader processes that run at the same time.
 
         After Ctrl-C the finished grades are still written, and the other submissions are marked as not graded.
         """
@@ -97,7 +102,7 @@ class Run:
         self.results.write_class(course)
 
     def _grade_all(self, pool: WorkerPool, at_once: int, on_graded: Callable[[Outcome], None]) -> None:
-        """Grade the submissions, and then those alternatives that their points make worth grading."""
+        """Grade the submissions, and then the learners' other answers that need to be compared with them."""
         self._grade_batch(
             {submission: submission for submission in self.found.submissions}, pool, at_once, on_graded
         )
@@ -114,7 +119,11 @@ class Run:
         at_once: int,
         on_graded: Callable[[Outcome], None],
     ) -> None:
-        """Grade the keys of `batch`. Each one's value is the submission that counts in its place, or itself."""
+        """Grade the submissions that are the keys of `batch`.
+
+        Each key maps to the submission that counts for the learner. That is the key itself, unless the key is
+        an alternative answer.
+        """
         # Closing the generator ends the grader processes that still run.
         with closing(pool.grade(list(batch), at_once)) as outcomes:
             for outcome in outcomes:
@@ -153,12 +162,15 @@ class Run:
         similarities = similar(exercise, answers)
         self.groups[exercise.id] = similarities.groups
         self.not_compared[exercise.id] = similarities.not_compared
-        for label, whose in similarities.whose.items():
-            self.similar.setdefault(label, {})[exercise.id] = whose
+        for label, classmates in similarities.whose.items():
+            self.similar.setdefault(label, {})[exercise.id] = classmates
 
     @property
     def records(self) -> list[Record]:
-        """A record for each learner, sorted by name. It has no grades if the learner handed in nothing."""
+        """A record for each learner, sorted by name.
+
+        A record has no grades if the learner handed in nothing.
+        """
         return [self._record(label) for label in sorted(self.found.learners, key=in_order)]
 
     @property
@@ -193,7 +205,7 @@ class Run:
         )
 
     def _flags(self, label: str) -> list[str]:
-        """Return a learner's flags. Those about different answers now have each file's points."""
+        """Return a learner's review flags, adding each file's points to flags about different answers."""
         flags = self.found.learners[label].flags
         for submission in self._by_learner.get(label, []):
             if submission in self.grades and (with_points := comparison_flag(submission, self.grades)):
@@ -207,7 +219,7 @@ class Run:
 
 
 def _source(exercise: Exercise, submission: Submission) -> str:
-    """Return all of a submission's Python: the answer and its helpers."""
+    """Return the Python code of a submission's answer and its helper modules, joined into one text."""
     try:
         answer = answer_text(exercise, submission.path.name, submission.content)
         return "\n".join([answer, *map(source_of, submission.helpers.values())])

@@ -11,7 +11,11 @@ from exercises.grader.classroom.owners.learners import Alternative, Submission, 
 
 
 def to_compare(submission: Submission, grade: Grade) -> dict[Submission, Alternative]:
-    """Return the alternatives to grade, each by a submission of its own. Only a rival matters at full marks."""
+    """Return the learner's other answers that need grading, each keyed by a `Submission` of its own.
+
+    If the chosen answer has full points, only the answers that the learner may have intended instead are
+    returned.
+    """
     return {
         Submission(submission.learner, submission.exercise, other.path, other.content, other.helpers): other
         for other in submission.alternatives
@@ -20,7 +24,10 @@ def to_compare(submission: Submission, grade: Grade) -> dict[Submission, Alterna
 
 
 def comparison_flag(submission: Submission, grades: Mapping[Submission, Grade]) -> str:
-    """Return a flag with the points of each rival, and of each file that may earn more; "" if there is none."""
+    """Return a message for the teacher that lists a learner's competing answers with their points.
+
+    An answer competes if the learner may have intended it, or if it may earn more. Return "" if none does.
+    """
     grade = grades[submission]
     others = []
     for other, alternative in to_compare(submission, grade).items():

@@ -1,4 +1,4 @@
-"""Reads from a grader's result why an answer couldn't run, so that such an answer isn't simply given 0 points.
+"""Explains why an answer couldn't run, so that such an answer isn't simply given 0 points.
 
 single.py uses these texts to decide on a second try, and as flags for the teacher. Each function returns "" if
 its cause doesn't apply.
@@ -13,7 +13,10 @@ NOT_THERE = re.compile(r"(ModuleNotFoundError|ImportError|FileNotFoundError): .*
 
 
 def load_failure(result: Result) -> str:
-    """Return why the file couldn't be loaded, or "". All checks then fail with that same reason."""
+    """Return why the answer's file couldn't be loaded, or "".
+
+    A load failure is recognized because all checks fail with the same reason.
+    """
     reasons = {check.reason for check in result.checks}
     if len(reasons) != 1 or result.points or result.checks[0].trace:
         return ""
@@ -21,7 +24,7 @@ def load_failure(result: Result) -> str:
 
 
 def missing_import_or_file(result: Result) -> str:
-    """Return a flag if a check failed for lack of a module or a file; otherwise ""."""
+    """Return a message for the teacher if a check failed for lack of a module or a file, or else ""."""
     for check in result.checks:
         if error := NOT_THERE.search(f"{check.reason}{check.got}"):
             return f"The code needs a module or a file that is missing here: {error[0]}"
@@ -29,7 +32,10 @@ def missing_import_or_file(result: Result) -> str:
 
 
 def why_it_never_ran(result: Result) -> str:
-    """Return a flag for a result of 0 points if no check could run the learner's code; otherwise ""."""
+    """Return a message for the teacher if no check could run the learner's code, or else "".
+
+    The result must have 0 points.
+    """
     if why := load_failure(result):
         if why.startswith(UNREADABLE):
             version = f"{sys.version_info.major}.{sys.version_info.minor}"

@@ -36,7 +36,10 @@ def graded(result: Result, exercise: Exercise) -> Grade:
 
 
 def without_hidden(result: Result, exercise: Exercise) -> Result:
-    """Return a result without the inputs and traces of hidden checks. Their names and verdicts stay."""
+    """Return a result without the inputs and traces of its hidden checks.
+
+    The hidden checks' names and verdicts are kept.
+    """
     hidden_families = {check.name: check.hidden for check in exercise.checks if check.hidden}
     if not hidden_families:
         return result
@@ -77,11 +80,11 @@ def _mark(check: CheckResult, path: str) -> CheckMark:
 
 
 def _finding(check: CheckResult, path: str) -> tuple[str, ...]:
-    """Return the lines that say why a check didn't pass: the reason, the values, and the learner's line."""
-    found = [check.reason or check.promise]
+    """Return lines that explain why a check didn't pass, including the values and the learner's line."""
+    lines = [check.reason or check.promise]
     if check.expected:
-        found.append(f"expected {check.expected}, got {check.got}")
+        lines.append(f"expected {check.expected}, got {check.got}")
     if isinstance(check.line, SourceLine):
-        found.append(f"{path}:{check.line.number}: {check.line.text}")
+        lines.append(f"{path}:{check.line.number}: {check.line.text}")
     # These texts quote the learner's code and values. `Line` escapes the control characters in them.
-    return tuple(Line(words).text for words in found)
+    return tuple(Line(text).text for text in lines)

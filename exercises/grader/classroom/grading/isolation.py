@@ -3,7 +3,7 @@
 Inside there is no network, none of the teacher's environment, and no file but Python, the system's programs and
 libraries, the kit and a scratch folder. Only the scratch folder is writable.
 
-worker_pool.py asks `obstacle` once whether this works, and then starts each process through `isolated`.
+worker_pool.py checks once whether this works, and then starts each process with `build_isolated_command`.
 """
 
 import os
@@ -38,9 +38,9 @@ TRIAL_SECONDS = 60
 
 
 def obstacle(command: Sequence[str], scratch: Path, expected: str) -> str:
-    """Run a trial command under bubblewrap. Return why isolation doesn't work here; empty if it works.
+    """Return why bubblewrap isolation doesn't work on this machine, or "" if it works.
 
-    It works if the command, given no input, prints exactly `expected`.
+    It works if the trial `command`, run under bubblewrap with no input, prints exactly `expected`.
     """
     if sys.platform != "linux":
         return "that needs Linux with bubblewrap"
@@ -64,7 +64,9 @@ def obstacle(command: Sequence[str], scratch: Path, expected: str) -> str:
 
 
 def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str]:
-    """Return the command line that runs a command isolated. Start it with an empty environment.
+    """Return the command line that runs a command in isolation under bubblewrap.
+
+    Start that command line with an empty environment.
 
     Args:
         command: What to run.
@@ -73,7 +75,9 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
     """
     # As process 1 the grader gets no signal from the answer, and all that the answer started ends with it.
     options = ["--unshare-all", "--die-with-parent", "--new-session", "--as-pid-1"]
-    if sys.platform == "linux" and os.getuid() == 0:  # root would keep its capabilities; PostgreSQL refuses it
+    if (
+        sys.platform == "linux" and os.getuid() == 0
+    ):  # root would keep its capabilities; PostgreSQL rejects root
         options += ["--unshare-user", "--uid", NOBODY, "--gid", NOBODY, "--cap-drop", "ALL"]
     options += ["--proc", "/proc", "--dev", "/dev", "--bind", str(scratch), SCRATCH_INSIDE]
 
@@ -99,7 +103,10 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
 
 
 def _links_to_python() -> Iterator[Path]:
-    """Yield each symbolic link on the way to the interpreter. They can be anywhere, such as in ~/.local/bin."""
+    """Yield each symbolic link in the chain that leads to the Python interpreter.
+
+    The links can be anywhere, such as in ~/.local/bin.
+    """
     link = Path(sys.executable)
     while link.is_symlink():
         yield link
@@ -107,7 +114,7 @@ def _links_to_python() -> Iterator[Path]:
 
 
 def _python_paths() -> Iterator[Path]:
-    """Yield the paths that an isolated process has to read: this Python, its packages and the kit."""
+    """Yield the paths of this Python, its packages and the kit, which an isolated process has to read."""
     homes = [Path(sys.prefix), Path(sys.base_prefix), Path(sys.executable).resolve().parents[1]]
     for home in homes:
         yield from (home / part for part in OF_A_PYTHON)

@@ -1,4 +1,6 @@
-"""The records of grades: for a check, an exercise, a learner and a class. Every output is made from them.
+"""Defines the grade records for a check, an exercise, a learner and a class.
+
+Every output format is built from these records.
 
 A `Record` is saved as JSON, and `Record.read` has to open what any release saved. So the fields of `Grade` and
 `CheckMark` keep their names, and a new one needs a default.
@@ -20,7 +22,11 @@ BROKEN = {Verdict.FAIL, Verdict.STOPPED}
 
 @dataclass(frozen=True, slots=True)
 class CheckMark:
-    """The result of one check: its verdict, the points `earned` of `points`, and why it failed (`finding`)."""
+    """The graded result of one check.
+
+    The answer `earned` some of the possible `points`. `finding` has the lines that explain a failure, and
+    `promise` is the sentence that says what the check tests.
+    """
 
     name: str
     task: int
@@ -29,7 +35,7 @@ class CheckMark:
     earned: int
     points: int
     finding: tuple[str, ...]
-    line: int = 0  # of the answer, where it broke; 0 if none is to blame
+    line: int = 0  # the answer's line at which the check failed; 0 if there is none
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +83,7 @@ class Grade:
 
     @property
     def undecided(self) -> str:
-        """A sentence about the checks that neither passed nor failed; empty if there are none."""
+        """A sentence about the checks that neither passed nor failed, or "" if there are none."""
         open_checks = [check for check in self.checks if check.verdict in UNDECIDED]
         if not open_checks:
             return ""
@@ -87,7 +93,7 @@ class Grade:
 
     @property
     def mostly_skipped(self) -> str:
-        """Advice for the teacher if a check fails, and over half of all points are skipped; else empty."""
+        """Advice for the teacher if a check fails and skipped checks hold most of the points, or ""."""
         skipped = sum(check.points for check in self.checks if check.verdict == Verdict.SKIPPED)
         if 2 * skipped > self.possible and any(check.verdict in BROKEN for check in self.checks):
             return (
@@ -106,7 +112,7 @@ class Grade:
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """One learner's results: a grade for each exercise handed in, and what the teacher should know."""
+    """One learner's results, with a grade for each exercise handed in and remarks for the teacher."""
 
     learner: str
     grades: tuple[Grade, ...]
@@ -127,7 +133,10 @@ class Record:
 
     @property
     def full_name(self) -> str:
-        """The name on the pages. If the roster's is another than the label, it's both: "Ada Quill (u101)"."""
+        """The learner's name as the result pages show it.
+
+        If the roster's name differs from the label, both are shown, as in "Ada Quill (u101)".
+        """
         words = set(re.findall(r"\w+", self.roster_name))
         if words <= set(re.findall(r"\w+", self.label)):
             return self.label
@@ -135,7 +144,10 @@ class Record:
 
     @property
     def all_flags(self) -> list[str]:
-        """The flags of the learner and of each grade. `problems` and `undecided` aren't among them."""
+        """The review flags of the learner and of each grade.
+
+        Grading problems and undecided checks aren't included.
+        """
         return [*self.flags, *(f"{grade.file}: {grade.flag}" for grade in self.grades if grade.flag)]
 
     @property
@@ -145,7 +157,7 @@ class Record:
 
     @property
     def points(self) -> int:
-        """The points earned."""
+        """The learner's total points over all exercises."""
         return sum(grade.points for grade in self.grades)
 
     @property
@@ -203,10 +215,11 @@ class Record:
 
 @dataclass(frozen=True, slots=True)
 class Course:
-    """The results of a whole class: a record for each learner, also for those who handed in nothing.
+    """The results of a whole class, with a record even for learners who handed in nothing.
 
-    `seed` repeats the hidden inputs. `pages` has the file of each learner's page, by label. `similar` has, by
-    label and exercise, the classmates with a similar answer. It's kept here because learners see their records.
+    `seed` reproduces the hidden checks' inputs. `pages` has the file of each learner's page, by label.
+    `similar` has, by label and exercise, the classmates with a similar answer. It isn't part of a `Record`,
+    because learners see their records.
     """
 
     records: tuple[Record, ...]
@@ -231,7 +244,7 @@ def scaled(points: int, possible: int, maximum: float) -> str:
 
 
 def ungraded(exercise: Exercise, file: str, problem: str) -> Grade:
-    """Return the `Grade` of a submission that couldn't be graded: no points, and the reason."""
+    """Return a `Grade` with 0 points and the reason, for a submission that couldn't be graded."""
     return Grade(
         exercise.id, exercise.title, file, points=0, possible=exercise.points, passed=False, problem=problem
     )

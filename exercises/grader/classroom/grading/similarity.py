@@ -21,7 +21,7 @@ from exercises.grader.judging.stubs import is_only_a_copy
 
 # Answers below either of these sizes aren't compared. One that is hardly begun would be part of any other.
 SMALLEST_SHARE = 0.6  # of the kit's shortest solution
-FEWEST_TOKENS = 60  # about five statements: strangers write so few in the same way
+FEWEST_TOKENS = 60  # about five statements; so few can be the same without copying
 KIT = "the kit's solution"
 MOST_NAMED = 3  # classmates in one message
 
@@ -30,7 +30,8 @@ MOST_NAMED = 3  # classmates in one message
 class Answer:
     """An answer's source, and the learners who handed it in together.
 
-    `grown_from` is their own answer to the exercise that this one grows from. That is their starter.
+    `grown_from` is their answer to the earlier exercise that this exercise continues. It counts as their
+    starter code.
     """
 
     learners: tuple[str, ...]
@@ -62,19 +63,19 @@ class Similarities:
 
 
 def similar(exercise: Exercise, answers: Iterable[Answer]) -> Similarities:
-    """Find the answers that resemble a classmate's or the kit's."""
+    """Find the answers that resemble a classmate's answer or one of the kit's solutions."""
     starter = statements_in(exercise.text("starter.py"))
     if origin := exercise.origin:  # what the earlier exercise asks for is compared there
         starter |= statements_in(origin.text("solution.py"))
     paths = (exercise.folder / "solution.py", *exercise.alternatives())
     solutions = {bag_of(path.read_text(encoding="utf-8"), starter) for path in paths}
-    least_weight = max(SMALLEST_SHARE * min(map(weight_of, solutions)), FEWEST_TOKENS)
+    min_weight = max(SMALLEST_SHARE * min(map(weight_of, solutions)), FEWEST_TOKENS)
 
     answers_by_bag: dict[Bag, list[Answer]] = {}
     not_compared: list[str] = []
     for answer in answers:
         bag = bag_of(answer.source, starter | statements_in(answer.grown_from))
-        if weight_of(bag) >= least_weight and not is_only_a_copy(exercise, answer.source):
+        if weight_of(bag) >= min_weight and not is_only_a_copy(exercise, answer.source):
             answers_by_bag.setdefault(bag, []).append(answer)
         else:
             not_compared += answer.learners
@@ -91,7 +92,7 @@ def _describe_matches(
     answers_by_bag: Mapping[Bag, list[Answer]], similar_to: Mapping[Bag, set[Bag]], solutions: set[Bag]
 ) -> dict[str, str]:
     """Return whose work each learner's answer resembles, like "the kit's solution, Ada, Bo, Cy and 2 more"."""
-    whose: dict[str, str] = {}
+    descriptions: dict[str, str] = {}
     for bag, answers in answers_by_bag.items():
         everybody = _learners(similar_to[bag], answers_by_bag)
         kit = [KIT] if similar_to[bag] & solutions else []
@@ -102,8 +103,8 @@ def _describe_matches(
             if unnamed > 0:
                 names += f" and {unnamed} more"
             if names:
-                whose |= dict.fromkeys(answer.learners, names)
-    return whose
+                descriptions |= dict.fromkeys(answer.learners, names)
+    return descriptions
 
 
 def _groups(
@@ -128,7 +129,7 @@ def _groups(
 
 
 def _connected(first: Bag, similar_to: Mapping[Bag, set[Bag]]) -> set[Bag]:
-    """Return a bag, the bags that are similar to it, those that are similar to them, and so on."""
+    """Return all statement bags that are linked to `first` by a chain of similarity, including `first`."""
     reached = {first}
     to_visit = [first]
     while to_visit:

@@ -87,14 +87,14 @@ def grade(
 
 
 class _Origin(NamedTuple):
-    """The notebook that a text comes from, and its answer there."""
+    """The notebook and the answer cell that a piece of code comes from."""
 
     notebook: Notebook
     answer: Answer
 
 
 class _Repair(NamedTuple):
-    """A changed text of an answer, and the note for the teacher if that text is the one that counts."""
+    """A modified version of an answer's code, with a note for the teacher in case that version counts."""
 
     source: str
     note: str
@@ -102,7 +102,10 @@ class _Repair(NamedTuple):
 
 @dataclass(slots=True)
 class _Grader:
-    """Grades the texts of one submission, with the same seed and helper modules. It runs no text twice."""
+    """Grades versions of one submission's code, all with the same seed and helper modules.
+
+    Results are cached, so no version runs twice.
+    """
 
     exercise: Exercise
     file: PurePosixPath
@@ -119,7 +122,7 @@ class _Grader:
         return script_grade
 
     def grade_notebook(self, notebook: Notebook) -> Grade:
-        """Grade each answer in a notebook, and return the grade of the one that counts."""
+        """Grade each answer in a notebook, and return the grade of the answer that counts."""
         grades = {answer: self._grade_with_other_cells(notebook, answer) for answer in notebook.answers}
         points = {answer: grade.points for answer, grade in grades.items()}
         never_ran = [
@@ -134,7 +137,10 @@ class _Grader:
         return replace(chosen, note=f"{choice.note} {chosen.note}".strip(), flag=choice.flag or chosen.flag)
 
     def _grade_with_other_cells(self, notebook: Notebook, answer: Answer) -> Grade:
-        """Grade an answer alone, and with the cells that continue it. Those count if they earn more points."""
+        """Grade a notebook's answer both alone and together with the cells that extend it.
+
+        The extended version counts if it earns more points, or if it includes a patch and earns as many.
+        """
         origin = _Origin(notebook, answer)
         alone = self._grade_text(answer.source, origin)
         extended = continued(notebook, answer)
@@ -158,7 +164,9 @@ class _Grader:
         return whole
 
     def _grade_text(self, source: str, origin: _Origin | None) -> Grade:
-        """Grade an answer's source. If it can't run, retry without stray code, or with the cells it needs.
+        """Grade an answer's source, and retry with a repaired version if it can't run.
+
+        The repair removes unneeded code, or adds the notebook cells that the answer needs.
 
         The retry counts only if it earns more points. `origin` is None for a .py file.
         """
@@ -183,7 +191,7 @@ class _Grader:
         return self._as_grade(result, source, note)
 
     def _as_grade(self, result: Result, source: str, note: str) -> Grade:
-        """Turn the result for a text into a grade, with a flag if its points may be unfair."""
+        """Convert a check result into a grade, with a flag for the teacher if the points may be unfair."""
         exercise = self.exercise
         starter_shape = provenance.shape_of(exercise.text("starter.py"))
         flag = missing_import_or_file(result)
@@ -203,7 +211,7 @@ class _Grader:
         )
 
     def _repair(self, source: str, result: Result, origin: _Origin | None) -> _Repair | None:
-        """Return a second text to try if an answer couldn't run to its end; otherwise None."""
+        """Return a repaired version of the code if the answer failed to run to its end, or else None."""
         if origin and _needs_other_cells(result, origin):
             note = "The answer was graded together with the code that it needs from the notebook's other cells."
             whole = join_sources([other_code(origin.notebook, origin.answer), source])
@@ -232,7 +240,10 @@ class _Grader:
 
 
 def _is_behind(exercise: Exercise, source: str, result: Result) -> bool:
-    """Return whether an answer stops before the assigned tasks. Like the starter, it has earned its 0."""
+    """Return whether an answer implements only tasks that come before the assigned ones.
+
+    Such an answer gets 0 points without being flagged, as the starter code does.
+    """
     if not exercise.only_tasks or not required_functions(exercise, source):
         return False
     is_unwritten = all(check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.SKIPPED} for check in result.checks)
@@ -240,7 +251,10 @@ def _is_behind(exercise: Exercise, source: str, result: Result) -> bool:
 
 
 def _with_aliases(exercise: Exercise, source: str) -> tuple[str, str]:
-    """Add an alias for a class spelled like `Waitingroom` or `waiting_room`. Return the text and a note."""
+    """Add an alias for each required name that is misspelled, like `Waitingroom` or `waiting_room`.
+
+    Return the new source and a note for the teacher.
+    """
     own_names = re.findall(r"(?m)^(?:class|def) +(\w+)", source)
     by_letters = {letters(name): name for name in own_names}
 
@@ -254,7 +268,7 @@ def _with_aliases(exercise: Exercise, source: str) -> tuple[str, str]:
 
 
 def _needs_other_cells(result: Result, origin: _Origin) -> str:
-    """Return the error if an answer fails to load or lacks a name that another cell defines; otherwise ""."""
+    """Return the error if an answer fails to load or lacks a name that another cell defines, or ""."""
     for check in result.checks:
         missing = re.search(r"NameError: name '(\w+)'", check.got)
         if missing and _defines(other_code(origin.notebook, origin.answer), missing[1]):
@@ -279,7 +293,10 @@ def likeness(exercise: Exercise, source: str) -> str:
 
 
 def main() -> None:
-    """Read one request and write its grade. On empty input, print `READY` to show that a grader can start."""
+    """Read one grading request from standard input, and write its grade to standard output.
+
+    If the input is empty, print `READY` to show that a grader process can start.
+    """
     received = sys.stdin.buffer.read()
     if not received:
         sys.stdout.buffer.write(READY.encode())

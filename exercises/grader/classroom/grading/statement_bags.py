@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.syntax import UNREADABLE, parse
 
-# Two bags are similar if this share of one is in the other. The kit's right answers share at most a third.
+# Two bags are similar if this share of one is in the other. The kit's solutions share at most a third.
 SIMILAR_SHARE = 0.8
 NOT_COMPARED = {"ctx", "annotation", "type_comment", "kind"}  # fields of syntax nodes
 NOT_WORK = (ast.ClassDef, ast.FunctionDef, ast.Import, ast.ImportFrom, ast.Pass)
@@ -21,7 +21,10 @@ Statement = tuple[str, ...]  # its tokens
 
 
 class Item(NamedTuple):
-    """One occurrence of a statement. Numbering the repeats from 0 lets a plain set serve as a multiset."""
+    """One occurrence of a statement.
+
+    Repeats are numbered from 0, so that a plain set can serve as a multiset.
+    """
 
     statement: Statement
     occurrence: int
@@ -31,7 +34,7 @@ Bag = frozenset[Item]
 
 
 def bag_of(source: str, starter: Counter[Statement]) -> Bag:
-    """Return the statements that an answer adds to the starter's."""
+    """Return the multiset of statements that an answer adds to the starter code."""
     numbered: list[Item] = []
     for statement, count in (statements_in(source) - starter).items():
         numbered += [Item(statement, occurrence) for occurrence in range(count)]
@@ -39,12 +42,15 @@ def bag_of(source: str, starter: Counter[Statement]) -> Bag:
 
 
 def weight_of(bag: Bag) -> int:
-    """Return the number of tokens in a bag, so that a long shared statement weighs more than `return None`."""
+    """Return the total number of tokens in a multiset of statements.
+
+    This weight makes a long shared statement count for more than `return None`.
+    """
     return sum(len(item.statement) for item in bag)
 
 
 def similar_bags(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:
-    """Return for each bag the bags that are similar to it, itself included."""
+    """Map each bag of statements to the bags that are similar to it, including itself."""
     bags_with: dict[Item, list[Bag]] = {}
     for bag in bags:
         for item in bag:
@@ -52,25 +58,26 @@ def similar_bags(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:
 
     similar_to = {bag: {bag} for bag in bags}
     for bag in bags:
-        least_overlap = SIMILAR_SHARE * weight_of(bag)
+        min_overlap = SIMILAR_SHARE * weight_of(bag)
         for other in _worth_comparing(bag, bags_with) - similar_to[bag]:
-            if weight_of(bag & other) >= least_overlap:
+            if weight_of(bag & other) >= min_overlap:
                 similar_to[bag].add(other)
                 similar_to[other].add(bag)
     return similar_to
 
 
 def _worth_comparing(bag: Bag, bags_with: Mapping[Item, list[Bag]]) -> set[Bag]:
-    """Return a few bags, among which are all similar ones. This avoids comparing every pair of a large class.
+    """Return a small set of statement bags that includes all bags similar to `bag`.
 
-    A similar bag can lack only a small share of this one's weight. So of any statements that weigh more than
-    that, it has at least one. Taking the rarest statements leaves the fewest bags.
+    This avoids comparing every pair in a large class. A similar bag can lack only a small share of this bag's
+    tokens. So it contains at least one of any statements that together exceed that share. Choosing the rarest
+    statements leaves the fewest bags.
     """
-    most_missing = (1 - SIMILAR_SHARE) * weight_of(bag)
+    max_missing = (1 - SIMILAR_SHARE) * weight_of(bag)
     candidates: set[Bag] = set()
     rare_weight = 0
     for item in sorted(bag, key=lambda item: len(bags_with[item])):
-        if rare_weight > most_missing:
+        if rare_weight > max_missing:
             break
         rare_weight += len(item.statement)
         candidates.update(bags_with[item])
@@ -78,7 +85,10 @@ def _worth_comparing(bag: Bag, bags_with: Mapping[Item, list[Bag]]) -> set[Bag]:
 
 
 def statements_in(source: str) -> Counter[Statement]:
-    """Count the statements in a source, at any depth. A source that can't be parsed has none."""
+    """Count how often each statement occurs in the source, including nested statements.
+
+    The count is empty if the source can't be parsed.
+    """
     try:
         statements = [node for node in ast.walk(parse(source)) if isinstance(node, ast.stmt)]
         return Counter(tuple(_tokens(statement, {})) for statement in statements if _does_something(statement))
@@ -93,7 +103,10 @@ def _does_something(statement: ast.stmt) -> bool:
 
 
 def _tokens(node: object, names: dict[str, str]) -> Iterator[str]:
-    """Yield a statement's tokens, without its nested statements. Each name is replaced by a number."""
+    """Yield a statement's tokens, without those of its nested statements.
+
+    Each name is replaced by a number.
+    """
     match node:
         case ast.Constant(str()) | ast.JoinedStr():
             yield "text"

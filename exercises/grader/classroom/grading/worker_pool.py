@@ -34,9 +34,9 @@ from exercises.grader.process.workspace import remove_tree, working_folder
 from exercises.process_groups import own_group
 from jobqueue.installation import NO_COLORS, module_command
 
-GRACE_SECONDS = 60.0  # beyond the exercise's own limit: starting Python counts for nobody
+GRACE_SECONDS = 60.0  # added to the exercise's own limit, so that Python's startup doesn't count
 PATIENCE = 2  # an answer gets this many times as long as in `jobkit check`
-PATIENCE_ALONE = 4  # the same, for one that is run once more, alone
+PATIENCE_ALONE = 4  # the same, for an answer that is graded again by itself
 ENDING_SECONDS = 5.0  # between terminating a grader process and killing it
 POLL_SECONDS = 0.5  # how often a wait is interrupted, to notice Ctrl-C or a suspended grader process
 COMMAND = tuple(module_command("exercises.grader.classroom.grading.single"))
@@ -54,7 +54,7 @@ OutcomeQueue = queue.SimpleQueue[Outcome | BaseException]
 
 
 class _NoGradeError(Exception):
-    """A grader process ended without a grade. The message says why."""
+    """A grader process ended without a grade, for the reason in the message."""
 
 
 class WorkerPool:
@@ -68,7 +68,11 @@ class WorkerPool:
         most_seconds: float | None = None,
         isolate: bool = True,
     ) -> None:
-        """Check whether isolation works. `seed` sets all learners' hidden inputs; by default it's random."""
+        """Create the pool, and check whether isolation works on this machine.
+
+        `seed` determines the hidden checks' inputs for all learners, and is random by default. `most_seconds`
+        replaces the time limit of each grader process.
+        """
         with working_folder() as scratch:
             # Why answers can't be isolated; empty if they are.
             self.obstacle = isolation.obstacle(COMMAND, scratch, READY) if isolate else "it was turned off"
@@ -80,7 +84,10 @@ class WorkerPool:
         self._stopped = False
 
     def grade(self, submissions: Sequence[Submission], at_once: int) -> Generator[Outcome, None, None]:
-        """Yield each submission with its grade when it's done. If the caller stops early, grading stops.
+        """Grade the submissions in parallel, and yield each one with its grade as it finishes.
+
+        `at_once` is the number of processes that run at the same time. If the caller stops iterating, grading
+        stops.
 
         A submission with an undecided check is graded again at the end, alone and with more time.
         """
@@ -102,12 +109,18 @@ class WorkerPool:
                 yield _next_outcome(outcomes)
 
     def isolates(self, exercise: Exercise) -> bool:
-        """Return whether an exercise's answers run isolated. They can't if they need the teacher's database."""
+        """Return whether an exercise's answers run in isolation.
+
+        They can't be isolated if they need the teacher's database.
+        """
         return not self.obstacle and not (exercise.server and os.environ.get("JOBKIT_PG_DSN"))
 
     @contextmanager
     def _threads(self, at_once: int) -> Iterator[ThreadPoolExecutor]:
-        """Provide the threads. On leaving early, end their processes, or the shutdown would wait for those."""
+        """Provide a thread pool, and shut it down afterward.
+
+        On an exception, the grader processes are ended first, because the shutdown would wait for them.
+        """
         pool = ThreadPoolExecutor(at_once)
         try:
             yield pool
@@ -118,7 +131,10 @@ class WorkerPool:
             pool.shutdown(wait=True, cancel_futures=True)
 
     def stop(self) -> None:
-        """End the running grader processes, and start no more. Each one ends its answer's process first."""
+        """End the running grader processes, and start no more.
+
+        Each grader process first ends the process that runs its answer.
+        """
         with self._lock:
             self._stopped = True
             for process in self._running:
@@ -131,7 +147,10 @@ class WorkerPool:
             outcomes.put(fault)
 
     def _grade(self, submission: Submission, scratch: Path, patience: int) -> Grade:
-        """Grade a submission in a new process. If that process fails, the grade says why."""
+        """Grade a submission in a new process.
+
+        If that process fails, the grade's `problem` gives the reason.
+        """
         exercise = self._exercises[submission.exercise]
         request: GradingRequest = {
             "file": str(submission.path),
@@ -157,7 +176,10 @@ class WorkerPool:
             remove_tree(str(own_scratch))
 
     def _run_process(self, request: bytes, exercise: Exercise, scratch: Path, seconds: float) -> Grade:
-        """Run a grader process to its end, and return its grade. Raise `_NoGradeError` or `TimeoutExpired`."""
+        """Run a grader process to its end, and return its grade.
+
+        Raise `_NoGradeError` or `TimeoutExpired` if the process gives no grade.
+        """
         process = self._start_process(request, exercise, scratch)
         try:
             output, errors = _wait_for_output(process, seconds)
@@ -210,7 +232,10 @@ class WorkerPool:
 
 
 def _next_outcome(outcomes: OutcomeQueue) -> Outcome:
-    """Wait for the next grade. It waits in short steps, because Windows handles Ctrl-C only between them."""
+    """Wait for the next graded submission, and return it.
+
+    The wait is split into short steps, because Windows handles Ctrl-C only between them.
+    """
     while True:
         try:
             outcome = outcomes.get(timeout=POLL_SECONDS)
@@ -222,7 +247,10 @@ def _next_outcome(outcomes: OutcomeQueue) -> Outcome:
 
 
 def _wait_for_output(process: subprocess.Popen[bytes], seconds: float) -> tuple[bytes, bytes]:
-    """Return a grader's output and errors. Raise if it takes too long, or its answer has suspended it."""
+    """Wait for a grader process to end, and return its standard output and standard error.
+
+    Raise if the process takes too long, or if the learner's code has suspended it.
+    """
     deadline = time.monotonic() + seconds
     while True:
         seconds_left = deadline - time.monotonic()
@@ -239,7 +267,7 @@ def _wait_for_output(process: subprocess.Popen[bytes], seconds: float) -> tuple[
 
 
 def _end_process(process: subprocess.Popen[bytes]) -> None:
-    """Terminate a grader process, which lets it clean up. Kill it if it doesn't end in time."""
+    """Terminate a grader process so that it can clean up, and kill it if it doesn't end in time."""
     process.terminate()
     try:
         process.communicate(timeout=ENDING_SECONDS)

@@ -1,13 +1,13 @@
-"""Classifies a file that was handed in: which exercises it answers, or why it isn't graded.
+"""Finds which exercises a submitted file answers, or why the file isn't graded.
 
-submissions.py calls `Recogniser.finding` for each file of a download. The content decides first: `mine.py` with
+submissions.py calls `classify_file` for each file of a download. The content decides first: `mine.py` with
 a `class WaitingRoom` answers ex01. A Python file without any exercise's class goes by its name, so that a
 broken `ex01.py` is still graded. Several exercises ask for a `class JobQueue`. Among those, the file's name
 decides, then its *heading* (the starter's docstring, or `%%exercise`), and then what was assigned.
 
 The *starter* is the file that a learner begins with. A `NameReader` parses the name of a file or a folder:
 which `exercises` it mentions, whether it has any number like ex99 (`is_numbered`), and whether it's named like
-a test file (`is_test`).
+a test file (`is_test`). A *sequel* is an exercise whose answer grows from the answer to another, its *origin*.
 """
 
 import re
@@ -54,15 +54,15 @@ JOBKITS_FILE = "jobkit wrote it"
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """The classification of one uploaded file: the exercises that it answers, or why it isn't graded.
+    """The exercises that one uploaded file answers, or the reason why the file isn't graded.
 
     Args:
         exercises: The ids of the exercises that it answers.
         why_not: Why it isn't graded, if it answers none.
         could_be_work: Whether it may hold an answer although it isn't graded.
-        is_generated: Whether it only comes along with answers: jobkit's files, a receipt, any conftest.py.
+        is_generated: Whether it's a supporting file, such as one of jobkit's, a receipt or any conftest.py.
         has_the_class: Whether it defines the exercise's class, and isn't only named after the exercise.
-        holds_work_on: Exercises that it isn't graded for, but has the learner's work on, as a backup has.
+        holds_work_on: Exercises that it contains work on but isn't graded for, as in a backup file.
         may_answer: Other exercises that it fits as well, if neither its name nor its text says which is meant.
     """
 
@@ -76,7 +76,7 @@ class Finding:
 
     @property
     def is_identified(self) -> bool:
-        """Whether it's clear what the file is: an answer, or something that comes along with answers."""
+        """Whether the file is an answer or a known supporting file, such as one that jobkit wrote."""
         return bool(self.exercises) or self.is_generated
 
 
@@ -84,7 +84,7 @@ Findings = dict[PurePosixPath, Finding]
 
 
 def text_of(path: PurePosixPath, content: bytes) -> str:
-    """Return the Python in a file or a notebook; empty if it can't be read."""
+    """Return the Python code in a file or a notebook, or "" if the file can't be read."""
     try:
         if is_notebook(path.name):
             return code_in(content)
@@ -94,13 +94,13 @@ def text_of(path: PurePosixPath, content: bytes) -> str:
 
 
 def has_work(exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
-    """Return whether a file holds more of an answer than the starter does."""
+    """Return whether a file contains the learner's own work on an exercise, beyond the starter code."""
     answer = answer_text(exercise, path.name, content)
     return bool(answer.strip()) and not is_untouched(exercise, answer) and not is_only_a_copy(exercise, answer)
 
 
 class Recogniser:
-    """Finds which exercise a file answers: by the class that it defines, or else by its name.
+    """Finds which exercise a file answers, by the class that the file defines or else by its name.
 
     Args:
         exercises: All exercises that a file could answer.
@@ -131,7 +131,7 @@ class Recogniser:
         self.names = NameReader(self.exercises, self._class_names)
 
     def named(self, path: PurePosixPath) -> tuple[str, ...]:
-        """Return the exercises in a file's name, or else in the name of the nearest folder that has any."""
+        """Return the ids of the exercises in a file's name, or else in the nearest folder name that has any."""
         file_name = self.names.file(path.name)
         if file_name.exercises:
             return file_name.exercises
@@ -143,7 +143,10 @@ class Recogniser:
         return ()
 
     def finding(self, path: PurePosixPath, content: bytes) -> Finding:
-        """Return which exercises a file answers, or why it isn't graded. `path` is as the learner named it."""
+        """Return which exercises a file answers, or why the file isn't graded.
+
+        `path` is the path that the learner gave the file.
+        """
         if WRITTEN_BY_JOBKIT.fullmatch(path.as_posix()):
             return self.written_by_jobkit(path, content)
         if ARCHIVE.search(path.name):
@@ -168,7 +171,7 @@ class Recogniser:
         return self._classify_by_name(path, content, source)
 
     def _as_answer(self, exercise_ids: list[str], path: PurePosixPath, content: bytes, source: str) -> Finding:
-        """Return the finding for a file that answers these exercises, with the others that it could be for."""
+        """Classify a file as an answer to these exercises, noting any others that it could answer."""
         other_matches = [match for match in self._match_by_class(source) if match not in exercise_ids]
         if self._stated(path, source) or self.named(path):
             # A file that was saved under another exercise's name still has its own heading.
@@ -179,7 +182,11 @@ class Recogniser:
         return Finding(tuple(exercise_ids), has_the_class=True, may_answer=may_answer)
 
     def written_by_jobkit(self, path: PurePosixPath, content: bytes) -> Finding:
-        """Classify one of jobkit's own files. A backup, or a notebook beside the lessons, can hold work."""
+        """Classify a file that jobkit wrote, which isn't graded.
+
+        The result lists the exercises that the file has work on, since a backup or a notebook in the lessons
+        folder can hold a learner's work.
+        """
         exercise_ids: Sequence[str] = self.named(path)
         is_a_lesson = path.name[0].isdigit()  # its examples can have the names that an exercise asks for
         if not exercise_ids and not is_a_lesson:
@@ -193,11 +200,11 @@ class Recogniser:
         return exercise_id in self._match_by_class(text_of(path, content))
 
     def _stated(self, path: PurePosixPath, source: str) -> set[str]:
-        """Return the short names of the exercises in a file's own name, or else in its headings."""
+        """Return the short ids of the exercises that a file's name mentions, or else its headings."""
         return set(map(short_name, self.names.file(path.name).exercises)) or set(HEADING.findall(source))
 
     def _other_parts(self, exercise_ids: Collection[str]) -> list[str]:
-        """Return the exercises that grow from these, and those that these grow from."""
+        """Return the ids of the exercises that continue these exercises, or that these continue."""
         parts = []
         for sequel in self._sequels:
             if sequel.grows_from in exercise_ids:
@@ -210,7 +217,10 @@ class Recogniser:
         return tuple(name for name in exercise_ids if has_work(self.exercises[name], path, content))
 
     def _sequels_not_begun(self, path: PurePosixPath, content: bytes, source: str) -> list[Exercise]:
-        """Return the unassigned exercises that grow from another, which a readable file names without work."""
+        """Return the unassigned follow-up exercises that a file mentions but has no work on.
+
+        The result is empty if the file can't be read.
+        """
         named = [
             sequel
             for sequel in self._sequels
@@ -246,7 +256,7 @@ class Recogniser:
         return self._resolve_shared_classes(matches, source)
 
     def _is_ruled_out(self, exercise_id: str, matches: Sequence[str], source: str) -> bool:
-        """Return whether a file's heading names another of the `matches`, which asks for the same class."""
+        """Return whether a file's heading names a different matching exercise that requires the same class."""
         headings = set(HEADING.findall(source))
         if headings & self._headings[exercise_id]:
             return False
@@ -254,23 +264,32 @@ class Recogniser:
         return any(short_name(match) in headings and self._classes.get(match) == classes for match in matches)
 
     def _resolve_shared_classes(self, exercise_ids: list[str], source: str) -> list[str]:
-        """Of exercises that ask for the same class, keep those that the source mentions, or else the first."""
+        """Choose among exercises that require the same class, and return the chosen ids.
+
+        The exercises that the source mentions are chosen, or else the first one.
+        """
         groups: dict[frozenset[str], list[str]] = {}
         for exercise_id in exercise_ids:
             # An exercise that asks for tests has no classes, so it forms a group of its own.
             classes = self._classes.get(exercise_id, {exercise_id})
             groups.setdefault(frozenset(classes), []).append(exercise_id)
 
-        kept = []
+        chosen_ids = []
         for group in groups.values():
             mentioned = [exercise_id for exercise_id in group if short_name(exercise_id) in source]
             # An answer that has grown from another can still mention that one.
             origins = {self.exercises[exercise_id].grows_from for exercise_id in mentioned}
-            kept.extend([exercise_id for exercise_id in mentioned if exercise_id not in origins] or group[:1])
-        return kept
+            chosen_ids.extend(
+                [exercise_id for exercise_id in mentioned if exercise_id not in origins] or group[:1]
+            )
+        return chosen_ids
 
     def _classify_by_name(self, path: PurePosixPath, content: bytes, source: str) -> Finding:
-        """Classify a file that defines nothing that an exercise asks for, or isn't named as Python."""
+        """Classify a file by its name, because its content doesn't make it an answer.
+
+        The file either defines nothing that an exercise requires, or isn't named like a Python file or
+        notebook.
+        """
         if not is_notebook(path.name) and not PYTHON.search(path.name):
             matches = {*self._match_by_class(source), *self._match_by_content(path, source, without=())}
             with_work = self._with_work(sorted(matches), path, content)
@@ -301,5 +320,5 @@ class Recogniser:
 
 def _prefer(exercise_ids: list[str], preferred: Collection[str]) -> list[str]:
     """Keep only the preferred exercises, unless that would leave none."""
-    kept = [exercise_id for exercise_id in exercise_ids if exercise_id in preferred]
-    return kept or exercise_ids
+    preferred_ids = [exercise_id for exercise_id in exercise_ids if exercise_id in preferred]
+    return preferred_ids or exercise_ids

@@ -1,11 +1,12 @@
-"""Chooses which of a learner's files for one exercise is graded. learner_files.py calls `choose_file`.
+"""Chooses which of a learner's files for one exercise is graded.
 
-The best file has the highest `Rank`. Of equal ranks the one saved last wins, and then the highest version in
-the name: `ex01_v2.py` over `ex01.py`.
+The best file has the highest `FileRank`. Among equal ranks, the file saved last wins, and then the highest
+version in the name, so `ex01_v2.py` beats `ex01.py`.
 
-Another file with a different answer is a *rival*, about which the teacher is asked, if no sign puts it earlier
-or the signs disagree. docs/reference/grading.md lists the signs. They can all mislead, so comparison.py also
-asks about a file that earns more points than the best.
+A *rival* is another file with a different answer that the learner may have intended, so the teacher is asked
+about it. A file is a rival if nothing shows that it's older, or if the evidence conflicts.
+docs/reference/grading.md lists the evidence. All of it can mislead, so comparison.py also asks about a file
+that earns more points than the best.
 """
 
 from collections.abc import Sequence
@@ -26,7 +27,10 @@ SAME_TIME_SECONDS = 5  # files that were copied together differ by less
 
 
 class Rank(NamedTuple):
-    """How strong a file's claim to be graded is. Ranks compare as tuples: a field outweighs all later ones."""
+    """The sort key that decides which of a learner's files is graded.
+
+    Ranks compare as tuples, so each field outweighs all later ones.
+    """
 
     has_work: bool
     has_the_class: bool
@@ -38,13 +42,16 @@ class Rank(NamedTuple):
 
     @property
     def of_name(self) -> tuple[bool, bool]:
-        """The last two fields, which say how much the file's name looks like the real answer's."""
+        """The part of the rank that measures how much the file's name looks like that of the final answer."""
         return self.is_not_marked_old, self.names_an_exercise
 
 
 @dataclass(eq=False)
 class Candidate:
-    """One of a learner's files for an exercise. `saved_at` is None if the file's time can't be trusted."""
+    """One of a learner's files that could be graded for an exercise.
+
+    `saved_at` is None if the file's time can't be trusted.
+    """
 
     upload: Upload
     content: bytes
@@ -55,7 +62,7 @@ class Candidate:
 
     @cached_property
     def source(self) -> str:
-        """The answer's Python; empty if the file can't be read."""
+        """The answer's Python code, or "" if the file can't be read."""
         return answer_text(self.exercise, self.upload.own_path.name, self.content)
 
     @cached_property
@@ -68,13 +75,16 @@ class Candidate:
 
     @property
     def is_starter(self) -> bool:
-        """Whether the file is empty, or the untouched starter."""
+        """Whether the file is empty, is the unchanged starter code, or only copies the previous part."""
         starter = self.exercise.text("starter.py")
         return self.shape in {shape_of(starter), shape_of("")} or self._is_only_a_copy
 
     @property
     def as_starter(self) -> str:
-        """What a message calls the file if it `is_starter`. A copy of part one is the learner's own work."""
+        """The phrase that messages use for a file for which `is_starter` is true.
+
+        A copy of the previous exercise's answer is the learner's own work, so it isn't called starter code.
+        """
         return (
             f"a file with no work on {self.exercise.short}"
             if self._is_only_a_copy
@@ -87,12 +97,15 @@ class Candidate:
 
     @property
     def may_hide_an_answer(self) -> bool:
-        """Whether a file without the exercise's class can't be read, or has the methods under another name."""
+        """Whether the file could be an answer although it lacks the exercise's class.
+
+        That is the case if the file can't be read, or if it defines the first task's first method.
+        """
         return not self.source or f"def {first_method(self.exercise, self.exercise.tasks[0])}(" in self.source
 
     @cached_property
     def rank(self) -> Rank:
-        """Its claim to be the one that is graded."""
+        """The file's sort key, which is highest for the file that should be graded."""
         path = self.upload.own_path
         names = self.recogniser.names
         name = names.file(path.name)
@@ -117,12 +130,15 @@ class Candidate:
 
     @property
     def version(self) -> Version:
-        """The version for comparisons, in which a file without a number counts as the first."""
+        """The version in the file's name, with a missing number counted as 1."""
         return Version(self.written_version.is_final, self.written_version.number or 1)
 
 
 class FileChoice(NamedTuple):
-    """The file to grade, and all others. `rivals` are those others that may be meant instead."""
+    """The file to grade for an exercise, and the learner's other files for that exercise.
+
+    `rivals` are the other files that the learner may have intended instead.
+    """
 
     best: Candidate
     others: list[Candidate]
@@ -130,7 +146,7 @@ class FileChoice(NamedTuple):
 
 
 def choose_file(candidates: Sequence[Candidate]) -> FileChoice:
-    """Choose among one learner's files for one exercise."""
+    """Choose which of a learner's files for one exercise is graded."""
     if len(candidates) == 1:  # the usual case, which needs no parsing
         return FileChoice(candidates[0], others=[], rivals=[])
 
@@ -145,7 +161,10 @@ def choose_file(candidates: Sequence[Candidate]) -> FileChoice:
 
 
 def _may_be_meant(other: Candidate, best: Candidate, tied: Sequence[Candidate]) -> bool:
-    """Return whether the learner may want another file graded. `tied` has the files of the highest rank."""
+    """Return whether the learner may have wanted `other` to be graded instead of `best`.
+
+    `tied` has the files with the highest rank.
+    """
     if other.upload.assignment != best.upload.assignment:  # the download mixes two assignments
         return not other.is_starter
     if other in tied:
@@ -169,7 +188,10 @@ def _is_rival_with_lower_rank(other: Candidate, best: Candidate) -> bool:
 
 
 def _is_rival_with_worse_name(other: Candidate, best: Candidate) -> bool:
-    """The best file only has the better name, which doesn't show that it's the later one."""
+    """Return whether `other` could be the intended answer, although its name ranks below that of `best`.
+
+    A better name doesn't show that a file is the later one.
+    """
     if _is_earlier(best, other):
         return True
     if other.rank.is_not_marked_old != best.rank.is_not_marked_old:
@@ -180,7 +202,10 @@ def _is_rival_with_worse_name(other: Candidate, best: Candidate) -> bool:
 
 
 def _is_rival_with_lower_number(other: Candidate, best: Candidate) -> bool:
-    """A higher upload number proves little, because the files of one attempt are numbered too."""
+    """Return whether `other` could be the intended answer, although its upload number is lower.
+
+    A higher upload number proves little, because the files within one attempt are numbered too.
+    """
     if other.rank.of_name > best.rank.of_name:
         return True
     if is_notebook(other.upload.path.name) != is_notebook(best.upload.path.name):

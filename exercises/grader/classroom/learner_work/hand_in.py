@@ -1,4 +1,4 @@
-"""Notices signs that a learner's work is in a file that isn't graded. Each sign becomes a flag.
+"""Flags a learner whose work seems to be in a file that isn't graded.
 
 A flag is a sentence for the teacher. The gradebook gets no points for a flagged learner. learner_files.py
 calls these checks after it has chosen each learner's files.
@@ -7,10 +7,10 @@ An `Upload` is one file. Its `path` is where it is in the download, its `own_pat
 it, and its `order` sorts it by when it was handed in. A `Finding` says what the file's content is:
 
     exercises      the ids of the exercises that it answers; if there are none, `why_not` has the reason
-    is_generated   it only comes along with answers, as jobkit's own files and a receipt do
+    is_generated   it's a supporting file, such as one of jobkit's own or a receipt
     is_identified  it's an answer, or it's generated
     could_be_work  it may hold an answer, although it isn't graded
-    holds_work_on  exercises that it isn't graded for, but has the learner's work on, as a backup or ex19 has
+    holds_work_on  exercises that it contains work on but isn't graded for, as in a backup or in ex19
     may_answer     other exercises that it fits as well, if nothing says which is meant
 """
 
@@ -26,15 +26,16 @@ from exercises.grader.classroom.owners.uploads import Upload
 
 @dataclass(frozen=True, slots=True)
 class HandIn:
-    """All that one learner handed in. Each public method returns the flags of one kind.
+    """All files that one learner handed in.
+
+    Each public method returns one kind of flag, as a list of messages for the teacher.
 
     Args:
         uploads: The learner's files.
         candidates: Those that answer an assigned exercise, by its id.
         used: The paths of those that are graded, as an answer or its helper.
-        findings: What each file is.
-        recogniser: Reads the files' names. `names.file` gives the exercises and the version in a file's name.
-            `named` gives the exercises in that name, or else in the nearest folder's that has any.
+        findings: The classification of each file.
+        recogniser: Finds the exercises and the version in a file's name, and the exercises in its path.
         only: The ids of the assigned exercises; empty if the teacher didn't name them.
         assigned: The same, or else those of the exercises that anybody handed in.
     """
@@ -65,7 +66,7 @@ class HandIn:
         return flags
 
     def other_exercise(self) -> list[str]:
-        """Flag the first file that answers another exercise than its name says, or than the assigned one."""
+        """Flag the first file whose content answers a different exercise than the named or assigned one."""
         answered = set(self.candidates)
         unanswered = set(self.only) - answered
         # In a whole answers folder, the answer to another exercise is no sign that the wrong file was picked.
@@ -89,9 +90,9 @@ class HandIn:
         return []
 
     def later_versions(self) -> list[str]:
-        """Flag each later upload that is named like a new version of an answer, but holds no answer to it.
+        """Flag each later upload that is named like a new version of an answer but isn't an answer.
 
-        For example, ex01.py is graded, and ex01_v2.py came later, but isn't recognised as an answer.
+        For example, ex01.py is graded, and ex01_v2.py came later, but isn't recognized as an answer.
         """
         flags = []
         for upload in self.uploads:
@@ -118,7 +119,10 @@ class HandIn:
         return upload.order > other.order and version > other_version
 
     def spare_work(self) -> list[str]:
-        """Flag the first file, such as a backup or part two, with the learner's only work on an exercise."""
+        """Flag the first file that holds the learner's only work on an exercise but isn't graded for it.
+
+        Examples are a backup, and the answer to a follow-up exercise.
+        """
         assigned = self.assigned or self.recogniser.exercises
         for upload in self.uploads:
             for exercise_id in self.findings[upload.path].holds_work_on:

@@ -13,7 +13,9 @@ from exercises.grader.judging.answers import imported_modules
 def helpers_of(
     answer: Upload, uploads: Sequence[Upload], files: Mapping[PurePosixPath, bytes]
 ) -> dict[str, Upload]:
-    """Return the modules that an answer imports, directly or not, by paths like "utils.py" or "lib/heap.py".
+    """Return the learner's modules that an answer imports, directly or indirectly.
+
+    The keys are paths like "utils.py" or "lib/heap.py".
 
     Args:
         answer: The file that is graded.
@@ -42,9 +44,9 @@ def helpers_of(
 
 
 def _module_path(path: PurePosixPath, folder: PurePosixPath) -> str | None:
-    """Return the path under which a script in `folder` would import a file; None if it couldn't.
+    """Return the path by which a script in `folder` would import a file, or None if it couldn't.
 
-    What an upload adds to the name is dropped, so "utils (1).py.txt" becomes "utils.py".
+    Suffixes that were added during the upload are removed, so "utils (1).py.txt" becomes "utils.py".
     """
     if not PYTHON.search(path.name) or not path.is_relative_to(folder):
         return None

@@ -1,4 +1,6 @@
-"""Adds one learner to a `SortedDownload`: picks their file for each exercise, and explains their other files.
+"""Adds one learner to a `SortedDownload`, with the file to grade for each exercise.
+
+It also records why each of the learner's other files isn't graded.
 
 submissions.py calls `add_learner` once for each learner. candidates.py chooses among several files for one
 exercise, and hand_in.py looks for work that this choice may have missed.
@@ -25,8 +27,8 @@ class DownloadFacts:
 
     Args:
         listing: Its files.
-        recogniser: Knows the exercises.
-        findings: What each file is.
+        recogniser: Provides the exercises, and finds them in files and paths.
+        findings: The classification of each file.
         saved_at: When a file was saved, for the files whose time can be trusted.
         ownerless: The files that no learner was found for.
         due: The deadline, in seconds since the epoch.
@@ -45,16 +47,19 @@ class DownloadFacts:
 
 
 def add_learner(
-    found: SortedDownload, uploads: Sequence[Upload], facts: DownloadFacts, *, has_namesake: bool
+    download: SortedDownload, uploads: Sequence[Upload], facts: DownloadFacts, *, has_namesake: bool
 ) -> set[PurePosixPath]:
-    """Add the learner of these uploads to `found`. Return the paths of their answers and helper modules."""
+    """Add the learner who handed in these uploads to the download.
+
+    Return the paths of the learner's graded answers and helper modules.
+    """
     first = uploads[0]
     learner = Learner(first.name, first.id, first.email, flags=[first.doubt] if first.doubt else [])
-    label = found.add(learner, has_namesake=has_namesake)
+    label = download.add(learner, has_namesake=has_namesake)
 
     # Every file starts as not graded. Those that get used are taken off that list below.
     learner.not_graded = {upload.path: facts.findings[upload.path].why_not for upload in uploads}
-    _note_unassigned(found, label, uploads, facts)
+    _note_unassigned(download, label, uploads, facts)
 
     candidates = _candidates_by_exercise(uploads, facts)
     used: set[PurePosixPath] = set()
@@ -66,13 +71,13 @@ def add_learner(
         submission = Submission(
             label, exercise_id, answer.path, choice.best.content, _contents(helpers, facts), alternatives
         )
-        found.submissions.append(submission)
+        download.submissions.append(submission)
         if submission.rivals_flag:
             learner.flags.append(submission.rivals_flag)
 
         _explain_choice(learner, choice, uploads, facts.findings)
         counts_from = _first_complete(answer, helpers.values(), uploads, facts)
-        _note_lateness(found, learner, short_name(exercise_id), counts_from, facts)
+        _note_lateness(download, learner, short_name(exercise_id), counts_from, facts)
         used |= {upload.path for upload in (answer, *helpers.values())}
     learner.not_graded = {path: why for path, why in learner.not_graded.items() if path not in used}
     learner.older = [path for path in learner.older if PurePosixPath(path) not in used]
@@ -85,22 +90,22 @@ def add_learner(
         learner.flags += hand_in.later_versions() or hand_in.spare_work() or hand_in.unclear_exercise()
     if has_namesake and not learner.id:
         learner.flags.append(
-            f"{found.layout} has another student with the same name. Each student gets a separate row."
+            f"{download.layout} has another student with the same name. Each student gets a separate row."
         )
     return used
 
 
 def _note_unassigned(
-    found: SortedDownload, label: str, uploads: Sequence[Upload], facts: DownloadFacts
+    download: SortedDownload, label: str, uploads: Sequence[Upload], facts: DownloadFacts
 ) -> None:
     """Record a learner's answers to exercises that --only leaves out."""
     for upload in uploads:
         for exercise_id in facts.findings[upload.path].exercises:
             if facts.only and exercise_id not in facts.only:
-                found.learners[label].not_graded[upload.path] = (
+                download.learners[label].not_graded[upload.path] = (
                     f"{short_name(exercise_id)} isn't graded in this run"
                 )
-                found.unassigned.setdefault(exercise_id, set()).add(label)
+                download.unassigned.setdefault(exercise_id, set()).add(label)
 
 
 def _candidates_by_exercise(uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, list[Candidate]]:
@@ -127,7 +132,7 @@ def _candidate(upload: Upload, exercise_id: str, facts: DownloadFacts) -> Candid
 def _alternatives(
     choice: FileChoice, helpers: Mapping[str, Upload], uploads: Sequence[Upload], facts: DownloadFacts
 ) -> list[Alternative]:
-    """Return the rivals of the chosen file, and the learner's other answers that could earn more than it."""
+    """Return the learner's other answers that may have been intended, or that could earn more points."""
     best = choice.best
     others = [other for other in choice.others if other in choice.rivals or other.has_the_class]
     hidden = [upload for upload in uploads if _hides_an_answer(upload, best.exercise.id, facts)]
@@ -147,7 +152,7 @@ def _alternatives(
 
 
 def _hides_an_answer(upload: Upload, exercise_id: str, facts: DownloadFacts) -> bool:
-    """Return whether a file that isn't taken for an answer to this exercise has work on it all the same."""
+    """Return whether a file has work on an exercise, although it wasn't classified as an answer to it."""
     finding = facts.findings[upload.path]
     is_backup = ".backup-" in upload.path.name  # the learner has replaced it on purpose
     if is_backup or exercise_id in finding.exercises:
@@ -162,7 +167,10 @@ def _hides_an_answer(upload: Upload, exercise_id: str, facts: DownloadFacts) -> 
 def _explain_choice(
     learner: Learner, choice: FileChoice, uploads: Sequence[Upload], findings: Findings
 ) -> None:
-    """Record why the other files for an exercise don't count, and flag a starter that may not be meant."""
+    """Record why the learner's other files for an exercise aren't graded.
+
+    Also flag the learner if the chosen file is only starter code and the answer may be in another file.
+    """
     path = choice.best.upload.path
     short = choice.best.exercise.short
     for other in choice.others:
@@ -176,7 +184,10 @@ def _explain_choice(
 
 
 def _helpers(answer: Upload, uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, Upload]:
-    """Return the modules that an answer imports. One without an owner serves every answer in its folder."""
+    """Return the modules that an answer imports.
+
+    A module that belongs to no learner is available to every answer in its folder.
+    """
     shared = [upload for upload in facts.ownerless if upload.path.parent == answer.path.parent]
     return helpers_of(answer, [*shared, *uploads], facts.listing.files)
 
@@ -188,7 +199,10 @@ def _contents(helpers: Mapping[str, Upload], facts: DownloadFacts) -> dict[str, 
 def _first_complete(
     answer: Upload, helpers: Collection[Upload], uploads: Sequence[Upload], facts: DownloadFacts
 ) -> Upload:
-    """Return the upload whose time counts. Sending the same files again doesn't make them late."""
+    """Return the upload whose time decides whether an answer is late.
+
+    The earliest copy of each file is used, so sending the same files again doesn't make them late.
+    """
     files = facts.listing.files
 
     def arrival(upload: Upload) -> tuple[bool, float]:
@@ -211,7 +225,7 @@ def _handed_in_at(upload: Upload, facts: DownloadFacts) -> float | None:
 
 
 def _note_lateness(
-    found: SortedDownload, learner: Learner, exercise: str, upload: Upload, facts: DownloadFacts
+    download: SortedDownload, learner: Learner, exercise: str, upload: Upload, facts: DownloadFacts
 ) -> None:
     handed_in_at = _handed_in_at(upload, facts)
     if handed_in_at is not None and handed_in_at > facts.due:
@@ -219,11 +233,11 @@ def _note_lateness(
     elif upload.is_late:
         learner.late.append(exercise)
     elif handed_in_at is None:
-        found.undated += 1
+        download.undated += 1
 
 
 def _duration(seconds: float) -> str:
-    """Say roughly how late something is.
+    """Format a duration as a rough number of minutes, hours or days.
 
     >>> _duration(59), _duration(7_300), _duration(200_000)
     ('1 min', '2 h', '2 days')

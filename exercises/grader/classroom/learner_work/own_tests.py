@@ -1,4 +1,4 @@
-"""Separates a learner's own tests from their answers. submissions.py calls `own_tests`.
+"""Separates a learner's own tests from their answers.
 
 A `test_*.py` can look like an answer: it may define a model of the class, or take a fixture `make_queue`, as
 the tests of a test-writing exercise do. Only the files beside it, and those of the classmates, show what it is.
@@ -30,25 +30,27 @@ PYTEST_NAME = re.compile(rf"(?i)(?:test_.*|.*_test{UPLOADED_AGAIN}?)\.py(?:\.txt
 
 
 def own_tests(
-    people: Sequence[Sequence[Upload]],
+    uploads_by_learner: Sequence[Sequence[Upload]],
     findings: Findings,
     files: Mapping[PurePosixPath, bytes],
     recogniser: Recogniser,
     only: Collection[str],
 ) -> Findings:
-    """Return a corrected finding for each test file that is beside an answer, and looks like one itself.
+    """Return a corrected classification for each test file that was mistaken for an answer.
+
+    Only the test files of a learner who also has another answer are considered.
 
     Args:
-        people: Each learner's uploads.
+        uploads_by_learner: Each learner's uploads.
         findings: What each file seems to be when it's read alone.
         files: Each file's content.
-        recogniser: Knows the exercises.
+        recogniser: Provides the exercises, and finds them in paths.
         only: The ids of the assigned exercises; empty if the teacher didn't name them.
     """
-    assigned = set(only) or _answered_without_tests(people, findings)
+    assigned = set(only) or _answered_without_tests(uploads_by_learner, findings)
 
     corrected = {}
-    for uploads in people:
+    for uploads in uploads_by_learner:
         answer_like = [upload for upload in uploads if findings[upload.path].exercises]
         answers = [upload for upload in answer_like if not _is_test(upload)]
         if not answers:  # then the test file is all that the learner has, and stays their answer
@@ -69,10 +71,13 @@ def own_tests(
     return corrected
 
 
-def _answered_without_tests(people: Sequence[Sequence[Upload]], findings: Findings) -> set[str]:
-    """Return the exercises that anybody answers in a file that is no test. They seem to be assigned."""
+def _answered_without_tests(uploads_by_learner: Sequence[Sequence[Upload]], findings: Findings) -> set[str]:
+    """Return the ids of the exercises that seem to be assigned.
+
+    Those are the exercises that any learner answers in a file that isn't a test file.
+    """
     exercise_ids: set[str] = set()
-    for upload in chain.from_iterable(people):
+    for upload in chain.from_iterable(uploads_by_learner):
         if not _is_test(upload):
             exercise_ids.update(findings[upload.path].exercises)
     return exercise_ids
@@ -85,7 +90,10 @@ def _test_is_answer(
     other_answers: Sequence[Upload],
     files: Mapping[PurePosixPath, bytes],
 ) -> bool:
-    """Return whether a test file is the learner's answer to an exercise. `named` has the ids in its path."""
+    """Return whether a test file is the learner's answer to an exercise.
+
+    `named` has the exercise ids in the file's path.
+    """
     if exercise.kind == "tests":
         if exercise.id in named:
             return True

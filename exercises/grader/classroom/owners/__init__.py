@@ -1,4 +1,4 @@
-"""Finds out whose file is which.
+"""Finds which learner each file belongs to.
 
 submissions.py     the entry point, which sorts a download into the records of learners.py
 layouts.py         how course systems name files; also brightspace_layout.py and gradescope_layout.py

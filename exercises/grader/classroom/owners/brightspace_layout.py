@@ -1,7 +1,8 @@
-"""Reads the names in a download from Brightspace, like `4711-8800 - Ada Quill - Mar 1, 2026 215 PM/ex01.py`.
+"""Finds the learners and the dates in a download from Brightspace.
 
-That is learner 4711 and assignment 8800. The date is in the teacher's own format and language, so most of this
-module reads dates. They matter because a learner's latest attempt counts. layouts.py calls `brightspace`.
+A path like `4711-8800 - Ada Quill - Mar 1, 2026 215 PM/ex01.py` means learner 4711 and assignment 8800. The
+date is in the teacher's own format and language, so most of this module parses dates. Dates matter because a
+learner's latest attempt counts.
 """
 
 import re
@@ -30,7 +31,10 @@ CLOCK = re.compile(r"(?i)(?P<hour>\d{1,2})[ :_.h]?(?P<minute>\d\d)(?: ?(?P<half>
 
 
 def brightspace(listing: Listing) -> Iterator[Upload]:
-    """Yield an upload for each file that Brightspace named, with as much of its date as is certain."""
+    """Yield an upload for each file that is named in Brightspace's format.
+
+    An upload gets its submission time or order only if its date is unambiguous.
+    """
     hits = files_matching(listing, BRIGHTSPACE_NAME)
     dates_by_learner: dict[str, set[str]] = {}
     for hit in hits:
@@ -52,7 +56,11 @@ def brightspace(listing: Listing) -> Iterator[Upload]:
 
 
 def _dated(upload: Upload, date: str, times: Mapping[str, float], other_times: Mapping[str, float]) -> Upload:
-    """Add to an upload what two readings of its learner's dates agree on: the time, the order, or nothing."""
+    """Return the upload with its submission time, or with only its attempt number if the time is unclear.
+
+    `times` and `other_times` are the learner's dates, parsed in the two possible formats. If they disagree even
+    on the order, the upload is marked as undated.
+    """
     order = _earliest_first(times)
     if date not in times or order != _earliest_first(other_times):
         return replace(upload, undated_attempt=date)
@@ -62,7 +70,7 @@ def _dated(upload: Upload, date: str, times: Mapping[str, float], other_times: M
 
 
 def _timestamps(dates: Iterable[str], *, is_day_first: bool) -> dict[str, float]:
-    """Return the timestamp of each date that can be read in this format."""
+    """Return the timestamp of each date that is valid with the given order of day and month."""
     times = {date: _parse_date(date, is_day_first=is_day_first) for date in dates}
     return {date: timestamp for date, timestamp in times.items() if timestamp is not None}
 
@@ -72,7 +80,10 @@ def _earliest_first(times: Mapping[str, float]) -> list[str]:
 
 
 def _parse_date(text: str, *, is_day_first: bool) -> float | None:
-    """Read a date in the teacher's own format; None if it isn't one. `is_day_first` decides 3-1-2026."""
+    """Parse a date in the teacher's own format into a timestamp, or return None.
+
+    `is_day_first` decides how to read a date like 3-1-2026.
+    """
     clock = CLOCK.search(text)
     if clock is None:
         return None

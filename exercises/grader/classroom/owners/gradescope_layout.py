@@ -1,4 +1,4 @@
-"""Reads the names in a download from Gradescope, like `submission_901/ex01.py`. layouts.py calls `gradescope`.
+"""Finds the learners in a download from Gradescope, whose paths are like `submission_901/ex01.py`.
 
 The folders have only numbers. The learners are in submission_metadata.yml, whose keys start with a colon:
 
@@ -49,7 +49,10 @@ def gradescope(listing: Listing) -> Iterator[Upload]:
 
 
 def _may_be_chance(hits: Sequence[PathMatch], listing: Listing) -> bool:
-    """Return whether learners may have named these folders, as in `ada/submission_1` and `bo/submission_2`."""
+    """Return whether the folders may match Gradescope's naming only by chance.
+
+    For example, learners can create `ada/submission_1` and `bo/submission_2` themselves.
+    """
     parents = set()
     for hit in hits:
         submission_folder = hit.path.parts[: -len(hit.own_path.parts)]
@@ -58,7 +61,10 @@ def _may_be_chance(hits: Sequence[PathMatch], listing: Listing) -> bool:
 
 
 def _for_each_submitter(hit: PathMatch, details: Mapping[str, Any], *, is_absent: bool) -> Iterator[Upload]:
-    """Yield a file once for each submitter in the `details` of its submission, or once without a name."""
+    """Yield an upload of a file for each submitter in the submission's `details`.
+
+    If no submitter is listed, yield one upload that is named after the folder.
+    """
     folder = hit.match[0]
     doubt = f"{hit.path.name} lists {folder}, but the download doesn't have it." if is_absent else ""
     submitted_at = None

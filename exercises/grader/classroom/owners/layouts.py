@@ -1,4 +1,4 @@
-"""Recognises which course system packed a download, and reads the learners from the files' names.
+"""Recognizes which course system packed a download, and reads the learners from the file names.
 
 submissions.py calls `recognise_layout`, which tries each of `READERS`. A reader yields an `Upload` for every
 file whose path fits its system's naming. To support another system, add a reader there. Brightspace and
@@ -30,14 +30,17 @@ PLAIN = "plain folders and files"
 
 
 class Layout(NamedTuple):
-    """The name of the course system that packed a download, and the files that it named."""
+    """The name of the course system that packed a download, and the files whose names follow its pattern."""
 
     system: str
     uploads: list[Upload]
 
 
 def recognise_layout(listing: Listing) -> Layout:
-    """Return the layout whose naming fits the most files; `PLAIN`, without uploads, if none fits any."""
+    """Return the layout of the course system whose naming pattern matches the most files.
+
+    If no pattern matches any file, the layout is `PLAIN` and has no uploads.
+    """
     best = Layout(PLAIN, [])
     for system, read in READERS.items():
         uploads = list(read(listing))
@@ -58,7 +61,10 @@ CANVAS_NAME = re.compile(
 
 
 def canvas(listing: Listing) -> Iterator[Upload]:
-    """Yield Canvas's uploads: `quillada_LATE_4711_90001_ex01.py`, or anonymous `anon_x7Kq2_90001_ex01.py`."""
+    """Yield an upload for each file that is named in Canvas's format.
+
+    An example is `quillada_LATE_4711_90001_ex01.py`, or `anon_x7Kq2_90001_ex01.py` with anonymous grading.
+    """
     hits = [hit for hit in files_matching(listing, CANVAS_NAME) if not EXERCISE.search(hit.match["name"] or "")]
 
     # People's own names, like ada_2026_3_ex01.py, can fit the pattern too. But in a real download from Canvas
@@ -78,7 +84,10 @@ MOODLE_NAME = re.compile(r"(?i)(?P<name>.+?)_(?P<id>\d+)_assignsubmission_[a-z]+
 
 
 def moodle(listing: Listing) -> Iterator[Upload]:
-    """Yield Moodle's uploads: `Ada Quill_101_assignsubmission_file/ex01.py`, with or without folders."""
+    """Yield an upload for each file that is named in Moodle's format, with or without folders.
+
+    An example is `Ada Quill_101_assignsubmission_file/ex01.py`.
+    """
     for path, match, own_path in files_matching(listing, MOODLE_NAME):
         yield Upload(path, match["name"], match["id"], own_path)
 
@@ -97,7 +106,11 @@ RECEIPT = re.compile(r"\A[^:\n]+: *(?P<name>.+?) \((?P<user>[^()\n]+)\)\s*$", re
 
 
 def blackboard(listing: Listing) -> Iterator[Upload]:
-    """Yield Blackboard's uploads: `HW 1_aquill_attempt_2026-03-01-12-00-00_ex01.py`. Receipts give names."""
+    """Yield an upload for each file that is named in Blackboard's format.
+
+    An example is `HW 1_aquill_attempt_2026-03-01-12-00-00_ex01.py`. The learner's full name comes from the
+    receipt, a text file that Blackboard adds for each attempt.
+    """
     hits = files_matching(listing, BLACKBOARD_NAME)
     submitters = _submitters_in_receipts(listing, hits)
     # A head is the title and the username, "HW 1_aquill". Both can hold underscores, so without a receipt the
@@ -127,17 +140,20 @@ class _Submitter(NamedTuple):
 
 
 def _submitter_in_head(head: str, shared_start: str) -> _Submitter:
-    """Return the username behind the title. It serves as the name too."""
+    """Return the submitter in a Blackboard file name's prefix, such as "HW 1_aquill".
+
+    The username follows the assignment's title, and also serves as the submitter's name.
+    """
     title_end = shared_start.rfind("_") if "_" in shared_start else head.find("_")
     username = head[title_end + 1 :]
     return _Submitter(name=username, username=username)
 
 
 def _submitters_in_receipts(listing: Listing, hits: Sequence[PathMatch]) -> dict[str, _Submitter]:
-    """Return the name and the username in each of Blackboard's receipts, by the head of its file name."""
+    """Return the submitter named in each Blackboard receipt, keyed by the prefix of its file name."""
     people = {}
     for path, match, _ in hits:
-        if match["file"]:  # the learner's own file, and no receipt
+        if match["file"]:  # the learner's own file, not a receipt
             continue
         try:
             receipt = RECEIPT.match(source_of(listing.files.get(path, b"")))

@@ -1,4 +1,4 @@
-"""The records of a download once it's sorted: the learners, and the files of theirs that are to be graded.
+"""Defines the records of a sorted download, which are the learners and their files to grade.
 
 submissions.py creates a `SortedDownload`. teams.py and enrolment.py add what a roster says to it, and
 class_run.py grades it.
@@ -19,7 +19,11 @@ MOST_LEARNERS = 5_000
 
 @dataclass(frozen=True, slots=True)
 class Alternative:
-    """A learner's file with another answer than the one that counts. A rival needs a look whatever it earns."""
+    """A learner's file that holds a different answer from the graded one.
+
+    `is_rival` means that the learner may have intended this file, so it's flagged for review whatever its
+    points.
+    """
 
     path: PurePosixPath
     content: bytes
@@ -29,7 +33,10 @@ class Alternative:
 
 @dataclass(frozen=True, slots=True)
 class Submission:
-    """One file to grade. `learner` is the learner's label; `helpers` has the modules that the file imports."""
+    """One file to grade.
+
+    `learner` is the learner's label. `helpers` has the learner's modules that the file imports.
+    """
 
     learner: str
     exercise: str
@@ -40,13 +47,16 @@ class Submission:
 
     @property
     def rivals_flag(self) -> str:
-        """The flag for its rivals, before their points are known; empty if it has none."""
+        """A message for the teacher if the learner may have meant another file to be graded, or "".
+
+        The message doesn't include the files' points, which aren't known yet.
+        """
         rivals = [str(other.path) for other in self.alternatives if other.is_rival]
         return different_answers(self.exercise, str(self.path), rivals) if rivals else ""
 
 
 def different_answers(exercise_id: str, graded: str, others: Sequence[str]) -> str:
-    """Return the flag that asks the teacher which of a learner's files counts."""
+    """Return a message that tells the teacher which of a learner's different answers is graded."""
     verb = "isn't" if len(others) == 1 else "aren't"
     return (
         f"The student has several different answers to {short_name(exercise_id)}: {graded} is graded, and "
@@ -66,8 +76,8 @@ class Learner:
         older: Those of these files that answer an exercise for which another file counts.
         late: The exercises that came late, each with how late, if that's known.
         flags: What the teacher has to decide. The gradebook gets no points until then.
-        team: The name of the team that handed in their work; empty if they did.
-        is_missing: Whether only the roster knows this learner.
+        team: The name of the team that handed in their work; empty if they handed it in themselves.
+        is_missing: Whether the learner is on the roster but not in the download.
         roster_name: Their name on the roster; empty if they aren't matched with one.
     """
 
@@ -111,19 +121,22 @@ class SortedDownload:
 
     @property
     def counts(self) -> Counter[str]:
-        """How many submissions each exercise has."""
+        """The number of submissions for each exercise id."""
         return Counter(submission.exercise for submission in self.submissions)
 
     @property
     def flags(self) -> list[str]:
-        """Every learner's flags, each behind their label."""
+        """All learners' review flags, each prefixed with the learner's label."""
         flags = []
         for label, learner in self.learners.items():
             flags += [f"{label}: {flag}" for flag in learner.flags]
         return flags
 
     def add(self, learner: Learner, *, has_namesake: bool = False) -> str:
-        """Add a learner, and return their label: the name, made unique by the id or a number."""
+        """Add a learner, and return their unique label.
+
+        The label is the learner's name, followed by their id or a number if another learner has that name.
+        """
         is_taken = has_namesake or learner.name in self.learners
         stem = f"{learner.name} ({learner.id})" if is_taken and learner.id else learner.name
         label = stem

@@ -1,4 +1,6 @@
-"""Arranges files in a tree by their trails (see trails.py). Each node is a name, with the files below it.
+"""Arranges files in a tree by the names in their paths (see trails.py).
+
+Each node is a name, with the files below it:
 
     Monday/ada/ex01.py        monday
     Monday/bo_ex01.py    ->     ada
@@ -22,14 +24,17 @@ Key = tuple[str, ...]
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """A folder, or a name that several files share, with the files below it. The root's key is empty."""
+    """A folder, or a name that several files share, with the files below it.
+
+    The root's key is empty.
+    """
 
     key: Key
     files: Sequence[TrailedFile]
 
     @property
     def name(self) -> str:
-        """The name as the first file spells it."""
+        """The node's name, as spelled in the path of its first file."""
         return self.name_in(self.files[0]).name
 
     @property
@@ -43,15 +48,15 @@ class Node:
         return any(not self.names_below(file) for file in self.files)
 
     def name_in(self, file: TrailedFile) -> PathName:
-        """Return the name in a file's trail that this node represents."""
+        """Return the name in a file's path that corresponds to this node."""
         return file.trail[len(self.key) - 1]
 
     def names_below(self, file: TrailedFile) -> tuple[PathName, ...]:
-        """Return the rest of a file's trail below this node."""
+        """Return the names in a file's path that come after this node's name."""
         return file.trail[len(self.key) :]
 
     def only_answers(self) -> "Node":
-        """Return this node without the files that answer no exercise."""
+        """Return a copy of this node with only the files that answer an exercise."""
         return Node(self.key, [file for file in self.files if file.exercises])
 
     def children(self) -> list["Node"]:
@@ -64,7 +69,7 @@ class Node:
 
 
 def several_people_in(node: Node) -> set[str]:
-    """Return the folded names below a node if they seem to be several people; otherwise an empty set."""
+    """Return the lowercase names below a node if they seem to be several people, or else an empty set."""
     node = node.only_answers()
     if node.has_own_file:
         # Beside ex01.py, the second word of ex01_heap.py is a remark and no person.
@@ -84,7 +89,11 @@ def several_people_in(node: Node) -> set[str]:
 
 
 def _are_different_people(siblings: Sequence[Node]) -> bool:
-    """Return whether two nodes answer the same exercise, or both sign their files, as in ada_ex01.py."""
+    """Return whether sibling nodes seem to be different people.
+
+    They do if two of them answer the same exercise, or if two have their name before the exercise in a file's
+    name, as in ada_ex01.py.
+    """
     answered: set[str] = set()
     signers = []
     for sibling in siblings:

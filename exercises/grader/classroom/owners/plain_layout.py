@@ -27,7 +27,10 @@ from exercises.grader.classroom.owners.uploads import Upload
 
 
 class _Learner(NamedTuple):
-    """A node that is taken for a learner. A `warning` says why the teacher should check that."""
+    """A folder or name that is treated as one learner's.
+
+    A `warning` says why the teacher should check that.
+    """
 
     node: Node
     warning: str
@@ -39,7 +42,7 @@ def plain_uploads(
     ignored_folders: Collection[PurePosixPath],
     is_enrolled: Callable[[str], bool],
 ) -> list[Upload]:
-    """Find each file's learner from the names in its path. A file without a learner is left out.
+    """Return an upload for each file whose learner can be found from the names in its path.
 
     Args:
         answers: Every file, with the exercises that it answers.
@@ -79,7 +82,10 @@ def plain_uploads(
 
 
 def _find_learners(root: Node, is_enrolled: Callable[[str], bool]) -> list[_Learner]:
-    """Go down the tree level by level. A node is either a learner, or a section whose children come next."""
+    """Return the nodes that are learners, searching the tree level by level.
+
+    The search continues below a node only if the node is a class section.
+    """
     learners = []
     section_warnings: dict[Key, str] = {}
     level = root.children()
@@ -100,5 +106,8 @@ def _find_learners(root: Node, is_enrolled: Callable[[str], bool]) -> list[_Lear
 
 
 def _may_hold_work(node: Node) -> bool:
-    """Return False for a loose file like syllabus.pdf, whose name is no learner's."""
+    """Return whether a node is a folder, or has a file that answers or names an exercise.
+
+    That excludes a loose file like syllabus.pdf, whose name isn't a learner's.
+    """
     return any(file.exercises or file.is_numbered or node.name_in(file).is_folder for file in node.files)

@@ -1,4 +1,4 @@
-"""Notices folders like `ada` and `ada_resubmit`, which may be one person's. plain_layout.py calls this."""
+"""Detects folders like `ada` and `ada_resubmit`, which may belong to the same person."""
 
 import re
 from collections.abc import Callable, Collection
@@ -11,7 +11,7 @@ _MONTH_NAME = (
     r"(?:jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?"
     r"|sept?|september|oct(?:ober)?|nov(?:ember)?|dec(?:ember)?)"
 )
-# What people put behind their name when they hand in again. After a space, Late or New is a surname.
+# What people put after their name when they hand in again. After a space, Late or New is a surname.
 RESUBMISSION_SUFFIX = re.compile(
     rf"""
     (?: [ _.(-]+
@@ -55,7 +55,7 @@ def same_person_warnings(names: Collection[str], is_enrolled: Callable[[str], bo
 
 
 def _stem(name: str, folded_names: Collection[str]) -> str:
-    """Return a name, folded and without the suffixes of a resubmission."""
+    """Return a name in lower case, without resubmission suffixes such as "_redo" or a date."""
     while RESUBMISSION_SUFFIX.search(name):
         name = RESUBMISSION_SUFFIX.sub("", name)
     # The number in `ada_2` is such a suffix only beside `ada`: `student_1` and `student_2` are two people.

@@ -1,6 +1,8 @@
-"""Decides whether a folder is a learner's, or a section: any folder that holds learners, such as a lab group.
+"""Decides whether a folder belongs to one learner or is a section.
 
-The shape alone can't always show that. `Mon/ada/ex01.py` is a section with a learner, and `ada/heap/ex01.py`
+A *section* is any folder that holds several learners' work, such as a lab group's folder.
+
+The folder structure can be ambiguous. `Mon/ada/ex01.py` is a section with a learner, and `ada/heap/ex01.py`
 is a learner with a project. So plain_layout.py asks `role_by_roster` first, and otherwise takes the result of
 `guess_roles`, which warns the teacher where it's unsure. name_tree.py explains the nodes.
 """
@@ -29,14 +31,20 @@ ADVICE = "Pass a --roster that lists the student, or rename the folders."
 
 @dataclass(frozen=True, slots=True)
 class Role:
-    """Whether a node is a section or a learner. A `warning` says why the teacher should check that."""
+    """The decision whether a folder is a class section or one learner's folder.
+
+    A `warning` says why the teacher should check the decision.
+    """
 
     is_section: bool
     warning: str = ""
 
 
 def role_by_roster(node: Node, is_enrolled: Callable[[str], bool]) -> Role | None:
-    """Return a node's role if the roster has either its name or a name below it; otherwise None."""
+    """Use the roster to decide whether a folder is a learner's or a class section.
+
+    Return None if the roster doesn't settle that.
+    """
     answers = node.only_answers()
     inner_names: set[str] = set()
     for file in answers.files:
@@ -54,7 +62,10 @@ def role_by_roster(node: Node, is_enrolled: Callable[[str], bool]) -> Role | Non
 
 
 def guess_roles(level: Sequence[Node]) -> dict[Key, Role]:
-    """Guess the role of each node at one depth of the tree, from the answers below them."""
+    """Guess whether each folder at one depth of the tree is a learner's or a class section.
+
+    The guess is based on the answers below the folders.
+    """
     with_answers = [node.only_answers() for node in level if node.only_answers().files]
     sections = _guess_sections(with_answers)
 
@@ -78,10 +89,10 @@ def guess_roles(level: Sequence[Node]) -> dict[Key, Role]:
 
 
 def _guess_sections(level: Sequence[Node]) -> list[Node]:
-    """Return the nodes that seem to be sections.
+    """Return the folders at one depth of the tree that seem to be class sections.
 
     The whole level is weighed together. So one learner with two projects isn't taken for a section, and a
-    section with a single learner is recognised beside fuller ones.
+    section with a single learner is recognized beside larger sections.
     """
     people_in = {node.key: several_people_in(node) for node in level}
     people = set(chain.from_iterable(people_in.values()))
@@ -101,7 +112,10 @@ def _guess_sections(level: Sequence[Node]) -> list[Node]:
 
 
 def _may_be_learners(sections: Sequence[Node]) -> dict[Key, str]:
-    """Return a warning for each supposed section, unless one of them clearly is a section."""
+    """Return a warning for each presumed class section that it may be a learner's folder.
+
+    Return no warnings if any of the folders is clearly a section.
+    """
     for node in sections:
         if LIKE_A_SECTION.fullmatch(node.folded_name) or len(several_people_in(node)) > MOST_PROJECTS:
             return {}
@@ -112,7 +126,10 @@ def _may_be_learners(sections: Sequence[Node]) -> dict[Key, str]:
 
 
 def _may_be_sections(learners: Sequence[Node]) -> dict[Key, str]:
-    """Return a warning for each supposed learner, if all of them could be sections with one person each."""
+    """Return a warning for each presumed learner's folder that it may be a class section.
+
+    Return warnings only if all of the folders could be sections with one person each.
+    """
     warnings = {}
     inner_names_seen = set()
     for node in learners:

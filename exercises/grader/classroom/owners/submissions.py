@@ -53,10 +53,10 @@ def sort_out(
     *,
     is_enrolled: Callable[[str], bool] = lambda _: False,
 ) -> SortedDownload:
-    """Recognise the layout, then find each learner's answers.
+    """Sort a download's files into learners and their submissions.
 
     Args:
-        listing: What the download holds.
+        listing: The download's files.
         exercises: All exercises.
         learner: The learner's name, if the whole download is one learner's.
         due: What was handed in after this instant (in seconds since the epoch) is late.
@@ -98,18 +98,21 @@ def sort_out(
         assigned=set(only) or set(chain.from_iterable(findings[upload.path].exercises for upload in uploads)),
     )
 
-    found = SortedDownload(layout.system, title=_title(layout.system, uploads))
-    used = _add_learners(found, uploads_by_learner, facts)
+    download = SortedDownload(layout.system, title=_title(layout.system, uploads))
+    used = _add_learners(download, uploads_by_learner, facts)
     for upload in facts.ownerless:
         if upload.path not in used:
-            _add_stray(found, upload.path, findings[upload.path])
-    found.sort_submissions()
-    found.assigned = sorted(set(only) or {submission.exercise for submission in found.submissions})
-    return found
+            _add_stray(download, upload.path, findings[upload.path])
+    download.sort_submissions()
+    download.assigned = sorted(set(only) or {submission.exercise for submission in download.submissions})
+    return download
 
 
 def _findings(listing: Listing, layout: Layout, recogniser: Recogniser, lessons: set[Parts]) -> Findings:
-    """Classify each file of the download, in the order of the paths. `lessons` are jobkit's folders."""
+    """Classify each file of the download, in the order of the paths.
+
+    `lessons` are the folders of lesson copies that jobkit wrote.
+    """
     by_path = {upload.path: upload for upload in layout.uploads}
     findings = {}
     for path in sorted((*listing.files, *listing.refused)):
@@ -134,7 +137,10 @@ def _find_owners(
     *,
     lessons: set[Parts],
 ) -> list[Upload]:
-    """Find the learners of the files that no course system named. `answers` has each file's exercises."""
+    """Return an upload with its learner for each file that doesn't follow a course system's naming.
+
+    `answers` maps each file to the exercises that it answers. A file whose learner isn't found is left out.
+    """
     nobodys_folders = set(chain.from_iterable(upload.path.parents for upload in layout.uploads))
     nobodys_folders.update(PurePosixPath(*parts) for parts in lessons)
     uploads = plain_uploads(answers, names, nobodys_folders, is_enrolled)
@@ -155,13 +161,19 @@ def _ownerless(paths: Iterable[PurePosixPath], uploads: Sequence[Upload]) -> lis
 
 
 def _title(layout: str, uploads: Sequence[Upload]) -> str:
-    """Return the assignment's title, which only Blackboard puts into its file names; "" if it's unclear."""
+    """Return the assignment's title, or "" if it's unclear.
+
+    Only Blackboard puts the title into its file names.
+    """
     titles = {upload.assignment for upload in uploads}
     return titles.pop() if layout == "Blackboard" and len(titles) == 1 else ""
 
 
 def _group_by_learner(uploads: Iterable[Upload]) -> list[list[Upload]]:
-    """Group files by the learner's id and address, or else by name. People mistype ids in Gradescope."""
+    """Group uploads by the learner's id and email address, or by name if there is no id.
+
+    The id alone isn't enough, because people mistype ids in Gradescope.
+    """
     people: dict[tuple[str, str], list[Upload]] = {}
     for upload in sorted(uploads, key=lambda upload: upload.path):
         email_or_name = upload.email.casefold() if upload.id else folded(upload.name)
@@ -174,7 +186,10 @@ def _group_by_learner(uploads: Iterable[Upload]) -> list[list[Upload]]:
 
 
 def _trusted_times(listing: Listing, answers: Sequence[Upload]) -> dict[PurePosixPath, float]:
-    """Return when each file was saved; nothing if the times only show when the folder was copied."""
+    """Return the time at which each answer was saved, by its path.
+
+    The result is empty if the times only show when the whole folder was copied.
+    """
     dated = [answer for answer in answers if answer.path in listing.saved_at]
     times = {answer.path: listing.saved_at[answer.path] for answer in dated}
     if len({answer.name for answer in dated}) < FEWEST_COPIED:
@@ -184,31 +199,31 @@ def _trusted_times(listing: Listing, answers: Sequence[Upload]) -> dict[PurePosi
 
 
 def _add_learners(
-    found: SortedDownload, uploads_by_learner: Sequence[Sequence[Upload]], facts: DownloadFacts
+    download: SortedDownload, uploads_by_learner: Sequence[Sequence[Upload]], facts: DownloadFacts
 ) -> set[PurePosixPath]:
-    """Add each learner to `found`. Return the paths of all answers and helper modules."""
+    """Add each learner to the download, and return the paths of all graded answers and helper modules."""
     learners = []
     for uploads in uploads_by_learner:
-        is_test_student = found.layout == "Canvas" and letters(uploads[0].name) in TEST_STUDENT
+        is_test_student = download.layout == "Canvas" and letters(uploads[0].name) in TEST_STUDENT
         # Alone, the Test Student is a teacher who tries the assignment out, and is graded.
         if is_test_student and len(uploads_by_learner) > 1:
-            found.strays |= {upload.path: "it's from Canvas's Test Student" for upload in uploads}
+            download.strays |= {upload.path: "it's from Canvas's Test Student" for upload in uploads}
         else:
             learners.append(uploads)
 
     name_counts = Counter(folded(uploads[0].name) for uploads in learners)
     used: set[PurePosixPath] = set()
     for uploads in learners:
-        used |= add_learner(found, uploads, facts, has_namesake=name_counts[folded(uploads[0].name)] > 1)
+        used |= add_learner(download, uploads, facts, has_namesake=name_counts[folded(uploads[0].name)] > 1)
     return used
 
 
-def _add_stray(found: SortedDownload, path: PurePosixPath, finding: Finding) -> None:
-    """Record a file that is nobody's, and a doubt if it may be somebody's work."""
+def _add_stray(download: SortedDownload, path: PurePosixPath, finding: Finding) -> None:
+    """Record a file that has no learner, and ask the teacher about it if it may be somebody's work."""
     why = finding.why_not or "its name doesn't show which student it belongs to"
-    found.strays[path] = why
+    download.strays[path] = why
 
     is_code = PYTHON.search(path.name) or is_notebook(path.name) or finding.holds_work_on
     is_somebodys_code = is_code and not finding.is_generated
     if finding.exercises or finding.could_be_work or is_somebodys_code:
-        found.doubts.append(f"No student was found for this file: {path}: {why}.")
+        download.doubts.append(f"No student was found for this file: {path}: {why}.")

@@ -1,6 +1,6 @@
-"""Reads from a file's path the names that may be its learner's. plain_layout.py then chooses among them.
+"""Reads the names in a file's path, among which plain_layout.py then chooses the learner's.
 
-These names, outermost first, are the file's trail. Words that name nobody, like "answers" or "ex01", are
+These names, outermost first, are the file's *trail*. Words that name nobody, like "answers" or "ex01", are
 left out:
 
     CS 340/Section A/ada/answers/ex01.py  ->  CS 340, Section A, ada
@@ -18,12 +18,12 @@ from pathlib import PurePosixPath
 from exercises.grader.classroom.downloads.file_names import ENDINGS, EXERCISE, NameReader
 from exercises.grader.classroom.downloads.spelling import folded, spaced
 
-LONGEST_NAME = 100  # characters; anything longer isn't taken for a name
+LONGEST_NAME = 100  # anything longer isn't treated as a name
 
 
 @dataclass(frozen=True, slots=True)
 class PathName:
-    """One name in a trail.
+    """One name in a file's path that may be the learner's.
 
     Args:
         name: As the path spells it.
@@ -39,13 +39,16 @@ class PathName:
 
     @property
     def is_likely_a_person(self) -> bool:
-        """False for a word behind an exercise: in ex01_heap.py, `heap` may be a remark."""
+        """Whether the name is that of a folder, or comes before the exercise in a file's name.
+
+        A word after the exercise, like `heap` in ex01_heap.py, may be only a remark.
+        """
         return self.is_folder or self.is_before_exercise
 
 
 @dataclass(frozen=True, slots=True)
 class TrailedFile:
-    """A file of the download, with its trail."""
+    """A file of the download, with the names in its path that may be the learner's (its trail)."""
 
     path: PurePosixPath
     exercises: Sequence[str]  # the ids of those that it answers
@@ -59,7 +62,7 @@ def read_trails(
     names: NameReader,
     ignored_folders: Collection[PurePosixPath],
 ) -> list[TrailedFile]:
-    """Return each file with its trail, which can be empty.
+    """Return each file with the names in its path that may be the learner's, if there are any.
 
     Args:
         answers: Every file, with the exercises that it answers.
@@ -71,7 +74,7 @@ def read_trails(
         return files
 
     # "main" usually names nobody. But beside `ada/ex01.py`, `main/ex01.py` must be somebody's too.
-    # A folder counts as shared if it holds a file that has a trail, so it can't be that somebody's own.
+    # A folder is shared if it holds a file that has a trail. A shared folder can't name such an owner.
     shared_folders = set(ignored_folders)
     for file in files:
         if file.trail:
@@ -108,7 +111,10 @@ def _read_trail(
 
 
 def _with_fallback_trail(file: TrailedFile, shared_folders: Collection[PurePosixPath]) -> TrailedFile:
-    """Take the outermost unshared name in a file's path for its learner, even a generic one like "main"."""
+    """Return the file with the outermost name in its path as its owner, skipping shared folders.
+
+    Even a generic name like "main" is accepted.
+    """
     outermost_first = list(reversed(file.path.parents[:-1]))  # the last parent is "."
     if file.is_numbered:
         outermost_first.append(file.path)
@@ -122,5 +128,5 @@ def _with_fallback_trail(file: TrailedFile, shared_folders: Collection[PurePosix
             owner = PathName(name, path.parts[:-1], is_folder=False, is_before_exercise=True)
         else:
             owner = PathName(name, path.parts, is_folder=True, is_before_exercise=False)
-        return replace(file, trail=(owner,), is_late=False)  # a folder called "late" is now the learner's name
+        return replace(file, trail=(owner,), is_late=False)  # here, "late" can only be the learner's name
     return file

@@ -1,4 +1,4 @@
-"""`Upload`, a file with the learner that its path names, and the tools that the layouts' readers share."""
+"""Defines `Upload`, which is a file with its learner, and the helpers that the layout readers share."""
 
 import re
 from collections.abc import Sequence
@@ -13,7 +13,7 @@ from exercises.grader.classroom.downloads.spelling import spaced
 
 @dataclass(frozen=True, slots=True)
 class Upload:
-    """One file in the download, with what its path says about its learner and when it was handed in.
+    """One file in the download, with the learner and the submission time that were read from its path.
 
     Args:
         path: Where it is in the download.
@@ -54,7 +54,10 @@ class Upload:
 
 
 class PathMatch(NamedTuple):
-    """A file whose path has a part that a course system named. `own_path` is as the learner named the file."""
+    """A file whose path matches a course system's naming pattern.
+
+    `own_path` is the path that the learner gave the file.
+    """
 
     path: PurePosixPath
     match: re.Match[str]
@@ -85,7 +88,10 @@ def are_minority(hits: Sequence[PathMatch], listing: Listing) -> bool:
 
 
 def local_timestamp(*date_and_time: int) -> float | None:
-    """Convert year, month, day, hour and so on to seconds since the epoch; None if there is no such date."""
+    """Convert a local year, month, day, hour and so on to seconds since the epoch.
+
+    Return None if there is no such date.
+    """
     try:
         return datetime(*date_and_time).timestamp()  # type: ignore[arg-type]  # noqa: DTZ001  the teacher's time zone
     except (ValueError, OverflowError, OSError):

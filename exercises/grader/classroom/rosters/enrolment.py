@@ -1,4 +1,4 @@
-"""Writes the result of matching.py into the learners: ids, lateness, who is missing, and flags.
+"""Updates the learners with the ids, lateness, missing work and flags that result from matching.py.
 
 The *download* has a class's work, sorted into learners and submissions. A *roster* is a teacher's list of the
 class, with an `Entry` for each person. A *label* is a learner's name, made unique. A *flag* asks the teacher to
@@ -12,8 +12,9 @@ decide about one learner, and a *doubt* about the download as a whole.
     unknown   the labels of the learners who fit no entry
     missing   the entries of the people who handed in nothing
 
-`jobkit grade` calls `flag_unmatched` for each roster, then `enrol` with the class list, and then `flag_absent`
-for each roster. That order matters: `flag_absent` flags the missing learners that `enrol` has added.
+`jobkit grade` calls `flag_unmatched` for each roster, then `apply_roster_matches` with the class list, and then
+`flag_missing_submissions` for each roster. That order matters, because the last step flags the missing learners
+that the second has added.
 """
 
 from collections.abc import Callable
@@ -29,9 +30,10 @@ MOST_NAMED = 5  # roster entries in one flag
 
 
 def flag_unmatched(download: SortedDownload, roster: Roster, matches: Matches, *, needs_all: bool) -> None:
-    """Flag the learners without a sure roster entry.
+    """Flag the learners who weren't clearly matched with a roster entry.
 
-    One who isn't on the roster is flagged only with `needs_all`, or if somebody on it has no submission.
+    A learner who isn't on the roster is flagged only if `needs_all` is set, or if somebody on the roster has no
+    submission.
     """
     file_name = roster.path.name
     owners = {entry: download.learners[label] for label, entry in matches.entries.items()}

@@ -1,4 +1,4 @@
-"""Recognises which course system exported a table, and finds its columns. roster.py calls `export_of`.
+"""Recognizes which course system exported a table, and finds the table's columns.
 
 Headings are translated, so each system is known by its shape: a few fixed headings, the form of an assignment's
 heading, or the values in a column. Sources: Canvas, lib/gradebook_importer.rb; Moodle,
@@ -48,12 +48,12 @@ _TOTAL = re.compile(r"(?i) total \(|\bup to\b")
 
 
 def export_of(rows: Sequence[list[str]]) -> Export:
-    """Recognise the course system and the columns of a table whose first row has the headings."""
+    """Recognize the course system and the columns of a table whose first row has the headings."""
     headings = [spaced(heading) for heading in rows[0]]
     heading_keys = [letters(heading) for heading in headings]
     body = [row for row in rows[1:] if "".join(row).strip()]
 
-    # These are the headings without case and gaps: "SIS Login ID" is "sisloginid".
+    # These are the headings in lower case without spaces: "SIS Login ID" is "sisloginid".
     if {"id", "section", "sisloginid"} <= set(heading_keys) or heading_keys[:2] == ["student", "id"]:
         return Export(CANVAS, {}, tuple(_assignments(CANVAS, headings, points_possible(body))))
     if "endoflineindicator" in heading_keys or "orgdefinedid" in heading_keys:
@@ -66,7 +66,10 @@ def export_of(rows: Sequence[list[str]]) -> Export:
 
 
 def _assignments(system: str, headings: Sequence[str], maximums: Sequence[str] = ()) -> Iterator[Column]:
-    """Yield the columns with grades. Canvas has their `maximums` in a row; others have them in the headings."""
+    """Yield the columns that hold grades.
+
+    `maximums` is Canvas's row of maximum points. Other systems put the maximum in the heading.
+    """
     for index, heading in enumerate(headings):
         maximum = without_thousands(cell(maximums, index))
         if match := _ASSIGNMENT_HEADINGS[system].fullmatch(heading):
@@ -92,7 +95,9 @@ def _addresses(headings: Sequence[str], body: Sequence[list[str]]) -> dict[int, 
 
 
 def _worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
-    """Recognise Moodle's grading worksheet, whose headings can be in any language. Return None if it's none.
+    """Return the `Export` for Moodle's grading worksheet, or None if the table isn't a worksheet.
+
+    The headings can be in any language. In English, a worksheet looks like this:
 
     Identifier      Full name  Status     Grade  Maximum grade
     Participant 11  Ada Quill  Submitted         100.00
@@ -126,7 +131,10 @@ def _worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | N
 
 
 def _maximum_column(heading_keys: Sequence[str], rows: Sequence[list[str]]) -> int | None:
-    """Find a worksheet's maximum: by its English heading, or as the one number that every row has."""
+    """Return the index of a Moodle worksheet's "Maximum grade" column, or None.
+
+    The column is found by its English heading, or else by having the same number in every row.
+    """
     if "maximumgrade" in heading_keys:
         return heading_keys.index("maximumgrade") or None  # the first column is the learners'
     for index in range(1, len(heading_keys)):
@@ -143,7 +151,11 @@ def _numbers_at(index: int, rows: Sequence[list[str]]) -> set[str]:
 
 
 def _moodle_gradebook(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
-    """Read Moodle's gradebook: two names, ..., `Assignment: ex01 (Real)`, ..., and when it was downloaded."""
+    """Return the `Export` for a Moodle gradebook, or None if the table isn't one.
+
+    Such a table starts with two name columns, has columns like `Assignment: ex01 (Real)`, and ends with the
+    time of the download.
+    """
     columns = list(_assignments(MOODLE_GRADEBOOK, headings))
     # The last column is a Unix time.
     is_stamped = bool(body) and all(re.fullmatch(r"1\d{9}", cell(row, len(headings) - 1)) for row in body)

@@ -1,4 +1,4 @@
-"""Describes a table that a course system exported: the system, and its columns. export_shapes.py finds both."""
+"""Defines the records that describe a table exported by a course system, which export_shapes.py builds."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -26,7 +26,7 @@ _LETTER_GRADE = re.compile(r"[A-F][+-]?")
 
 
 class PersonField(Enum):
-    """What a column says about a person."""
+    """The kind of personal data that a roster's column holds."""
 
     FIRST_NAME = auto()
     LAST_NAME = auto()
@@ -57,7 +57,7 @@ class Column:
 
     @property
     def maximum(self) -> float:
-        """The maximum as a number; 0 if there is none."""
+        """The column's maximum points as a number, or 0 if there is none."""
         return float(self.maximum_text.replace(",", ".")) if NUMBER.fullmatch(self.maximum_text) else 0
 
 
@@ -84,5 +84,5 @@ def is_grade(text: str, system: str) -> bool:
 
 
 def points_possible(rows: Sequence[list[str]]) -> list[str]:
-    """Return the row in which Canvas has each assignment's maximum; empty if there is none."""
+    """Return Canvas's "Points Possible" row with each assignment's maximum, or an empty list."""
     return next((row for row in rows if "pointspossible" in map(letters, row)), [])

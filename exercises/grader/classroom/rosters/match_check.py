@@ -6,14 +6,12 @@ example, the download has "Ada Quill, id 4712", and on the roster 4712 is Bo Lar
 A `Learner` is a person in the download of submissions, and an `Entry` is a row of the roster. The `layout` is
 the name of the course system that packed the download, and a `rule` names what matched, such as `keys.ID`.
 
-The functions in name_keys.py turn a name into a set of spellings. Two names fit if their sets overlap:
+The functions in name_keys.py turn a name into a set of spellings, or *keys*. Names fit if they share a key:
 
-    as_written("Ada Quill")       {"adaquill", "quillada"}
-    without_accents("Jo Müller")  the same for each ASCII form, such as "jomuller" and "jomueller"
-    shortened("Ada May Quill")    the same without the middle name, and so on; empty for two words
-    single_words("Ada Quill")     {"ada", "quill"}
-
-`letters` reduces one text to its letters and digits, and `look_up` returns the entries with any of some keys.
+    build_name_keys("Ada Quill")            {"adaquill", "quillada"}
+    build_ascii_name_keys("Jo Müller")      the same for each ASCII form, such as "jomuller" and "jomueller"
+    build_short_name_keys("Ada May Quill")  the same without the middle name, and so on; empty for two words
+    build_word_keys("Ada Quill")            {"ada", "quill"}
 """
 
 import re
@@ -40,7 +38,10 @@ class MatchCheck:
         self._by_id = index_entries(roster.entries, lambda entry: map(keys.id_key, entry.ids))
 
     def objection(self, learner: Learner, entry: Entry, rule: str) -> str:
-        """Return why a learner may not be the person whom this rule matched them with; "" if all agrees."""
+        """Return why a learner may not be the person in the matched roster entry, or "".
+
+        `rule` is the name of the rule that made the match.
+        """
         # In Gradescope learners type their id, so it can be somebody else's.
         id_owners = self._by_id.get(keys.id_key(learner.id))
         if self._layout == "Gradescope" and id_owners and entry not in id_owners:
@@ -54,7 +55,7 @@ class MatchCheck:
         return self._against_name(learner, entry, rule)
 
     def _against_id(self, learner: Learner, entry: Entry) -> str:
-        """Object if a learner who matched by id or login has a different name."""
+        """Describe the conflict if a learner who matched by id or login has another name, or return ""."""
         name_is_a_login = letters(learner.name) in {letters(learner.id), *keys.logins(entry)}
         if not learner.id or name_is_a_login or not entry.has_name:
             return ""  # there are no two names to compare
@@ -74,7 +75,10 @@ class MatchCheck:
         return ""
 
     def _against_login_in_name(self, learner: Learner, entry: Entry) -> str:
-        """Object if the name and the login in a folder like `Lark, Bo(blark)` seem to be different people."""
+        """Describe the conflict if a folder's name and login belong to different people, or return "".
+
+        Such a folder is called, for example, `Lark, Bo(blark)`.
+        """
         # The name is what is left without the login's last occurrence, digits and brackets: "lark, bo".
         login = max(keys.logins_and_ids(entry) & keys.login_parts(learner.name), key=len)
         if not entry.has_name and f"({login})" in learner.name.casefold():
@@ -94,7 +98,10 @@ class MatchCheck:
         )
 
     def _against_name(self, learner: Learner, entry: Entry, rule: str) -> str:
-        """Object if a learner who matched by name has another spelling in the same system, or another login."""
+        """Describe the evidence against a match that was made by name, or return "".
+
+        The evidence is a different login, or a different spelling of the name within the same course system.
+        """
         if self._is_one_system and rule in NEAR_MATCHES:
             composed = unicodedata.normalize("NFC", learner.name)
             if keys.as_written(composed).isdisjoint(keys.as_written(entry.name)):

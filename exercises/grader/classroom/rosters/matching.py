@@ -1,8 +1,9 @@
-"""Matches the download's learners with a roster. Where the evidence disagrees, the teacher decides.
+"""Matches the download's learners with a roster, leaving conflicts for the teacher to decide.
 
-A `Learner` comes from the download, and has a label: their name, made unique. An `Entry` is a person on the
-roster. `jobkit grade` calls `match`, which pairs them by the rules in name_keys.py, and then undoes the pairs
-that match_check.py objects to. It changes no learner; enrolment.py does that with the result.
+A `Learner` comes from the download, and has a *label*, which is their name made unique. A `RosterEntry` is a
+person on the roster. `jobkit grade` calls `match_learners`, which pairs them by the rules in name_keys.py, and
+then undoes the pairs in which match_check.py finds a conflict. Matching changes no learner. enrolment.py does
+that with the result.
 """
 
 from collections import Counter
@@ -23,7 +24,7 @@ from exercises.grader.classroom.rosters.roster_index import Index, index_entries
 
 @dataclass(slots=True)
 class Matches:
-    """The result of matching. Learners are given by their labels.
+    """The result of matching learners with a roster, in which learners are identified by their labels.
 
     Args:
         entries: The roster entry of each matched learner.
@@ -48,7 +49,10 @@ class Matches:
 
 
 def match(found: SortedDownload, roster: Roster) -> Matches:
-    """Match learners with a roster's entries. A pair matches only if neither of them fits anybody else."""
+    """Match the download's learners with a roster's entries.
+
+    A learner and an entry match only if neither of them fits anybody else.
+    """
     matches = _match_by_rules(found, roster)
     # Taken before any match is undone: the entry of a doubtful match isn't missing.
     matched = set(matches.entries.values())
@@ -66,11 +70,14 @@ def match(found: SortedDownload, roster: Roster) -> Matches:
     return matches
 
 
-def _match_by_rules(found: SortedDownload, roster: Roster) -> Matches:
-    """Try the rules in order. The first by which a learner fits anybody decides, even if it's unclear whom."""
+def _match_by_rules(download: SortedDownload, roster: Roster) -> Matches:
+    """Match learners with roster entries by trying the rules in order.
+
+    The first rule that finds any entry for a learner is final, even if its result is ambiguous.
+    """
     matches = Matches()
-    has_same_ids = roster.has_ids_of(found.layout)
-    remaining = {label: learner for label, learner in found.learners.items() if not learner.is_missing}
+    has_same_ids = roster.has_ids_of(download.layout)
+    remaining = {label: learner for label, learner in download.learners.items() if not learner.is_missing}
     taken: set[Entry] = set()
 
     rules = keys.rules(has_same_ids=has_same_ids)
@@ -100,9 +107,9 @@ def _match_by_rules(found: SortedDownload, roster: Roster) -> Matches:
 
 
 def _ids_suffice(learners: Sequence[Learner], roster: Roster) -> bool:
-    """Return whether a teacher's list without names has the ids of the download.
+    """Return whether learners can be matched by id alone with a teacher's list that has no names.
 
-    Another system's number can be the same by chance, so most of the shorter list has to fit.
+    Ids from different systems can be equal by chance, so more than half of the shorter list has to match.
     """
     if roster.export.system:  # `Roster.has_ids_of` knows which downloads have an export's ids
         return False
@@ -115,7 +122,10 @@ def _ids_suffice(learners: Sequence[Learner], roster: Roster) -> bool:
 def _claims(
     rule: Rule, learners: Mapping[str, Learner], roster: Roster, taken: set[Entry], *, has_same_ids: bool
 ) -> dict[frozenset[Entry], list[str]]:
-    """Return the labels of the learners who fit anybody by a rule, grouped by the entries that they fit."""
+    """Group the learners' labels by the set of roster entries that each learner matches under a rule.
+
+    Learners who match no entry are left out.
+    """
     index = index_entries(roster.entries, rule.entry_keys)
     claims: dict[frozenset[Entry], list[str]] = {}
     for label, learner in learners.items():
@@ -135,11 +145,14 @@ def _are_identical(entries: Iterable[Entry]) -> bool:
     return len({(entry.name, entry.id) for entry in entries}) == 1
 
 
-def _undo_ambiguous_logins(found: SortedDownload, matches: Matches, unmatched: Iterable[Entry]) -> None:
-    """Mark a folder like `ada` as unclear if it matched a login, while another Ada has no submission."""
+def _undo_ambiguous_logins(download: SortedDownload, matches: Matches, unmatched: Iterable[Entry]) -> None:
+    """Mark a match by login as unclear if the login is also part of an unmatched person's name.
+
+    For example, the folder `ada` matches one person's login, but another Ada has no submission.
+    """
     by_word = index_entries(unmatched, lambda entry: keys.single_words(entry.name))
     for label, rule in list(matches.rules.items()):
-        learner = found.learners[label]
+        learner = download.learners[label]
         namesakes = sorted(by_word.get(letters(learner.name), ()), key=lambda entry: entry.row)
         if rule == keys.LOGIN and not learner.id and namesakes:
             matches.unclear[label] = [matches.undo(label), *namesakes]
@@ -148,7 +161,7 @@ def _undo_ambiguous_logins(found: SortedDownload, matches: Matches, unmatched: I
 def _possibly_present(unclear: Mapping[str, list[Entry]]) -> set[Entry]:
     """Return the roster entries not to count as missing, because ambiguous submissions may be theirs.
 
-    Of identical entries, only as many are returned as there are such learners.
+    If the entries are identical, only one is returned for each learner who fits them.
     """
     possibly_present: set[Entry] = set()
     for entries, learner_count in Counter(map(tuple, unclear.values())).items():

@@ -1,7 +1,8 @@
-"""The rules by which a learner in the download can fit an entry of a roster.
+"""Defines the rules that match a learner in the download with an entry of a roster.
 
-A rule makes keys of both, such as the spellings of a name. They fit if they share a key. matching.py tries the
-rules in order. Several can have the same name: the stricter spelling comes first.
+A rule builds *keys* for both, which are strings such as the spellings of a name. The two match if they share a
+key. matching.py tries the rules in order. Several rules can have the same name, and then the stricter one comes
+first. A *folded* login is reduced to its lowercase letters and digits.
 """
 
 import re
@@ -29,7 +30,7 @@ PART_OF_THE_NAME = "part of the name"
 
 
 class Rule(NamedTuple):
-    """One way in which a learner and a roster's entry can fit."""
+    """A way to match a learner with a roster entry, by comparing the keys that it builds for each."""
 
     name: str
     learner_keys: Callable[[Learner], Iterable[str]]
@@ -37,7 +38,10 @@ class Rule(NamedTuple):
 
 
 def rules(*, has_same_ids: bool) -> list[Rule]:
-    """Return the rules, the surest first. `has_same_ids` says that roster and download share their ids."""
+    """Return the matching rules, the most reliable first.
+
+    `has_same_ids` says whether the roster and the download use the same learner ids.
+    """
     by_shared_id = Rule(ID, _learners_id, lambda entry: map(id_key, entry.ids[:1]))
     # Each comment has an example of a learner, and of the entry that fits.
     others = [
@@ -68,7 +72,7 @@ def rules(*, has_same_ids: bool) -> list[Rule]:
 
 
 def id_alone_rule() -> Rule:
-    """Return the rule for entries that have no name to confirm their id."""
+    """Return the rule that matches by id alone, for roster entries that have no name."""
     return Rule(
         ID_ALONE,
         lambda learner: _learners_id(learner) or map(id_key, _ID_IN_A_NAME.findall(learner.name)),
@@ -88,7 +92,10 @@ def _word_for_word(name: str) -> set[str]:
 
 
 def _rotations(words: Sequence[str]) -> set[str]:
-    """Return the words joined in each rotated order, since a surname of any length can come first or last."""
+    """Return each rotation of the words, joined into one string.
+
+    Rotations are needed because a surname of any number of words can come first or last.
+    """
     rotations = ("".join([*words[start:], *words[:start]]) for start in range(len(words)))
     return {"".join(filter(str.isalnum, rotation)) for rotation in rotations}
 
@@ -103,7 +110,10 @@ def as_written(name: str) -> set[str]:
 
 
 def without_accents(name: str) -> set[str]:
-    """Like `as_written`, for each way to write a name in ASCII: Müller as Muller, Mueller and Mller."""
+    """Return the matching keys for each ASCII spelling of a name.
+
+    For example, Müller can be spelled Muller, Mueller or Mller.
+    """
     # Canvas has also dropped accented letters whole.
     spellings = (name, name.casefold().translate(UMLAUTS), name.encode("ascii", "ignore").decode())
     keys: set[str] = set()
@@ -113,7 +123,10 @@ def without_accents(name: str) -> set[str]:
 
 
 def shortened(name: str) -> set[str]:
-    """Return the name without its middle names, or with their initials, or without a second surname."""
+    """Return the matching keys for the short forms of a name that has three or more words.
+
+    A short form omits the middle names, abbreviates them to initials, or omits a second surname.
+    """
     words = words_of(name)
     if len(words) < 3:  # noqa: PLR2004  first, middle, last
         return set()
@@ -164,7 +177,7 @@ def _learners_ids_with_name(learner: Learner) -> set[str]:
 
 
 def _learners_exact_logins(learner: Learner) -> set[str]:
-    """Return what may be a learner's login: their address, and their id or else their name."""
+    """Return a learner's possible logins, which are their email address and their id or else their name."""
     possible = (learner.email, learner.id or learner.name)
     return {login.casefold() for login in possible if login and not login.isdecimal()}
 
@@ -174,7 +187,10 @@ def _learners_logins(learner: Learner) -> set[str]:
 
 
 def _logins_in_learners_name(learner: Learner) -> set[str]:
-    """Return the parts of a folder's name. A learner with an id was named by a course system, and has none."""
+    """Return the parts of a learner's folder name that could be a login.
+
+    The result is empty for a learner with an id, whose name comes from a course system.
+    """
     return set() if learner.id else login_parts(learner.name)
 
 
@@ -184,7 +200,10 @@ def _exact_logins(entry: Entry) -> set[str]:
 
 
 def logins(entry: Entry) -> set[str]:
-    """Return the letters and digits of each login of an entry. An address also counts without its host."""
+    """Return a roster entry's logins, reduced to letters and digits.
+
+    An email address is included both with and without its domain.
+    """
     return set(map(letters, _exact_logins(entry)))
 
 
@@ -194,7 +213,9 @@ def logins_and_ids(entry: Entry) -> set[str]:
 
 
 def login_parts(name: str) -> set[str]:
-    """Return each part of a name that could be a login. A login can itself have dots, dashes and underscores.
+    """Return each part of a name that could be a login.
+
+    A login can itself contain dots, dashes and underscores.
 
     >>> sorted(login_parts("Lark(b.lark)"))
     ['b', 'b.lark', 'lark']
@@ -203,6 +224,6 @@ def login_parts(name: str) -> set[str]:
     for run in re.findall(r"[\w.@+-]+", name.casefold()):
         pieces = re.split(r"([._-])", run)  # words at the even indexes, and separators between them
         word_indexes = range(0, len(pieces), 2)
-        for first, last in combinations_with_replacement(word_indexes, 2):  # every run of neighbouring words
+        for first, last in combinations_with_replacement(word_indexes, 2):  # every run of neighboring words
             parts.add("".join(pieces[first : last + 1]))
     return parts - {""}

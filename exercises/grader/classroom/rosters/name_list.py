@@ -1,6 +1,6 @@
-"""Reads a roster without known headings, such as a typed list of names. roster.py falls back on this.
+"""Reads a roster that has no known headings, such as a typed list of names.
 
-Each cell is known by its form, and a line that looks like a title is skipped:
+Each cell is recognized by its form, and a line that looks like a title is skipped:
 
     CS 340 class list                        a title
     1. Ada Quill <ada@example.edu>           a name and a login
@@ -28,7 +28,10 @@ MOST_NAME_CELLS = 2  # the surname, and the given names
 
 
 def guess_entry(row_index: int, row: Sequence[str]) -> Entry | None:
-    """Separate a row's addresses, ids and name by their form. Return None if the row is no person."""
+    """Build a roster entry by guessing which cells of a row are the name, ids and email addresses.
+
+    Return None if the row isn't a person.
+    """
     line = LIST_MARKER.sub("", "\t".join(filter(None, map(clean_cell, row))))
     if not any(map(str.isalnum, line)) or is_title(row):
         return None
@@ -48,7 +51,7 @@ def guess_entry(row_index: int, row: Sequence[str]) -> Entry | None:
 
 
 def is_title(row: Sequence[str]) -> bool:
-    """Return whether a row is a title or a footnote, and no person.
+    """Return whether a row is a title or a footnote rather than a person.
 
     >>> [is_title([text]) for text in ("Class List", "Student list", "CS 340 class", "Franz List")]
     [True, True, True, False]
@@ -65,7 +68,10 @@ def is_title(row: Sequence[str]) -> bool:
 
 
 def _is_name_like_a_title(text: str) -> bool:
-    """Return whether a text is a person called List, Class or Course: the rest must look like given names."""
+    """Return whether a text is the name of a person whose surname is List, Class or Course.
+
+    The other words must look like given names.
+    """
     name = re.sub(r"^\d{1,3}[.)] |\S+@\S+", "", text)  # without a list's number, or an address
     rest = SURNAME_OR_TITLE.sub("", name, count=1)
     if MAY_BE_TITLE.search(rest) or NO_GIVEN_NAME.search(rest):

@@ -45,13 +45,16 @@ class Roster:
     people: tuple[int, ...] = ()
 
     def is_from(self, layout: str) -> bool:
-        """Return whether this table comes from the same course system as a download with this layout."""
+        """Return whether the roster comes from the course system that `layout` names."""
         if self.export.system == MOODLE_GRADEBOOK:  # Moodle has two kinds of table, and one layout
             return layout == WORKSHEET
         return layout == self.export.system
 
     def has_ids_of(self, layout: str) -> bool:
-        """Return whether each entry's first id is the one in the file names of a download with this layout."""
+        """Return whether the roster uses the same learner ids as a download from the system `layout`.
+
+        If so, each entry's first id is the id in the download's file names.
+        """
         return self.export.system == layout and layout in {CANVAS, WORKSHEET, BLACKBOARD}
 
 
@@ -60,10 +63,10 @@ def read_roster(path: Path, heading: str | None = None) -> Roster:
 
     Args:
         path: The file.
-        heading: One of its headings. That shows which row has them, where none of them is known.
+        heading: One of the file's headings. It identifies the row of headings if no heading is recognized.
 
     Raises:
-        ExerciseError: It's no table, names nobody, or names too many.
+        ExerciseError: The file isn't a table, or it lists nobody or too many people.
     """
     tables = readings(path)
     if table_with_headings := table_from_headings(tables):
@@ -92,7 +95,10 @@ def _with_headings(path: Path, table: Table) -> Roster:
 
 
 def _without_known_headings(path: Path, table: Table, heading: str | None) -> Roster:
-    """Read each row as a person. If the teacher named a `heading`, only the rows below it count."""
+    """Read a table without known headings, treating each row as a person.
+
+    If the teacher named a `heading`, only the rows below it count.
+    """
     first_row = 0
     for top, row in enumerate(table.rows):
         if heading and spaced(heading) in map(spaced, row):

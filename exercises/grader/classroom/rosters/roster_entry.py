@@ -1,4 +1,4 @@
-"""`Entry`, one person on a roster, and the cleaning of a roster's cells."""
+"""Defines `RosterEntry`, which is one person on a roster, and cleans a roster's cells."""
 
 import re
 import unicodedata
@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from exercises.grader.classroom.downloads.spelling import spaced
 
-# Rows that stand among the learners but are none, such as "Points Possible" or "24 students".
+# Rows in the list that aren't learners, such as "Points Possible" or "24 students".
 NO_LEARNER = re.compile(r"(?i)points possible|student, test|test student|(?:grand )?total\b.*|average|\d+ \w+s")
 _SPREADSHEET_MARKS = re.compile(
     r"""
@@ -25,10 +25,10 @@ class Entry:
 
     Args:
         row: The index of their row in the table.
-        name: As written.
+        name: Their name as the roster spells it.
         ids: Student numbers and the like; in Canvas's and Moodle's files the system's own id comes first.
         logins: Usernames and email addresses.
-        is_late: Whether Moodle's status says so.
+        is_late: Whether Moodle's status shows a late submission.
         groups: The teams that they may be in.
         status: What Moodle's worksheet says of their submission, in any language.
         has_submitted: Whether that worksheet shows a submission.
@@ -49,12 +49,12 @@ class Entry:
 
     @property
     def id(self) -> str:
-        """The first id, or else the first login; empty if there is neither."""
+        """The person's first id, or else their first login, or else ""."""
         return next(iter((*self.ids, *self.logins)), "")
 
 
 def clean_cell(written: str) -> str:
-    """Return a cell without what spreadsheets add to it.
+    """Return a cell's text without the marks that spreadsheets add, such as a leading # or a final .0.
 
     >>> clean_cell("#4711"), clean_cell(" 4711.0")
     ('4711', '4711')

@@ -1,4 +1,4 @@
-"""Finds a roster's row of headings, and what each column holds. roster.py calls this before it reads the rows.
+"""Finds a roster's row of headings, and identifies the data in each column.
 
 The headings needn't be in the first row: titles can come above them. A column is known by its heading, in
 several languages, or by its position in a course system's export (see export_shapes.py).
@@ -16,7 +16,7 @@ from exercises.grader.classroom.rosters.table_cells import cell
 from exercises.grader.classroom.rosters.tables import Table
 
 _OF = "(?:student|learner|participant|user|preferred|legal)?s?"  # a prefix, as in "Student's first name"
-# Headings as `letters` writes them: without case, accents and gaps. The first pattern that fits counts.
+# Headings as `letters` writes them: without case, accents and spaces. The first match counts.
 HEADINGS = {
     PersonField.FIRST_NAME: rf"{_OF}(?:first|given|fore)names?|first|vorname|prenom|voornaam",
     PersonField.LAST_NAME: (
@@ -38,21 +38,27 @@ HEADINGS = {
 }
 NOT_IDENTIFYING = {PersonField.ROLE, PersonField.GROUP}
 MOST_TITLE_ROWS = 30
-SAMPLE_ROWS = 30  # enough to recognise an export by its shape
+SAMPLE_ROWS = 30  # enough to recognize an export by its shape
 
 Fields = dict[int, PersonField]
 """What each column about the person holds, by the column's index."""
 
 
 class _Score(NamedTuple):
-    """How much a row looks like headings. Scores compare as tuples, so the second field only breaks a tie."""
+    """A measure of how much a row looks like a row of headings.
+
+    Scores compare as tuples, so the second field only breaks a tie.
+    """
 
     known_columns: int
     filled_cells: int  # counted only in a course system's export
 
 
 def table_from_headings(tables: Sequence[Table]) -> Table | None:
-    """Return the table with the best row of headings, from that row down; None if no heading is known."""
+    """Return the table that has the best row of headings, without the rows above that row.
+
+    Return None if no heading is recognized.
+    """
     best_table = None
     best_score = _Score(known_columns=0, filled_cells=0)
     for top in range(MOST_TITLE_ROWS):  # from the top, so that the highest of equal rows wins
@@ -75,7 +81,7 @@ def _score_first_row(rows: Sequence[list[str]]) -> _Score:
 
 
 def person_fields(headings: Sequence[str], export: Export) -> Fields:
-    """Combine what the headings say about the columns with what the export's shape says."""
+    """Return the kind of personal data in each column, based on the headings and the export's format."""
     by_heading = _fields_by_heading(headings)
     # A known heading is surer than a position. But a person can have several ids.
     by_shape = {
@@ -99,7 +105,10 @@ def person_fields(headings: Sequence[str], export: Export) -> Fields:
 
 
 def _fields_by_heading(row: Sequence[str]) -> Fields:
-    """Read a row as headings. The result is empty unless one of them identifies a person."""
+    """Return the kind of personal data in each column, treating this row as the headings.
+
+    The result is empty unless one of the headings identifies a person.
+    """
     fields: Fields = {}
     for index, text in enumerate(row):
         heading = letters(re.sub(r"\(.*\)", "", text))  # "Name (as on the card)" gives "name"

@@ -10,7 +10,7 @@ Index = dict[str, set[Entry]]
 
 
 def index_entries(entries: Iterable[Entry], keys_of: Callable[[Entry], Iterable[str]]) -> Index:
-    """File each entry under all of its keys."""
+    """Build an index that maps each key to the roster entries that have it."""
     index: Index = {}
     for entry in entries:
         for key in keys_of(entry):

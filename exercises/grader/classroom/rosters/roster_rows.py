@@ -1,4 +1,4 @@
-"""Reads the people in a roster that has headings. roster_headings.py has found what each column holds.
+"""Reads the people in a roster whose headings roster_headings.py has identified.
 
 Moodle's grading worksheet is such a roster. It also shows each learner's submission, and that is read too.
 """
@@ -42,7 +42,7 @@ def read_entries(table: Table, fields: Fields, export: Export) -> list[Entry]:
 
 
 def _read_row(table: Table, row_index: int, fields: Fields, export: Export) -> Entry | None:
-    """Return the learner in a row; None for staff, totals, footnotes and repeated headings."""
+    """Return the learner in a row, or None for staff, totals, footnotes and repeated headings."""
     headings = table.rows[0]
     row = table.rows[row_index]
     if row == headings:
@@ -70,7 +70,7 @@ def _read_row(table: Table, row_index: int, fields: Fields, export: Export) -> E
 
 
 def _whole_name(values: Mapping[PersonField, list[str]]) -> str:
-    """Return a person's whole name; "" if the row has none."""
+    """Return a person's full name, or "" if the row has no name."""
     first_names = values[PersonField.FIRST_NAME]
     last_names = values[PersonField.LAST_NAME]
     names = values[PersonField.NAME]
@@ -94,7 +94,7 @@ def _system_id_first(ids: list[str], logins: list[str], row: list[str], export: 
 
 
 def _with_submission(entry: Entry, table: Table, fields: Fields, grade_index: int) -> Entry:
-    """Add what Moodle's worksheet says about a learner's submission.
+    """Return the roster entry with the submission details from Moodle's grading worksheet added.
 
     Its headings can be in any language, so where they are unknown, the order of the columns decides:
 

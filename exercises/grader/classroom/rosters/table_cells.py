@@ -1,4 +1,4 @@
-"""Reads the cells of a gradebook, whose numbers can be in any locale: 1,000.50 or 1.000,50 or 1 000,50."""
+"""Reads the cells of a gradebook, whose numbers can be written as 1,000.50, 1.000,50 or 1 000,50."""
 
 import re
 from collections.abc import Sequence
@@ -29,12 +29,12 @@ _THOUSANDS = re.compile(r"(?<=\d)(?:[.,](?=\d{3}[.,]\d)|[ '](?=\d{3}(?!\d)))")
 
 
 def cell(row: Sequence[str], index: int) -> str:
-    """Return a row's cell with its whitespace tidied; empty if the row is too short."""
+    """Return the text of a row's cell with normalized spaces, or "" if the row is too short."""
     return spaced(row[index]) if index < len(row) else ""
 
 
 def number_in(grade: str) -> float | None:
-    """Return the points in a cell; None for a word, a letter or a percentage.
+    """Return the points in a cell, or None for a word, a letter grade or a percentage.
 
     >>> [number_in(text) for text in ("31,20", "1,000.00", "Needs Grading(30.00)", "B+", "85 %")]
     [31.2, 1000.0, 30.0, None, None]
@@ -44,7 +44,7 @@ def number_in(grade: str) -> float | None:
 
 
 def without_thousands(number: str) -> str:
-    """Drop the separators between a number's thousands, unless one could be its decimal mark.
+    """Remove a number's thousands separators, unless a separator could be the decimal mark.
 
     >>> [without_thousands(text) for text in ("1,000.00", "1.000,00", "1 000", "1,000")]
     ['1000.00', '1000,00', '1000', '1,000']

@@ -1,7 +1,7 @@
-"""Reads a table as people save it: text with any separator and encoding, or an Excel workbook.
+"""Reads a table from an Excel workbook, or from text with any separator and encoding.
 
-The separator isn't guessed here. `readings` returns every possibility, and roster.py takes the one in which it
-recognises the most.
+The separator isn't guessed here. `read_candidate_tables` returns every possibility, and roster.py takes the one
+in which it recognizes the most.
 """
 
 import codecs
@@ -30,7 +30,10 @@ CODE_PAGES = ["cp1252", "mac_roman", "cp1250", "cp1251", "cp1254", "cp932", "gb1
 
 @dataclass(frozen=True, slots=True)
 class Table:
-    """A table's rows, and the CSV format to write it in. That is UTF-8, unless the file was in UTF-16."""
+    """A table's rows, and the CSV format to write them in.
+
+    The encoding is UTF-8, unless the file was in UTF-16.
+    """
 
     rows: list[list[str]]
     separator: str = ","
@@ -41,11 +44,11 @@ class Table:
 
     @property
     def has_decimal_dots(self) -> bool:
-        """Whether to take a dot for the decimal mark, as in a file that is separated by commas."""
+        """Whether a dot is the decimal mark, which is assumed in a comma-separated text file."""
         return self.separator == "," and not self.is_from_workbook
 
     def as_bytes(self) -> bytes:
-        """Write the table as CSV."""
+        """Return the table as encoded CSV."""
         text = io.StringIO()
         quoting: Literal[0, 1] = csv.QUOTE_ALL if self.quotes_all else csv.QUOTE_MINIMAL
         writer = csv.writer(text, delimiter=self.separator, lineterminator=self.newline, quoting=quoting)
@@ -54,10 +57,12 @@ class Table:
 
 
 def readings(path: Path) -> list[Table]:
-    """Return the ways to read a file as a table: one for each separator, or for each sheet of a workbook.
+    """Return each possible reading of a file as a table.
+
+    A text file gives one table for each separator, and a workbook gives one for each sheet.
 
     Raises:
-        ExerciseError: It's too large, or no table.
+        ExerciseError: The file is too large, or isn't a table.
     """
     content = read_regular(path, LARGEST_TABLE_BYTES)
     if len(content) > LARGEST_TABLE_BYTES:
@@ -112,7 +117,7 @@ def _in_a_code_page(content: bytes) -> str:
 
 
 def _looks_like_names(text: str) -> bool:
-    """Return whether the characters beyond ASCII are such as Western European names have.
+    """Return whether a text's non-ASCII characters are plausible in Western European names.
 
     Text in another code page, read as cp1252, tends to show one of three signs: symbols in words, four such
     characters in a row, or an accented capital after a small letter.

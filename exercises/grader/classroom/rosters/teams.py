@@ -2,7 +2,7 @@
 
 In a group assignment, a "learner" of the download can be a team, such as "Team Red". `jobkit grade` calls
 `share_with_members` before it matches the learners with the roster.
-Names are compared as `letters` writes them: "teamred".
+Names are compared by their lowercase letters and digits, as in "teamred".
 """
 
 from collections.abc import Sequence
@@ -14,22 +14,22 @@ from exercises.grader.classroom.rosters.roster import Roster
 from exercises.grader.classroom.rosters.roster_entry import Entry
 
 
-def share_with_members(found: SortedDownload, rosters: Sequence[Roster]) -> None:
+def share_with_members(download: SortedDownload, rosters: Sequence[Roster]) -> None:
     """Replace each team in the download by its members, and give each of them the team's submissions."""
     for roster in rosters:
-        members_by_folder = _members_by_folder(found, roster)
+        members_by_folder = _members_by_folder(download, roster)
         people = {letters(entry.name) for entry in roster.entries}
-        for label, learner in list(found.learners.items()):
+        for label, learner in list(download.learners.items()):
             name = letters(learner.name)
             if name in members_by_folder and name not in people:  # a person's name wins over a team's
                 _replace_team(
-                    found, label, members_by_folder[name], has_same_ids=roster.has_ids_of(found.layout)
+                    download, label, members_by_folder[name], has_same_ids=roster.has_ids_of(download.layout)
                 )
-    found.sort_submissions()
+    download.sort_submissions()
 
 
-def _members_by_folder(found: SortedDownload, roster: Roster) -> dict[str, list[Entry]]:
-    """Return who gets the work in a folder, for each name that a team's folder can have."""
+def _members_by_folder(download: SortedDownload, roster: Roster) -> dict[str, list[Entry]]:
+    """Map each possible name of a team's folder to the members who get credit for its files."""
     members_by_folder: dict[str, list[Entry]] = {}
     for entry in roster.entries:
         for group in entry.groups:
@@ -37,7 +37,7 @@ def _members_by_folder(found: SortedDownload, roster: Roster) -> dict[str, list[
 
     # A folder can be called `Team Red-Ada Quill`. If the team has one such folder, that names who handed the
     # work in for all. If it has several, each member has a copy.
-    folders = {letters(learner.name) for learner in found.learners.values()}
+    folders = {letters(learner.name) for learner in download.learners.values()}
     for team_name, members in list(members_by_folder.items()):
         own_folders = {team_name + letters(member.name): member for member in members}
         member_folders = [folder for folder in own_folders if folder in folders]
@@ -46,11 +46,13 @@ def _members_by_folder(found: SortedDownload, roster: Roster) -> dict[str, list[
     return members_by_folder
 
 
-def _replace_team(found: SortedDownload, label: str, members: Sequence[Entry], *, has_same_ids: bool) -> None:
+def _replace_team(
+    download: SortedDownload, label: str, members: Sequence[Entry], *, has_same_ids: bool
+) -> None:
     """Replace the team with this label by one learner for each member, each with the team's submissions."""
-    team = found.learners.pop(label)
-    team_work = [submission for submission in found.submissions if submission.learner == label]
-    found.submissions = [submission for submission in found.submissions if submission.learner != label]
+    team = download.learners.pop(label)
+    team_work = [submission for submission in download.submissions if submission.learner == label]
+    download.submissions = [submission for submission in download.submissions if submission.learner != label]
 
     somebody_submitted = any(member.has_submitted for member in members)
     for member in members:
@@ -68,5 +70,5 @@ def _replace_team(found: SortedDownload, label: str, members: Sequence[Entry], *
             learner.flags.append(
                 f"The worksheet shows no submission for this student, although their group {team.name} has one."
             )
-        member_label = found.add(learner)
-        found.submissions += [replace(submission, learner=member_label) for submission in team_work]
+        member_label = download.add(learner)
+        download.submissions += [replace(submission, learner=member_label) for submission in team_work]
