@@ -1,4 +1,4 @@
-"""The command `jobkit`: one module for each group of its commands, and one that prints for all of them.
+"""The `jobkit` command, with one module for each group of subcommands.
 
 jobkit.py          the table of all commands; __main__.py runs it
 terminal.py        prints, with control characters escaped
@@ -21,7 +21,7 @@ queue.py           the options that choose a live queue
 worker.py          worker
 worker_log.py      its log; untaken_types.py and worker_warnings.py add to it, and backlog.py prints it
 worker_output.py   keeps a closed stream from failing its jobs
-worker_stop.py     stops it on a signal, and says what it waits for
+worker_stop.py     stops it on a signal, and logs the jobs that are still running
 leftovers.py       ends a worker whose jobs have left threads or processes behind
 
 bench.py, compare.py, copy.py, demo_load.py, lite.py, new_exercise.py, postgres.py, review.py,

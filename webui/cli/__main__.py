@@ -1,4 +1,4 @@
-"""Makes `python -m webui.cli` run the `jobkit` command, for when that isn't on the PATH."""
+"""Makes `python -m webui.cli` run the `jobkit` command, for when `jobkit` isn't on the PATH."""
 
 import sys
 

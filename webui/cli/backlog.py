@@ -20,9 +20,9 @@ from jobqueue.wording import plural
 from webui.cli.terminal import say_if_open
 
 MOST_WAITING = 10_000
-"""How many lines of the log wait for a reader; later ones are dropped."""
+"""How many log lines can wait to be printed. Further lines are dropped."""
 
-_LONGEST_DIRECT_LINE = 1000  # characters; a pipe of Linux that has room takes 4,096 bytes without blocking
+_LONGEST_DIRECT_LINE = 1000  # on Linux, a writable pipe takes 4,096 bytes without blocking
 _PATIENCE_SECONDS = 0.5
 
 
@@ -35,22 +35,23 @@ class Room(Enum):
 
 
 def room_in(stream: TextIO) -> Room:
-    """Ask the system whether the stream can take a short line now."""
+    """Check with `select` whether a short line can be written to the stream without blocking."""
     try:
         descriptor = stream.fileno()
     except (AttributeError, OSError, ValueError):  # in memory, or closed
         return Room.FREE
     try:
         _, writable, _ = select.select([], [descriptor], [], 0)
-    except (OSError, ValueError):  # Windows can ask only about sockets
+    except (OSError, ValueError):  # on Windows, `select` works only with sockets
         return Room.UNKNOWN
     return Room.FREE if writable else Room.FULL
 
 
 class Backlog:
-    """Prints the log's lines in order, and never waits long for their reader.
+    """Prints the log's lines in order, and never blocks the caller for long.
 
-    A line is printed at once if it fits, so a crash loses none. Other lines wait for a thread that can block.
+    A line is printed immediately if the stream has room, so a crash doesn't lose it. Other lines wait for a
+    printing thread, which may block.
 
     That thread runs exactly while `_waiting` has lines. Once a line is dropped, so are all later ones, until
     `_waiting` is empty: that leaves one gap in the log, and the count is printed in its place.
@@ -66,7 +67,10 @@ class Backlog:
         self._change = threading.Condition()  # guards changes to both; notified when `_waiting` is empty
 
     def add(self, stream: TextIO, length: int, print_line: Callable[[], None]) -> None:
-        """Call `print_line`, now or later, which writes `length` characters to the stream."""
+        """Call `print_line` immediately, or queue it for the printing thread if it could block.
+
+        `length` is the number of characters that `print_line` writes to `stream`.
+        """
         with self._change:
             room = Room.FULL if self._waiting else room_in(stream)  # a line never overtakes waiting ones
             could_block = room is not Room.FREE or length > _LONGEST_DIRECT_LINE
@@ -83,7 +87,10 @@ class Backlog:
             self._change.wait_for(lambda: not self._waiting)
 
     def _hand_over(self, print_line: Callable[[], None]) -> None:
-        """Hand a line to the printing thread, or drop it. The caller holds the lock."""
+        """Queue a line for the printing thread, or drop the line if the backlog has overflowed.
+
+        The caller holds the lock.
+        """
         if len(self._waiting) >= MOST_WAITING or self._dropped:
             self._dropped += 1
             return
@@ -92,11 +99,14 @@ class Backlog:
         self._waiting.append(print_line)
 
     def _print_all(self) -> None:
-        """Print the waiting lines, in the printing thread. A write can block, so it doesn't hold the lock."""
+        """Print the waiting lines until none is left.
+
+        This runs in the printing thread. It doesn't hold the lock during a write, which can block.
+        """
         with self._change:  # `add` holds the lock until `_hand_over` has appended the first line
             pass
         while True:
-            with suppress(Exception):  # a handler can have put anything in a stream's place
+            with suppress(Exception):  # a handler may have replaced the stream with any object
                 self._waiting[0]()
             with self._change:
                 self._waiting.popleft()
@@ -109,7 +119,7 @@ class Backlog:
 
 
 def timestamp() -> str:
-    """Return the local time with which a line of the log begins, such as 2026-03-02T18:00:00+01:00."""
+    """Return the local time for the start of a log line, such as 2026-03-02T18:00:00+01:00."""
     return datetime.now().astimezone().isoformat(timespec="seconds")
 
 

@@ -92,7 +92,10 @@ def bench(parts: tuple[str, ...], jobs: int, rounds: int, server: str | None, fi
 
 
 def _start_server() -> str | None:
-    """Start PostgreSQL and return its URL. If it isn't installed, say so and return None."""
+    """Start PostgreSQL and return its URL.
+
+    If PostgreSQL isn't installed, print a note and return None.
+    """
     url = races.new_server()
     if url is None:
         say(

@@ -32,7 +32,7 @@ from webui.cli.terminal import examples, say, say_lines, show
 
 _COULD_HANG = 3
 """The exit code that tells `%%exercise` not to run this answer in the notebook's kernel."""
-_NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # as Python words it
+_NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
 
 
 @click.command(
@@ -52,8 +52,8 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # as Python words it
     is_flag=True,
     help="Run the failing check in a debugger. No time limits apply, and you earn no points.",
 )
-@click.option("--in-cell", is_flag=True, hidden=True)  # for `%%exercise`, which says itself what comes next
-@click.option("--as-feedback", is_flag=True, hidden=True)  # and which renders the report itself
+@click.option("--in-cell", is_flag=True, hidden=True)  # for `%%exercise`, which shows the next step itself
+@click.option("--as-feedback", is_flag=True, hidden=True)  # for `%%exercise`, which renders the report itself
 @own_exercises
 @click.pass_context
 @one_line_errors
@@ -108,7 +108,10 @@ def check(
 def check_and_save(
     exercise: Exercise, answer: AnswerFile, text: bytes, *, shows_task: bool = True, in_cell: bool = False
 ) -> Checked:
-    """Check an answer and save the progress. It prints only warnings; `show_report` prints the rest."""
+    """Check an answer and save the learner's progress.
+
+    Only warnings are printed. `show_report` prints the result.
+    """
     write_conftest(answer.path.parent)
     checked = check_answer(exercise, answer, text, shows_task=shows_task, in_cell=in_cell)
     for warning in checked.warnings:
@@ -131,7 +134,7 @@ def show_report(checked: Checked, *, every: bool = False, commands: bool = True,
 
 
 def _feedback(checked: Checked) -> Feedback:
-    """Return what `show_report` would print in a notebook, as a record."""
+    """Return the report as a `Feedback` record, which a notebook renders itself."""
     failed = checked.result.reported_check
     undefined = _NAME_ERROR.search(failed.got + failed.reason) if failed else None
     return Feedback(
@@ -153,7 +156,10 @@ def _report_lines(checked: Checked, *, every: bool, commands: bool, pauses: bool
 
 
 def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
-    """Yield the task after the one that is done. A notebook has no `commands`, and renders it itself."""
+    """Yield the lines that introduce the next task, after the learner has finished a task.
+
+    `commands` is false in a notebook, which renders the task itself.
+    """
     exercise = checked.exercise
     number = checked.result.open_task
     has_written_ahead = checked.has_written_ahead
@@ -178,7 +184,10 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
 
 
 def _before_task(checked: Checked, number: int) -> Iterator[Line]:
-    """Yield what the course has before this task of the learner's own queue: "Pay once", and a lesson."""
+    """Yield lines about the course steps that come before task `number` of the learner's own queue.
+
+    Those can be the step "Pay once" and a lesson.
+    """
     from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
 
     if checked.exercise.id == OWN_QUEUE_ID and checked.progress.is_pay_once_due():
@@ -197,6 +206,7 @@ def _watch_line(checked: Checked) -> str | None:
 
 
 def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
+    """Yield lines about what the learner can do after passing, such as viewing the kit's solution."""
     from webui.cli.board_link import own_queue_line, pay_once_line  # noqa: PLC0415 - it's slow to load
 
     yield Line()
@@ -215,8 +225,9 @@ def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
 
 
 def _interview(checked: Checked, *, pauses: bool) -> Iterator[Line]:
+    """Yield the follow-up questions that an interviewer would ask, with model answers."""
     wait = _wait_for_enter if pauses else lambda: None
-    with suppress(click.Abort):  # Ctrl-C or Ctrl-D skips the rest, and the pass stands
+    with suppress(click.Abort):  # Ctrl-C or Ctrl-D skips the remaining questions, and the pass still counts
         helpers = checked.answer.helpers(checked.text)
         yield from interview.lines(checked.exercise, checked.text, checked.answer.path, helpers, wait=wait)
 
@@ -234,12 +245,15 @@ def _could_hang(result: Result) -> bool:
 
 
 def _next_step(progress: Progress, done: Exercise) -> str:
-    """Return one line that tells the learner what to do after passing an exercise; it can be empty."""
-    following = after_pass(progress, done)
-    if not following.exercise:
-        return following.closing_words
-    short = following.exercise.partition("_")[0]  # "ex03" for "ex03_tokens"
-    next_step = f"Next: {jobkit()} start {short}{option_for(following.exercise)}"
-    if lesson := following.lesson:
+    """Return one line that tells the learner what to do after passing the exercise `done`.
+
+    The line can be empty.
+    """
+    next_up = after_pass(progress, done)
+    if not next_up.exercise:
+        return next_up.closing_words
+    short = next_up.exercise.partition("_")[0]  # "ex03" for "ex03_tokens"
+    next_step = f"Next: {jobkit()} start {short}{option_for(next_up.exercise)}"
+    if lesson := next_up.lesson:
         return f"First read lesson {lesson.number}, “{lesson.title}” ({jobkit()} lab). {next_step}"
     return next_step

@@ -1,10 +1,11 @@
-"""The first half of `jobkit grade`: finds out who handed in what, before any answer runs.
+"""The first step of `jobkit grade`, which finds out who handed in which files before any answer runs.
 
 `plan_grading` sorts the download's files by learner and exercise, matches the learners with the teacher's
 lists, and chooses the gradebook's columns. It prints what it finds, and writes no file.
 
 The teacher can give two lists: the course system's export (--gradebook) and a roster (--roster). Both are read
-as a `Roster`. A *flag* asks the teacher to look at one learner, and a *doubt* at the download as a whole.
+as a `Roster`. The *download* is the folder or zip file of submissions. A *flag* is a warning about one learner,
+and a *doubt* is a warning about the download as a whole.
 """
 
 import math
@@ -34,7 +35,10 @@ from webui.cli.terminal import say, show
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GradeOptions:
-    """The command line of `jobkit grade`. Each field is an option in `classroom.py`, where its help is."""
+    """The parsed command line of `jobkit grade`.
+
+    Each field is an option in `classroom.py`, which has its help text.
+    """
 
     folder: Path
     out: Path | None
@@ -54,21 +58,21 @@ class GradeOptions:
 
 
 class MatchedRoster(NamedTuple):
-    """One of the teacher's lists, and which of its entries belongs to which learner."""
+    """A roster or gradebook export, with its entries matched to the learners."""
 
     roster: Roster
     matches: Matches
 
 
 class PlannedGradebook(NamedTuple):
-    """A gradebook whose columns are chosen, and which of its rows belongs to which learner."""
+    """A gradebook whose columns are chosen, with its rows matched to the learners."""
 
     book: Gradebook
     matches: Matches
 
 
 class Plan(NamedTuple):
-    """What will be graded, and where the points go.
+    """The submissions to grade, and the gradebook that receives their points.
 
     Attributes:
         download: the learners and their submissions, with the flags and doubts.
@@ -82,7 +86,10 @@ class Plan(NamedTuple):
 
 
 def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Plan:
-    """Read the download and the teacher's lists, and print what was recognised. `exercises` has all, by id."""
+    """Read the submissions, the roster and the gradebook, and print what was recognized.
+
+    `exercises` has all exercises by id.
+    """
     rosters = [read_roster(path, options.column) for path in (options.gradebook, options.roster) if path]
     download = _sort_download(options, exercises, rosters)
 
@@ -113,7 +120,10 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Pl
 def _sort_download(
     options: GradeOptions, exercises: Mapping[str, Exercise], rosters: Sequence[Roster]
 ) -> SortedDownload:
-    """Sort the download's files into learners and submissions. Raise `ExerciseError` if there are none."""
+    """Group the downloaded files into learners and submissions.
+
+    Raise `ExerciseError` if there is nothing to grade.
+    """
     assigned = [find(name).id for name in options.only]
     listing = files_below(options.folder)
     download = sort_out(
@@ -136,7 +146,7 @@ def _sort_download(
 
 
 def _flag_classmates(download: SortedDownload, listing: Listing, exercises: Mapping[str, Exercise]) -> None:
-    """Flag the learner in --learner if the files' names say that the download is several people's."""
+    """Flag the student given by --learner if the file names suggest the work of several students."""
     by_names = sort_out(listing, list(exercises.values()), only=download.assigned)
     # Outside a course system, a learner's own heap/ex01.py and list/ex04.py look like two people's too.
     is_answered_twice = any(count > 1 for count in by_names.counts.values())
@@ -161,7 +171,7 @@ def _nothing_to_grade(folder: Path, download: SortedDownload) -> ExerciseError:
 def _match_learners(
     download: SortedDownload, rosters: Sequence[Roster], export_path: Path | None
 ) -> list[MatchedRoster]:
-    """Match the learners with each list, in the lists' order, and flag those who don't fit."""
+    """Match the learners with each roster in turn, and flag the learners who don't match."""
     share_with_members(download, rosters)
     matched = [MatchedRoster(roster, match(download, roster)) for roster in rosters]
     for roster, matches in matched:
@@ -173,7 +183,7 @@ def _match_learners(
 def _choose_columns(
     download: SortedDownload, export: Roster, options: GradeOptions, exercises: Mapping[str, Exercise]
 ) -> Gradebook:
-    """Choose the gradebook's columns, and print what will go into them."""
+    """Choose the gradebook columns that receive points, and print the choice."""
     request = Request(
         {name: exercises[name].points for name in download.assigned},
         is_explicit=bool(options.only),
@@ -193,7 +203,10 @@ def _choose_columns(
 
 
 def _refuse_rare_exercises(book: Gradebook, download: SortedDownload) -> None:
-    """Refuse to count an exercise that few handed in: it would lower everybody else's scaled grade."""
+    """Raise `ExerciseError` if a gradebook column counts an exercise that few students handed in.
+
+    Counting that exercise would lower everybody else's scaled grade.
+    """
     counts = download.counts
     for column in book.columns:
         usual = max(counts[name] for name in column.exercises)

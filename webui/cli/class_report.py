@@ -1,9 +1,11 @@
-"""The lines that `jobkit grade` prints: first about the download, then about the grades.
+"""Builds the lines that `jobkit grade` prints about the submissions and the grades.
 
-`class_plan.py` calls the first group of functions and `classroom.py` the second; nothing here prints or changes
-anything. A *flag* asks the teacher to look at one learner, and a *doubt* at the download as a whole. A
-learner's *label* is their unique name in the results. A `Line`'s tone is its colour: see `TONES` in
-`terminal.py`.
+`class_plan.py` calls the first group of functions, and `classroom.py` the second. Nothing here prints or
+changes anything.
+
+The *download* is the folder or zip file of submissions. A *flag* is a warning about one learner, and a *doubt*
+is a warning about the download as a whole. A learner's *label* is their unique name in the results. A `Line`'s
+*tone* is its color (see `TONES` in `terminal.py`).
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -29,7 +31,10 @@ MOST_SHOWN = 20
 
 
 def listed(title: str, items: Sequence[str], tone: str = "bad", *, whole: bool = False) -> Iterator[Line]:
-    """Yield a line for each item. Unless the list is wanted `whole`, those beyond `MOST_SHOWN` are counted."""
+    """Yield a line "title: item" for each item.
+
+    Unless `whole` is true, the items beyond `MAX_SHOWN_ITEMS` are only counted.
+    """
     shown = items if whole else items[:MOST_SHOWN]
     for item in shown:
         yield Line(f"{title}: {item}", tone)
@@ -41,12 +46,15 @@ def listed(title: str, items: Sequence[str], tone: str = "bad", *, whole: bool =
 
 
 def recognised(download: SortedDownload, *, whole: bool) -> Iterator[Line]:
-    """Say what the download holds, and which files aren't graded. `whole` is for a dry run."""
+    """Yield lines with the number of submissions and students, and the files that aren't graded.
+
+    `whole` is true for a dry run, which doesn't shorten the list of files.
+    """
     submissions = plural(len(download.submissions), "submission")
     yield Line(f"Recognized: {submissions} from {plural(len(download.learners), 'student')}.", "strong")
 
     not_graded = dict(download.strays)  # the reason for each file; a stray belongs to no learner
-    are_listed_by_learner = whole and download.submissions  # by `who_is_who`
+    are_listed_by_learner = whole and download.submissions  # by `build_dry_run_lines`
     if not are_listed_by_learner:
         for learner in download.learners.values():
             not_graded |= learner.not_graded
@@ -55,7 +63,10 @@ def recognised(download: SortedDownload, *, whole: bool) -> Iterator[Line]:
 
 
 def _not_graded(reasons: Mapping[PurePosixPath, str], *, whole: bool) -> Iterator[Line]:
-    """List files with their reasons. jobkit's own are only counted, because an answers folder has dozens."""
+    """Yield a line for each ungraded file, with the reason.
+
+    Files that jobkit wrote are only counted, because an answers folder has dozens of them.
+    """
     others = [f"{path}: {why}" for path, why in reasons.items() if why != JOBKITS_FILE]
     yield from listed("  not graded", others, "quiet", whole=whole)
     if count := len(reasons) - len(others):
@@ -63,16 +74,22 @@ def _not_graded(reasons: Mapping[PurePosixPath, str], *, whole: bool) -> Iterato
 
 
 def skipped_titles(rosters: Sequence[Roster]) -> Iterator[Line]:
-    """Name each line of a roster that was taken for a title, because it may be a person."""
+    """Yield a line for each roster row that was skipped as a heading.
+
+    The teacher sees these rows because one of them may really be a student.
+    """
     for roster in rosters:
         for title in roster.titles:
             yield Line(f"Skipped as a heading in {roster.path.name}: {title}", "quiet")
 
 
 def assigned(download: SortedDownload, exercises: Mapping[str, Exercise], *, is_given: bool) -> Iterator[Line]:
-    """Say which exercises count. `is_given` means that --only named them."""
+    """Yield lines that list the exercises to be graded.
+
+    `is_given` means that --only named them.
+    """
     counts = download.counts
-    work = ", ".join(
+    exercise_list = ", ".join(
         f"{assignment_name(exercises[name])} ({counts[name]} handed in)" for name in download.assigned
     )
     advice = (
@@ -80,13 +97,16 @@ def assigned(download: SortedDownload, exercises: Mapping[str, Exercise], *, is_
         if is_given or len(download.assigned) <= 1
         else " If one of these wasn't assigned, name the others with --only."
     )
-    yield Line(f"Assigned: {work or 'nothing'}.{advice}")
+    yield Line(f"Assigned: {exercise_list or 'nothing'}.{advice}")
     if suggestion := other_exercise(download):
         yield Line(suggestion)
 
 
 def other_exercise(download: SortedDownload) -> str:
-    """Return a suggestion for --only, if more learners handed in an unassigned exercise; else ""."""
+    """Suggest a value for --only if more learners handed in an unassigned exercise than an assigned one.
+
+    Otherwise return "".
+    """
     if not download.unassigned:
         return ""
     most_common = max(sorted(download.unassigned), key=lambda name: len(download.unassigned[name]))
@@ -98,7 +118,7 @@ def other_exercise(download: SortedDownload) -> str:
 
 
 def lateness(download: SortedDownload, due: datetime | None) -> Iterator[Line]:
-    """Say how --due was read, and how many submissions it can't judge."""
+    """Yield lines with the deadline from --due, and the number of submissions that have no timestamp."""
     if due is None:
         return
     yield Line(f"Late means after {due.isoformat(' ', 'seconds')}.")
@@ -108,7 +128,10 @@ def lateness(download: SortedDownload, due: datetime | None) -> Iterator[Line]:
 
 
 def who_is_who(download: SortedDownload, matches: Matches | None) -> Iterator[Line]:
-    """Yield a dry run's lines: each learner with their roster entry and files, then what needs a look."""
+    """Yield the report of --dry-run, which lists each learner with their roster entry and files.
+
+    Everything that is flagged for review comes last.
+    """
     answers: dict[str, list[Line]] = {}
     for submission in download.submissions:
         helpers = f", with {', '.join(submission.helpers)}" if submission.helpers else ""
@@ -139,7 +162,7 @@ def _identity(label: str, learner: Learner, matches: Matches | None) -> Iterator
 
 
 def isolation(pool: WorkerPool, exercises: Sequence[Exercise]) -> str:
-    """Say whether the answers run isolated."""
+    """Return a message that says whether students' code runs isolated by bubblewrap."""
     if pool.obstacle:
         return f"Students' code runs with your permissions, and isn't isolated: {pool.obstacle}."
     outside = ", ".join(exercise.short for exercise in exercises if not pool.isolates(exercise))
@@ -156,7 +179,7 @@ def isolation(pool: WorkerPool, exercises: Sequence[Exercise]) -> str:
 
 
 def summary(run: Run) -> Iterator[Line]:
-    """Yield a line with each learner's points, and then what the teacher should know or decide."""
+    """Yield a line with each learner's points, followed by notes and warnings for the teacher."""
     records = run.records
     width = max((len(record.label) for record in records), default=0)
     notes = []
@@ -176,7 +199,7 @@ def summary(run: Run) -> Iterator[Line]:
     yield from listed("Note", notes, "quiet")
     yield from listed("Similar", list(_similar_groups(run)), "plain")
     yield from _not_compared(run)
-    yield from listed("Mostly skipped", skipped, "plain", whole=True)  # grades.csv doesn't say so
+    yield from listed("Mostly skipped", skipped, "plain", whole=True)  # grades.csv doesn't show these
     yield from listed("No grade", [f"{grade.file}: {grade.problem}" for _, grade in run.ungraded])
     yield from listed("Undecided", [f"{grade.file}: {grade.undecided}" for grade in run.undecided])
     yield from listed("Flagged for review", run.found.doubts, whole=True)  # grades.csv has no row for these
@@ -193,10 +216,13 @@ def _points(record: Record) -> str:
 
 
 def _grade(grade: Grade) -> str:
-    """Return "ex03 4/10"; with "4?" if a check is undecided, and with "-" if the grading failed."""
+    """Format a grade like "ex03 4/10".
+
+    The points read "4?" if a check is undecided, and "-" if the grading failed.
+    """
     points = "-" if grade.problem else grade.points
-    doubt = "?" if grade.undecided else ""
-    return f"{grade.short} {points}{doubt}/{grade.possible}"
+    undecided_mark = "?" if grade.undecided else ""
+    return f"{grade.short} {points}{undecided_mark}/{grade.possible}"
 
 
 def _similar_groups(run: Run) -> Iterator[str]:
@@ -212,7 +238,7 @@ def _similar_groups(run: Run) -> Iterator[str]:
 
 
 def _not_compared(run: Run) -> Iterator[Line]:
-    """Say for each exercise how many answers the search for similar ones has left out."""
+    """Yield a line for each exercise, with the number of answers that the similarity search skipped."""
     for exercise_id, labels in run.not_compared.items():
         if labels:
             count = f"{len(labels)} of {plural(run.found.counts[exercise_id], 'answer')}"
@@ -221,16 +247,16 @@ def _not_compared(run: Run) -> Iterator[Line]:
 
 
 def gradebook(filled: Filled, path: Path, learner_count: int) -> Iterator[Line]:
-    """Say what went into the gradebook at `path`, and what didn't."""
-    left = [f"{label}: {why}" for label, why in filled.left.items()]
-    yield from listed("Not in the gradebook", left, whole=True)  # no file has these lines
+    """Yield lines that report which students' points were written to the gradebook at `path`."""
+    omitted = [f"{label}: {why}" for label, why in filled.left.items()]
+    yield from listed("Not in the gradebook", omitted, whole=True)  # no file has these lines
     yield from listed("Replaced", filled.replaced, "plain", whole=True)
     replaced = f" They replace {plural(len(filled.replaced), 'earlier grade')}." if filled.replaced else ""
     yield Line(f"Points for {filled.rows} of {learner_count} students are in {path}.{replaced}", "strong")
 
 
 def last_line(run: Run) -> Line:
-    """Say how much of what was handed in is graded, and where the results are."""
+    """Return the report's last line, with the number of graded submissions and the results folder."""
     graded = len(run.found.submissions) - len(run.ungraded)
     without_an_answer = [record for record in run.records if record.not_graded and not record.grades]
     total = len(run.found.submissions) + len(without_an_answer)

@@ -1,8 +1,9 @@
 """`jobkit grade`: grades a class's submissions, and writes the results and the gradebook.
 
-It has three steps: `class_plan.py` finds out who handed in what, `_run_answers` checks every answer, and
-`_report` prints the points and fills in the gradebook. --dry-run ends after the first. The printed lines are in
-`class_report.py`, and the grading itself is in `exercises/grader/classroom/`.
+It has three steps. `class_plan.py` finds out who handed in which files, `_grade_submissions` checks every
+answer, and `_report_results` prints the points and fills in the gradebook. --dry-run ends after the first step.
+
+The printed lines are in `class_report.py`, and the grading itself is in `exercises/grader/classroom/`.
 """
 
 import math
@@ -40,13 +41,16 @@ EXISTING_FILE = click.Path(path_type=Path, dir_okay=False, exists=True)
 
 
 def _parse_deadline(_context: click.Context, _option: click.Parameter, text: str | None) -> datetime | None:
-    """Read --due as an instant. A date alone means the last second of that day."""
+    """Parse --due as a datetime with a time zone.
+
+    A date without a time means the last second of that day.
+    """
     if text is None:
         return None
     date_and_time = (text if ":" in text else f"{text} 23:59:59").replace("T", " ")
-    for form in ("%H:%M", "%H:%M:%S", "%H:%M%z", "%H:%M:%S%z"):
+    for time_format in ("%H:%M", "%H:%M:%S", "%H:%M%z", "%H:%M:%S%z"):
         with suppress(ValueError):
-            due = datetime.strptime(date_and_time, f"%Y-%m-%d {form}")  # noqa: DTZ007
+            due = datetime.strptime(date_and_time, f"%Y-%m-%d {time_format}")  # noqa: DTZ007
             return due if due.tzinfo else due.astimezone()  # without an offset, it's this machine's time
     raise click.BadParameter(
         f'{text!r} isn\'t a valid deadline. Write it like 2026-03-02, or "2026-03-02 18:00".'
@@ -165,9 +169,12 @@ def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
 
 
 def _exercises(options: GradeOptions) -> dict[str, Exercise]:
-    """Return all exercises by id. With --tasks, the assigned one has only those tasks."""
+    """Load all exercises, and return them by id.
+
+    With --tasks, the assigned exercise has only those tasks.
+    """
     working, problems = load_working(folders())
-    if problems and not options.only:  # answers to that exercise wouldn't be recognised
+    if problems and not options.only:  # answers to that exercise wouldn't be recognized
         raise ExerciseError(f"{problems[0]} Fix that exercise, or name the exercises to grade with --only.")
     for name in options.only:
         find(name)  # it raises for an exercise that doesn't load
@@ -199,7 +206,10 @@ def _run_answers(download: SortedDownload, options: GradeOptions, exercises: Map
 
 
 def _prepare_results(download: SortedDownload, options: GradeOptions, assignment: str) -> Results:
-    """Prepare the folder for the results: --out, or else one beside the download that names the tasks."""
+    """Prepare the folder for the result files.
+
+    That is --out, or else a folder beside the submissions whose name includes the assigned tasks.
+    """
     folder = options.out
     if folder is None:
         source = options.folder.resolve()
@@ -229,13 +239,15 @@ def _write_gradebook(book: Gradebook, run: Run, matches: Matches) -> None:
 
 
 def _warn_of_left_overs(results: Results) -> None:
-    if left_over := results.left_over():
-        are = "is from an earlier run and was" if len(left_over) == 1 else "are from an earlier run and were"
-        warn(f"{plural(len(left_over), 'file')} in {results.folder} {are} kept, like {left_over[0]}.")
+    if old_files := results.left_over():
+        verb_phrase = (
+            "is from an earlier run and was" if len(old_files) == 1 else "are from an earlier run and were"
+        )
+        warn(f"{plural(len(old_files), 'file')} in {results.folder} {verb_phrase} kept, like {old_files[0]}.")
 
 
 def _exit_code(run: Run) -> int:
     if run.stopped:
         return INTERRUPTED
-    needs_a_look = run.found.doubts or any(record.needs_a_look for record in run.records)
-    return 1 if needs_a_look else 0
+    is_flagged = run.found.doubts or any(record.needs_a_look for record in run.records)
+    return 1 if is_flagged else 0

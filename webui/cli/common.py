@@ -1,4 +1,4 @@
-"""What the commands for learners and teachers share: errors, warnings, and the learner's progress.
+"""Error handling, warnings and progress helpers that the commands for learners and teachers share.
 
 A *rehearsal* is an exercise against the clock without hints, begun by `jobkit start --no-hints`.
 """
@@ -30,13 +30,16 @@ R = TypeVar("R")
 
 
 class OneLineError(click.ClickException):
-    """An error that is printed as one line, with exit code 2. Exit code 1 means a failing answer."""
+    """An error that is printed as one line, with exit code 2.
+
+    Exit code 1 is reserved for a failing answer.
+    """
 
     exit_code = 2
 
 
 def one_line_errors(command: Callable[P, R]) -> Callable[P, R]:
-    """Show the grader's own errors as one line instead of a traceback."""
+    """Decorate a command, so that an `ExerciseError` or `OSError` prints one line instead of a traceback."""
 
     @wraps(command)
     def run(*args: P.args, **kwargs: P.kwargs) -> R:
@@ -51,19 +54,19 @@ def one_line_errors(command: Callable[P, R]) -> Callable[P, R]:
 
 
 def save_or_warn(progress: Progress) -> None:
-    """Save the progress, and print what went wrong."""
+    """Save the learner's progress, and print a warning for each problem."""
     for warning in save(progress):
         warn(warning)
 
 
 def warn(text: str | None) -> None:
-    """Print a warning, if there is one."""
+    """Print a warning to standard error, unless `text` is empty or None."""
     if text:
         say_to_stderr(f"Warning: {text}")
 
 
 def named_or_last(name: str | None) -> Exercise:
-    """Return the exercise of this name; without a name, the one that the learner worked on last."""
+    """Return the exercise called `name`, or the learner's most recent exercise if `name` is None."""
     if name is not None:
         exercise = _find_by_name_or_file(name)
         _refuse_another_file(name, exercise)
@@ -92,10 +95,13 @@ def _find_by_name_or_file(name: str) -> Exercise:
 
 
 def _refuse_another_file(name: str, exercise: Exercise) -> None:
-    """Refuse the name of a file that isn't the answer. Its owner would take the report for one on that file."""
+    """Raise `ExerciseError` if `name` is a Python file other than the exercise's answer file.
+
+    Otherwise the learner would think that the report is about the file that they named.
+    """
     answer = AnswerFile.of(exercise, workplace()).path
-    named = Path(name)
-    if named.suffix == ".py" and named.is_file() and named.resolve() != answer.resolve():
+    named_path = Path(name)
+    if named_path.suffix == ".py" and named_path.is_file() and named_path.resolve() != answer.resolve():
         raise ExerciseError(
             f"This command works only on {answer}, and {name} is a different file. Copy your code into the "
             f"first file, then pass {exercise.short} as the name."
@@ -103,7 +109,10 @@ def _refuse_another_file(name: str, exercise: Exercise) -> None:
 
 
 def exercise_to_go_on_with() -> Exercise | None:
-    """Return the learner's unfinished exercise, or else the next one. If none is left, say so."""
+    """Return the learner's unfinished exercise, or else their next exercise.
+
+    If no exercise is left, print a closing message and return None.
+    """
     progress = Progress.read(workplace())
     progress.require_read()
     ids = [folder.name for folder in folders()]
@@ -111,15 +120,15 @@ def exercise_to_go_on_with() -> Exercise | None:
     if last and not _still_passes(last, progress):
         return last
 
-    left = progress.open_ids(ids)
-    if not left:
+    unfinished_ids = progress.open_ids(ids)
+    if not unfinished_ids:
         say(progress.closing_words(ids))
         return None
-    begun = [name for name in left if name in progress.exercises]
-    if begun:
-        return find(begun[0])
-    following = progress.next_open_id(ids, last) if last else None
-    return find(following or left[0])
+    started_ids = [name for name in unfinished_ids if name in progress.exercises]
+    if started_ids:
+        return find(started_ids[0])
+    next_id = progress.next_open_id(ids, last) if last else None
+    return find(next_id or unfinished_ids[0])
 
 
 def _still_passes(exercise: Exercise, progress: Progress) -> bool:
@@ -132,13 +141,17 @@ def _still_passes(exercise: Exercise, progress: Progress) -> bool:
 
 
 def say_clock(progress: Progress, exercise: Exercise) -> None:
-    """Print the state of a timed exercise's clock, if one was started."""
+    """Print the state of a timed exercise's clock, if the clock was started."""
     if clock_state := challenge.words(progress.of(exercise.id), exercise, now()):
         say(clock_state)
 
 
 def refuse_in_rehearsal(progress: Progress, exercise: Exercise, what: str) -> None:
-    """Refuse a command that would reveal the answer while a --no-hints clock runs, and say how to end that."""
+    """Raise `ExerciseError` while the learner's `--no-hints` clock runs for this exercise.
+
+    Commands that would reveal the solution call this. `what` names the help that is withheld, such as "hints".
+    The message also says how to restart the clock with hints.
+    """
     if is_rehearsed(progress, exercise):
         minutes = progress.of(exercise.id).minutes
         clock_flag = f"--minutes {minutes}" if minutes else "--clock"

@@ -1,4 +1,4 @@
-"""The command `jobkit compare`: five failure experiments on real queues."""
+"""`jobkit compare`: runs five failure experiments on real queues."""
 
 import textwrap
 from collections.abc import Iterable, Mapping
@@ -70,7 +70,7 @@ def _settings(changes: tuple[str, ...]) -> Settings:
 
 
 def _show(run: Run) -> None:
-    if run.why_recorded:  # a live run has told its lines already
+    if run.why_recorded:  # a live run has already printed its lines
         say_lines("\n".join(["A recorded run:", *map(run.sentence, run.lines)]))
     say()
     say_lines(f"The task that ran:\n{textwrap.indent(task_source(run.system), '    ')}")
@@ -82,7 +82,10 @@ def _show(run: Run) -> None:
 
 
 def _show_table(story: str | None, system: str | None) -> None:
-    """Print the recorded runs, with a column for each experiment. `story` and `system` narrow it down."""
+    """Print the recorded runs as a table, with a column for each experiment.
+
+    If `story` or `system` is given, the table has only that experiment or that queue system.
+    """
     stories = {story: find("experiment", story, STORIES)} if story else STORIES
     systems = {system: find("system", system, SYSTEMS)} if system else SYSTEMS
     rows = {  # each row of `table()` has one system's runs, with its default or its safer settings
@@ -105,7 +108,7 @@ def _show_table(story: str | None, system: str | None) -> None:
 
 
 def _show_legend(stories: Mapping[str, str], runs: Iterable[Run]) -> None:
-    """Explain the table's columns, and those outcomes that appear in it."""
+    """Print what the table's columns mean, and the outcomes that appear in the table."""
     outcomes = {run.outcome for run in runs}
     legend = dict(stories)
     legend |= {word: text for word, text in OUTCOMES.items() if word in outcomes}
@@ -115,7 +118,7 @@ def _show_legend(stories: Mapping[str, str], runs: Iterable[Run]) -> None:
 
 
 def _describe_system(name: str, runs: Iterable[Run]) -> None:
-    """Say with which versions a system's runs were recorded, and what its safer settings are."""
+    """Print a queue system's safer settings, and the versions that its runs were recorded with."""
     system = SYSTEMS[name]
     versions = next(run.versions for run in runs if run.system == name)
     safer = ", ".join(f"{setting}={value}" for setting, value in system.safer.items())

@@ -1,7 +1,7 @@
-"""`jobkit progress`: shows where the learner is in the course, and exports or imports that.
+"""`jobkit progress`: shows, exports and imports the learner's progress in the course.
 
-A *path* is a selection of the course's lessons, which it calls `ideas`, and it ends with one exercise.
-`Standing` is the learner's progress in the lessons, and `Outlook` is what comes next.
+A *path* is a selection of the course's lessons, and ends with one exercise. An `Idea` is a lesson's entry in
+the course. `Standing` is the learner's progress in the lessons, and `Outlook` holds their next steps.
 """
 
 from collections.abc import Iterator
@@ -124,24 +124,24 @@ def _lesson_line(lesson: Idea, saved: Progress) -> Line:
 
 
 def _to_build(lesson: Idea, saved: Progress) -> str:
-    """Name what follows a lesson on the learner's path: its exercises, or tasks of their own queue."""
-    work = [step for step in work_shown(saved, lesson) if step.task != PAY_ONCE]
+    """Format the exercises or tasks that follow a lesson on the learner's path, with their state."""
+    steps = [step for step in work_shown(saved, lesson) if step.task != PAY_ONCE]
     practice = " ".join(saved.course.way.practice(lesson))
     optional = f"optional: {practice}" if practice else ""
-    if not work:
+    if not steps:
         return optional
     state = "-"
-    if all(map(saved.has_done, work)):
+    if all(map(saved.has_done, steps)):
         state = "done"
-    elif any(map(saved.has_done, work)):
+    elif any(map(saved.has_done, steps)):
         state = "begun"
-    tasks = [int(step.task) for step in work if step.task]
-    words = f"{work[0].exercise} {task_words(tasks)}" if tasks else " ".join(step.exercise for step in work)
-    return f"{words:<19}{state:<7}{optional}"
+    tasks = [int(step.task) for step in steps if step.task]
+    label = f"{steps[0].exercise} {task_words(tasks)}" if tasks else " ".join(step.exercise for step in steps)
+    return f"{label:<19}{state:<7}{optional}"
 
 
 def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
-    """Say whether the path is done, and what comes next: a step, or another path."""
+    """Yield lines that say whether the learner's path is done, and which step or path comes next."""
     if ahead.is_done:
         yield from _path_done(ahead)
     if ahead.ends_course:
@@ -160,8 +160,10 @@ def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
         yield Line(describe_for_terminal(ahead.work or [ahead.step]), "strong")
         if ahead.step.task == PAY_ONCE and ahead.lesson:  # not everybody can run that step
             yield Line(f"Or skip to lesson {ahead.lesson.number}, {ahead.lesson.title}: {jobkit()} lab")
-        if offer := optional_exercise_beside(saved, ahead.step):
-            yield Line(f"Optional: {titled(offer)}. To try it: {jobkit()} start {offer.exercise}")
+        if optional_step := optional_exercise_beside(saved, ahead.step):
+            yield Line(
+                f"Optional: {titled(optional_step)}. To try it: {jobkit()} start {optional_step.exercise}"
+            )
     elif ahead.then:
         yield Line(f"Take “{PATHS[ahead.then].title}” next: {jobkit()} progress --path {ahead.then}", "strong")
 

@@ -1,4 +1,4 @@
-"""What `jobkit check --debug` and `pytest --pdb` print around a check that runs under a debugger."""
+"""Runs a check under a debugger for `jobkit check --debug` and `pytest --pdb`, and prints instructions."""
 
 from exercises.grader.debugging.plan import Plan
 from exercises.grader.debugging.session import Session
@@ -15,7 +15,10 @@ _PDB_KEYS = "pdb: n next line, s step in, p NAME print, ll list, c continue, q q
 
 
 def debug_answer(exercise: Exercise, answer: AnswerFile, text: bytes) -> None:
-    """Find a check to debug, show its script, and run it. Nothing is saved."""
+    """Choose one of an answer's checks, print its script, and run it under the debugger.
+
+    No progress is saved.
+    """
     result = runner.run(exercise, text, answer.path, helpers=answer.helpers(text))
     session = Session(exercise, answer, text)
     plan = session.choose(result)
@@ -25,7 +28,7 @@ def debug_answer(exercise: Exercise, answer: AnswerFile, text: bytes) -> None:
 
 
 def debug_check(session: Session, plan: Plan) -> bool:
-    """Run one check under the debugger. Return False if the learner quit."""
+    """Run one check under the debugger, and return False if the learner quit."""
     say()
     show([Line(f"Debugging {plan.check.name}. No time limits apply, and you earn no points.", "strong")])
     say(_where_it_stops(plan))
@@ -40,7 +43,7 @@ def debug_check(session: Session, plan: Plan) -> bool:
 
 
 def _announce(call: str) -> None:
-    if not call.endswith(TIME_PASSES):  # the next call shows its instant
+    if not call.endswith(TIME_PASSES):  # the next call shows the new time
         say(f"  {call}")
 
 

@@ -38,7 +38,10 @@ _MISTAKES = {"mail": {"to": "nobody"}, "invoice": {"lines": "none"}, "resize": {
 
 
 class _Kind(StrEnum):
-    """What the summary counts a job as, in the summary's order."""
+    """The category under which the summary counts a job.
+
+    The summary lists the categories in this order.
+    """
 
     READY = "ready now"
     DELAYED = "delayed"
@@ -50,7 +53,10 @@ class _Kind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class _DemoJob:
-    """A job to submit. `options` has further arguments of `submit_once`, such as the priority."""
+    """A demo job to submit.
+
+    `options` has further arguments for `submit_once`, such as the priority.
+    """
 
     type: str
     payload: str
@@ -75,7 +81,7 @@ def demo_load(
     to the token's tenant.
     """
     queue = open_chosen_queue(db, url, token) if queue_name is None else load_queue(queue_name, is_shared=True)
-    random = Random(seed)  # noqa: S311 - a mixture, no secret
+    random = Random(seed)  # noqa: S311 - not used for secrets
     clock = _estimated_clock(queue.stats().at) if url is None else None
     run_id = secrets.token_hex(3)  # part of each request key, so that a second run submits new jobs
 
@@ -98,29 +104,35 @@ def demo_load(
     say(f"Submitted {jobs - counts[_Kind.REFUSED]} jobs: {summary}.")
 
 
-def _estimated_clock(begin: int) -> Callable[[], int]:
-    """Return a function that estimates the queue's time without asking it: `begin` plus the time since."""
+def _estimated_clock(start_millis: int) -> Callable[[], int]:
+    """Return a function that estimates the queue's current time without querying the queue.
+
+    The estimate is `start_millis` plus the time that has elapsed since this call.
+    """
     monotonic = MonotonicClock()
     started = monotonic.now()
-    return lambda: begin + monotonic.now() - started
+    return lambda: start_millis + monotonic.now() - started
 
 
 def _draw_job(random: Random, number: int, now: int | None) -> _DemoJob:
-    """Draw a job. `now` is the queue's time; over HTTP it's None, and no tenant, delay or deadline is drawn."""
+    """Return a random demo job.
+
+    `now` is the queue's time. Over HTTP it's None, and the job then gets no tenant, delay or deadline.
+    """
     job_type = _pick(random, _TYPES)
-    trouble = random.random()
-    is_bad = trouble < _BAD_PAYLOADS
-    has_outage = trouble > 1 - _OUTAGES and job_type != "resize"  # a resize calls no outside service
+    failure_roll = random.random()
+    is_bad = failure_roll < _BAD_PAYLOADS
+    has_outage = failure_roll > 1 - _OUTAGES and job_type != "resize"  # a resize calls no outside service
     options: dict[str, Any] = {"priority": _pick(random, _PRIORITIES), "cost": random.randint(1, 20)}
 
     kind = _Kind.READY
     if now is not None:
         options["tenant"] = _pick(random, _TENANTS)
-        timing = random.random()
-        if timing < _DELAYED:
+        timing_roll = random.random()
+        if timing_roll < _DELAYED:
             kind = _Kind.DELAYED
             options["run_at_millis"] = now + random.randint(5_000, 120_000)
-        elif timing < _DELAYED + _WITH_DEADLINE:
+        elif timing_roll < _DELAYED + _WITH_DEADLINE:
             kind = _Kind.WITH_DEADLINE
             options["deadline_millis"] = now + random.randint(20_000, 3_600_000)
 
@@ -130,7 +142,7 @@ def _draw_job(random: Random, number: int, now: int | None) -> _DemoJob:
         payload |= _MISTAKES[job_type]
     elif has_outage:
         kind = _Kind.OUTAGE
-        # The demo handlers fail a job's first "outage" hand-outs: by default, all until it is redriven.
+        # The demo handlers fail a job's first "outage" deliveries. By default, that's all until a redrive.
         payload["outage"] = DEFAULT_RULES.policy.max_attempts
         options["priority"] = max(_PRIORITIES)  # each retry waits in line again, and it should die soon
     return _DemoJob(job_type, json.dumps(payload), options, kind)

@@ -55,7 +55,7 @@ def open_(name: str | None) -> None:
 
 
 def editor_command(editor: str, paths: Sequence[Path], *, windows: bool = False) -> list[str]:
-    r"""Return the command that opens the files in the user's editor; in vi and Vim, side by side.
+    r"""Return the command that opens the files in the user's editor, side by side in vi and Vim.
 
     Raises:
         ExerciseError: `editor`, from $VISUAL or $EDITOR, can't be parsed as a command.
@@ -66,15 +66,17 @@ def editor_command(editor: str, paths: Sequence[Path], *, windows: bool = False)
     ['C:\\Program Files\\Ed\\ed.exe', '-w', 'a.md']
     """
     try:
-        words = shlex.split(editor, posix=not windows)  # POSIX rules would drop a Windows path's backslashes
+        arguments = shlex.split(
+            editor, posix=not windows
+        )  # POSIX rules would drop a Windows path's backslashes
     except ValueError as problem:
         raise ExerciseError(f"$VISUAL or $EDITOR isn't a command: {editor!r} ({problem})") from None
     if windows:  # there, the split keeps the quotes
-        words = [word.strip('"') for word in words]
-    file_name = words[0].replace("\\", "/").rpartition("/")[2]
+        arguments = [word.strip('"') for word in arguments]
+    file_name = arguments[0].replace("\\", "/").rpartition("/")[2]
     program = file_name.lower().removesuffix(".exe")
     flags = [SIDE_BY_SIDE[program]] if program in SIDE_BY_SIDE else []
-    return [*words, *flags, *map(str, paths)]
+    return [*arguments, *flags, *map(str, paths)]
 
 
 def _edit(command: list[str]) -> None:
@@ -84,6 +86,6 @@ def _edit(command: list[str]) -> None:
             f"The editor {command[0]!r} wasn't found. Set $VISUAL or $EDITOR to your editor, or open the "
             "files yourself."
         )
-    ended = subprocess.run([program, *command[1:]], check=False)  # noqa: S603  the learner's own choice
-    if ended.returncode != 0:
-        raise ExerciseError(f"{command[0]} exited with code {ended.returncode}.")
+    result = subprocess.run([program, *command[1:]], check=False)  # noqa: S603  the learner's own choice
+    if result.returncode != 0:
+        raise ExerciseError(f"{command[0]} exited with code {result.returncode}.")

@@ -1,4 +1,4 @@
-"""Watches a file for changes: with system notifications where there are any, otherwise by polling.
+"""Watches a file for changes, with system notifications if available, and otherwise by polling.
 
 An event only prompts the caller to compare the file's content. So a spurious event is harmless, and the next
 comparison makes up for a missed one, as in a network folder or a folder that was replaced.
@@ -19,7 +19,7 @@ DEBOUNCE_SECONDS = 0.05  # between two reads of a file that may be half written
 MOST_REREADS = 20
 
 Watcher = Callable[[Path], Iterator[None]]
-"""`polled` or `notified`: an endless generator that blocks until it's time to look at the file again."""
+"""An endless generator that blocks until it's time to read the file again."""
 
 
 def choose_watcher(*, poll: bool) -> tuple[Watcher, str]:
@@ -35,7 +35,7 @@ def choose_watcher(*, poll: bool) -> tuple[Watcher, str]:
 
 
 def polled(_path: Path) -> Iterator[None]:
-    """Yield a few times a second, forever. Each yield prompts the caller to read the file."""
+    """Yield a few times a second, forever, so that the caller rereads the file."""
     while True:
         yield
         time.sleep(POLL_SECONDS)
@@ -45,7 +45,7 @@ def notified(path: Path) -> Iterator[None]:
     """Yield whenever the system reports that the file changed, and every few seconds anyway."""
     from watchfiles import watch  # noqa: PLC0415  an extra
 
-    yield  # the first look comes at once
+    yield  # the first read happens immediately
     while True:
         try:
             changes = watch(
@@ -58,33 +58,34 @@ def notified(path: Path) -> Iterator[None]:
             )
             for _ in changes:
                 yield
-        except OSError:  # the folder is gone, or the system has no more watches to give
+        except OSError:  # the folder is gone, or the system's limit on watches is reached
             yield
             time.sleep(POLL_SECONDS)
 
 
-def read_when_stable(path: Path, seen: bytes | None, most_bytes: int) -> bytes | None:
-    """Return a file's bytes, or None if it's missing. If they differ from `seen`, reread until they're stable.
+def read_when_stable(path: Path, last_content: bytes | None, max_bytes: int) -> bytes | None:
+    """Return a file's content once it has stopped changing, or None if the file is missing.
 
-    An editor may empty a file before it writes.
+    An editor may empty a file before it writes. So content that differs from `last_content` is reread until two
+    reads agree, at most `MAX_REREADS` times.
 
     Raises:
-        OSError: It is there and cannot be read.
+        OSError: The file exists but can't be read.
     """
-    content = _contents(path, most_bytes)
+    content = _contents(path, max_bytes)
     for _ in range(MOST_REREADS):
-        if content == seen:
+        if content == last_content:
             break
         time.sleep(DEBOUNCE_SECONDS)
         before = content
-        content = _contents(path, most_bytes)
+        content = _contents(path, max_bytes)
         if content == before:
             break
     return content
 
 
-def _contents(path: Path, most_bytes: int) -> bytes | None:
+def _contents(path: Path, max_bytes: int) -> bytes | None:
     try:
-        return read_regular(path, most_bytes)
+        return read_regular(path, max_bytes)
     except FileNotFoundError:
         return None

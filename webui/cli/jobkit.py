@@ -15,7 +15,7 @@ from webui.cli.terminal import PlainGroup, say_lines
 
 
 class Subcommand(NamedTuple):
-    """Where a subcommand is defined, in `webui.cli`."""
+    """The module in `webui.cli` and the function that define a subcommand."""
 
     module: str
     function: str
@@ -85,7 +85,7 @@ _INSTEAD = {
         'Submit a job from Python: jobqueue.open_queue("sqlite:///jobs.db").submit("mail", "Hello"). '
         "To hand in an exercise, run `jobkit check`, and give your teacher the file in answers/."
     ),
-    # The pages' names for things.
+    # Words that the board's pages use.
     **dict.fromkeys(
         ("stories", "story"), "`jobkit scenarios` lists the stories, and `jobkit trace zombie` prints one."
     ),
@@ -114,7 +114,10 @@ _INSTEAD = {
 
 
 class _Subcommands(MutableMapping[str, click.Command]):
-    """The subcommands by name. Looking one up imports its module; listing the names imports nothing."""
+    """A mapping from names to subcommands, which imports a subcommand's module on lookup.
+
+    Listing the names imports nothing.
+    """
 
     def __init__(self) -> None:
         # A `click.Command` in here is one that a program has added with `main.add_command`.
@@ -147,13 +150,19 @@ class _Jobkit(PlainGroup):
     """The `jobkit` command group, whose help lists the subcommands from `GROUPS`."""
 
     def make_context(self, info_name: str | None, *args: Any, **more: Any) -> click.Context:
-        """Parse the arguments. Click prints `info_name` in "Usage" and in "Try ... --help"."""
+        """Parse the arguments, with the program's name spelled for PowerShell where needed.
+
+        Click prints that name in "Usage" and in "Try ... --help".
+        """
         return super().make_context(jobkit() if is_for_powershell() else info_name, *args, **more)
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """Find the subcommand. `jobkit help check` means `jobkit check --help`."""
+        """Look up the subcommand, and give advice for commonly guessed names that don't exist.
+
+        `jobkit help check` means `jobkit check --help`.
+        """
         name, *rest = args
         if name in self.commands or ctx.resilient_parsing:  # the latter while a shell completes a word
             return super().resolve_command(ctx, args)
@@ -168,7 +177,10 @@ class _Jobkit(PlainGroup):
         return self.resolve_command(ctx, [rest[0], "--help"])
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Explain a newcomer's commands, and name the others by group, without importing any."""
+        """Write the help's list of commands without importing their modules.
+
+        The commands for newcomers get a description. The others are only named, by group.
+        """
         with formatter.section("Commands"):
             formatter.write_dl(list(_FOR_NEWCOMERS.items()))
 

@@ -27,7 +27,10 @@ def background_work() -> set[object]:
 
 
 def finishes_in_time(call: Callable[[], None]) -> bool:
-    """Run `call` in a thread, and return whether it ended within a second: a store or a pipe can block."""
+    """Run `call` in a daemon thread, and return whether it finished within a second.
+
+    This is for calls that can block on a store or a pipe.
+    """
     thread = threading.Thread(target=call, daemon=True)
     thread.start()
     thread.join(timeout=1)
@@ -60,7 +63,10 @@ def _flush() -> None:
 
 
 def _kill_descendants() -> None:
-    """Kill this process's children, their children and so on. On Windows, it does nothing."""
+    """Kill all of this process's descendants.
+
+    On Windows, this does nothing.
+    """
     if sys.platform != "win32":
         # A pool would replace its killed processes. So later forks wait for an event that nobody sets.
         os.register_at_fork(before=threading.Event().wait)
@@ -77,10 +83,10 @@ def _descendants() -> list[int]:
     tracker = getattr(sys.modules.get("multiprocessing.resource_tracker"), "_resource_tracker", None)
     parents = _parents()
     parents.pop(getattr(tracker, "_pid", 0), None)
-    found = [os.getpid()]
-    for pid in found:  # breadth first: the loop also visits the children that it appends
-        found.extend(child for child, parent in parents.items() if parent == pid)
-    return found[1:]
+    pids = [os.getpid()]
+    for pid in pids:  # breadth first: the loop also visits the children that it appends
+        pids.extend(child for child, parent in parents.items() if parent == pid)
+    return pids[1:]
 
 
 def _parents() -> dict[int, int]:

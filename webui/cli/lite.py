@@ -50,7 +50,7 @@ def lite(port: int | None, *, again: bool) -> None:
 
 
 def site_app(site: Path) -> Flask:
-    """Return an application that serves the files of the site."""
+    """Return a Flask application that serves the files in the folder `site`."""
     app = Flask(__name__, static_folder=site, static_url_path="")
 
     @app.get("/")

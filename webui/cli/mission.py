@@ -48,12 +48,15 @@ def mission(name: str | None) -> None:
         won = _play(found, right=False)
         if won is not None:
             _record_win(found, won)
-    except click.Abort:  # Ctrl-C, or nobody is there to answer
+    except click.Abort:  # Ctrl-C, or the input is closed
         say()
 
 
 def _play(mission: Mission, *, right: bool) -> tuple[Move, ...] | None:
-    """Prompt for moves until the learner wins or quits. Return the winning moves, or None."""
+    """Prompt for moves until the learner wins or quits.
+
+    Return the winning moves, or None if the learner quit. With `right`, the opponent is the correct queue.
+    """
     moves: list[Move] = []
     previous_input = ""
     while True:
@@ -79,7 +82,10 @@ def _play(mission: Mission, *, right: bool) -> tuple[Move, ...] | None:
 
 
 def _hint(mission: Mission, moves: list[Move], *, right: bool, is_first: bool) -> Iterator[Line]:
-    """Yield a hint's lines: first the situation to bring about, and on a repeat request the next move."""
+    """Yield the lines of a hint, after searching for a way to win from the current position.
+
+    The first request describes the situation to aim for. A repeated request names the next move.
+    """
     if right and mission.name in proofs():
         bound = proofs()[mission.name].bound
         yield Line(f"There's no hint, because the search found no way to break this queue in {bound} moves.")
@@ -88,8 +94,8 @@ def _hint(mission: Mission, moves: list[Move], *, right: bool, is_first: bool) -
     found = search(mission, mission.bound, made=moves, right=right, is_over=lambda: time.monotonic() > deadline)
     if found.way:  # the moves that win from here
         hint = mission.nudge if is_first and mission.nudge else f"{found.way[0].text}."
-        enough = "1 move is" if len(found.way) == 1 else f"{len(found.way)} moves are"
-        yield from wrapped(f"Hint: {hint} From here, {enough} enough.", "strong")
+        moves_phrase = "1 move is" if len(found.way) == 1 else f"{len(found.way)} moves are"
+        yield from wrapped(f"Hint: {hint} From here, {moves_phrase} enough.", "strong")
     elif found.is_complete:
         yield Line(
             f"From here, you can't win within {found.bound} moves. Undo a move (u), then ask for a hint again.",
@@ -99,12 +105,12 @@ def _hint(mission: Mission, moves: list[Move], *, right: bool, is_first: bool) -
         yield Line(f"The search found no way to win within {HINT_SECONDS:g} s.")
 
 
-def _record_win(mission: Mission, won: tuple[Move, ...]) -> None:
+def _record_win(mission: Mission, winning_moves: tuple[Move, ...]) -> None:
     """Record a win, print its summary, and offer to replay the mission against the correct queue."""
     progress = Progress.read(workplace())
-    if note_win(progress.missions, mission.name, len(won)):
+    if note_win(progress.missions, mission.name, len(winning_moves)):
         save_or_warn(progress)
-    show(mission_lines.win_summary(mission, won))
+    show(mission_lines.win_summary(mission, winning_moves))
     if click.confirm("Play the mission against the correct queue?", default=False):
         show(
             wrapped(

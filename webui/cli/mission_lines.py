@@ -1,4 +1,4 @@
-"""What `jobkit mission` prints: the list, an opening, each position and move, and the summary of a win.
+"""Builds the lines that `jobkit mission` prints.
 
 The sentences about the queue come from `jobqueue/simulation/missions/`; this module only lays them out.
 """
@@ -14,14 +14,17 @@ from jobqueue.simulation.units import seconds
 
 
 def mission_list(wins: dict[str, int]) -> Iterator[Line]:
-    """List all missions by chapter. `wins` has the learner's fewest moves by the name of each won mission."""
+    """Yield lines that list all missions by chapter.
+
+    `wins` maps the name of each mission that the learner has won to their fewest moves.
+    """
     width = max(map(len, MISSIONS)) + 2
     for title, chapter in CHAPTERS.items():
         yield Line(title, "strong")
-        for listed in chapter:
-            summary = won_words(listed, wins.get(listed.name))
-            tone = "good" if listed.name in wins else "plain"
-            yield Line(f"  {listed.name:<{width}}{listed.goal}  {summary}", tone)
+        for mission in chapter:
+            summary = won_words(mission, wins.get(mission.name))
+            tone = "good" if mission.name in wins else "plain"
+            yield Line(f"  {mission.name:<{width}}{mission.goal}  {summary}", tone)
         yield Line()
     yield Line(
         f"{len(wins.keys() & MISSIONS.keys())} of {len(MISSIONS)} won. Play one: {jobkit()} mission NAME"
@@ -29,7 +32,7 @@ def mission_list(wins: dict[str, int]) -> Iterator[Line]:
 
 
 def opening(mission: Mission) -> Iterator[Line]:
-    """Introduce a mission: its goal and its story."""
+    """Yield lines with a mission's title, goal and story."""
     yield Line(mission.title, "strong")
     yield from wrapped(f"Your mission: {mission.goal}")
     yield Line()
@@ -40,21 +43,25 @@ def opening(mission: Mission) -> Iterator[Line]:
     )
 
 
-def position(play: Play, offered: list[Move]) -> Iterator[Line]:
-    """Show the jobs and the workers as they are now, and the moves on offer, numbered from 1."""
+def position(play: Play, available_moves: list[Move]) -> Iterator[Line]:
+    """Yield lines with the current state of the jobs and workers, and the available moves numbered from 1."""
     yield Line()
     yield Line(f"Move {len(play.steps) + 1}, at {seconds(play.now())}", "strong")
     rows = [(job_title(job), job_words(play, job)) for job in play.jobs()] or [("no jobs", "")]
     rows += [(f"worker {worker}", worker_words(play, worker)) for worker in play.hands]
     width = max(len(name) for name, _ in rows) + 2
-    yield from (Line(f"  {name:<{width}}{words}".rstrip()) for name, words in rows)
+    yield from (Line(f"  {name:<{width}}{description}".rstrip()) for name, description in rows)
     yield Line()
-    yield from (Line(f"  {number}  {move.text}") for number, move in enumerate(offered, 1))
+    yield from (Line(f"  {number}  {move.text}") for number, move in enumerate(available_moves, 1))
     yield Line("  u  undo    h  hint    q  quit", "quiet")
 
 
 def last_move(mission: Mission, moves: list[Move], *, right: bool) -> Iterator[Line]:
-    """Say what the last move did. Against the `right` queue, also say if the flawed one first differs here."""
+    """Yield lines that describe the effect of the last move.
+
+    With `right`, the moves are played against the correct queue. If this is the first move at which the flawed
+    queue behaves differently, the lines say so.
+    """
     play = played(mission, moves, right=right)
     for sentence in happened(play, play.steps[-1]):
         yield from wrapped(sentence, indent="  ")
@@ -64,12 +71,15 @@ def last_move(mission: Mission, moves: list[Move], *, right: bool) -> Iterator[L
         yield from wrapped(f"Here the correct {mission.part} differs: {mission.missing}", "good", indent="  ")
 
 
-def win_summary(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
-    """Yield the summary of a win: the broken promise, the missing rule, and the wrong and the right code."""
-    broken = played(mission, won).violation
+def win_summary(mission: Mission, winning_moves: tuple[Move, ...]) -> Iterator[Line]:
+    """Yield lines that explain a won mission's broken guarantee and the queue's missing rule.
+
+    They include the wrong and the correct code.
+    """
+    violation = played(mission, winning_moves).violation
     yield Line()
-    yield Line(won_words(mission, len(won)), "good")
-    yield from wrapped(f"Broken: {mission.invariant.title}. {broken.sentence if broken else ''}.")
+    yield Line(won_words(mission, len(winning_moves)), "good")
+    yield from wrapped(f"Broken: {mission.invariant.title}. {violation.sentence if violation else ''}.")
     yield Line()
     yield Line("The rule that was missing", "strong")
     yield from wrapped(mission.missing, indent="  ")
@@ -88,12 +98,12 @@ def win_summary(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
         f"Lesson {mission.lesson.partition('_')[0]} explains this rule, and you can implement it in "
         f"{mission.exercise}."
     )
-    yield from _first_difference(mission, won)
+    yield from _first_difference(mission, winning_moves)
 
 
-def _first_difference(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
+def _first_difference(mission: Mission, winning_moves: tuple[Move, ...]) -> Iterator[Line]:
     """Yield lines on the first of the winning moves that the correct queue treats differently."""
-    difference = refusal(mission, won)
+    difference = refusal(mission, winning_moves)
     if difference:
         yield Line()
         yield Line(

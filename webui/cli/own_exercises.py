@@ -9,7 +9,10 @@ from exercises import OWN_EXERCISES
 
 
 def _use(context: click.Context, _: click.Parameter, folder: Path | None) -> None:
-    """Put the folder into the environment: the processes that a command starts have to find it too."""
+    """Store the folder of --exercises in an environment variable until the command ends.
+
+    That way, the command's child processes find the folder too.
+    """
     if folder is None:
         return
     before = os.environ.get(OWN_EXERCISES)

@@ -1,4 +1,4 @@
-"""`jobkit postgres`: runs a PostgreSQL server from the kit's extra, for those who have none."""
+"""`jobkit postgres`: runs a local PostgreSQL server, which the kit's `postgres` extra installs."""
 
 from pathlib import Path
 
@@ -42,12 +42,12 @@ def postgres(data: Path) -> None:
     try:
         try:
             server.start()
-        except Exception as error:  # whatever its programs or the machine object to
+        except Exception as error:  # any error from PostgreSQL's programs or the system
             raise click.ClickException(f"PostgreSQL did not start in {data}: {error}") from error
         say(f"PostgreSQL:   {installed_postgres.url_in(data)}")
         say("Pass this URL to open_queue, or as --db to jobkit board, worker and demo-load.")
         say("Ctrl-C stops it and keeps the data.")
         wait_for_stop()
     finally:
-        server.stop()  # also when it has come only half way
+        server.stop()  # also if it has only partly started
     say("Stopped.")

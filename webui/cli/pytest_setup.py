@@ -1,4 +1,4 @@
-"""Prepares a learner's `answers/` for pytest: writes its conftest.py, and finds the command to type."""
+"""Writes the conftest.py in a learner's `answers/`, and chooses the pytest command to suggest."""
 
 import shutil
 import sys
@@ -41,7 +41,10 @@ def write_conftest(answers: Path) -> None:
 
 
 def pytest_advice(answer: Path, option: str = "") -> str:
-    """Return one line on how to check this answer with pytest. `option` is its `Exercise.option`."""
+    """Return one line that tells the learner how to check this answer with pytest.
+
+    `option` is the exercise's `Exercise.option`, which is appended to the command.
+    """
     conftest = answer.with_name("conftest.py")
     try:
         loads_plugin = PLUGIN.encode() in conftest.read_bytes()
@@ -53,7 +56,11 @@ def pytest_advice(answer: Path, option: str = "") -> str:
 
 
 def _pytest_command() -> str:
-    """Return `pytest` if the one on the PATH belongs to this Python. Another one couldn't import jobkit."""
+    """Return the shell command that runs pytest in this Python environment.
+
+    A bare `pytest` is used only if the one on the PATH belongs to this Python. Any other couldn't import
+    jobkit.
+    """
     if is_for_powershell():
         return program("pytest")
     on_path = shutil.which("pytest")

@@ -1,4 +1,4 @@
-"""The commands `jobkit lab` and `jobkit board`: they serve the board, with the lessons or with a live queue.
+"""The commands `jobkit lab` and `jobkit board`, which serve the board with the lessons or a live queue.
 
 The *board* is the kit's web application. A *live queue* is a real one, which workers reach through the HTTP
 API. The *work folder* is the one that holds the learner's `answers/` (`FOLDER`); `workplace()` finds it.
@@ -128,7 +128,7 @@ def _copy_lessons(folder: Path) -> None:
 
 
 def _reserved(jupyter_port: int | None) -> AbstractContextManager[object]:
-    """Hold JupyterLab's port while the board chooses its own."""
+    """Return a context manager that occupies JupyterLab's port, so that the board can't choose that port."""
     try:
         return nullcontext() if jupyter_port is None else listen("127.0.0.1", jupyter_port)
     except PortTakenError as error:
@@ -212,7 +212,10 @@ def board(
 
 
 def _show_tokens(tokens: Mapping[Role, str]) -> None:
-    """Print new API tokens once, and save their hashes. If there are none, say where the old ones are from."""
+    """Print newly created API tokens, and save their hashes.
+
+    If `tokens` is empty, print how to replace the existing tokens instead.
+    """
     file = own_token_file()
     if not tokens:
         say(f"Tokens for the API were shown when {file} was created. To get new tokens, delete that file.")
@@ -231,7 +234,10 @@ def _show_tokens(tokens: Mapping[Role, str]) -> None:
 def serving_board(
     host: str, port: int | None, *, service: Service | None = None, prefix: str = "", work: Path | None = None
 ) -> Iterator[str]:
-    """Serve the board until the end of the block; yield its address. `work` is the folder of `answers/`."""
+    """Serve the board for the duration of the `with` block, and yield its URL.
+
+    `work` is the folder that contains `answers/`.
+    """
     if not host.strip():
         raise click.ClickException("--host is empty. Leave it out, or pass an address of this machine.")
     stop_politely()  # `kill` and a closed terminal then act like Ctrl-C, so the blocks clean up
@@ -262,7 +268,10 @@ def serving_board(
 
 
 def own_link(address: str) -> str:
-    """Return a page's address with the editor's key, except in a notebook, which would save the key."""
+    """Return a page's URL with the secret key that unlocks the board's editor.
+
+    In a notebook the key is left out, because it would be saved with the cell's output.
+    """
     return address if is_in_a_notebook() else with_key(address)
 
 

@@ -1,4 +1,4 @@
-"""The command `jobkit site`: the course as plain files."""
+"""`jobkit site`: writes the course as a static website."""
 
 import re
 from pathlib import Path

@@ -47,13 +47,13 @@ def solution(context: click.Context, name: str | None, other: int | None) -> Non
 
 
 def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:
-    """Return the lines for a learner who hasn't passed yet: their points, and what to do next."""
-    head = f"The solution is shown once all checks pass: {state.best} of {exercise.points} points so far."
+    """Return lines that show a learner who hasn't passed yet their points and their next step."""
+    headline = f"The solution is shown once all checks pass: {state.best} of {exercise.points} points so far."
     if state.check is None:  # no failed check is recorded
         advice = f"First: {jobkit()} check {exercise.as_argument}"
-        return [Line(head, "strong"), Line(advice)]
-    found: list[Line] = []
+        return [Line(headline, "strong"), Line(advice)]
+    finding_lines: list[Line] = []
     for sentence in state.finding:
-        found += wrapped(sentence, indent="  ")
+        finding_lines += wrapped(sentence, indent="  ")
     advice = f"The next hint: {jobkit()} hint {exercise.as_argument}"
-    return [Line(head, "strong"), Line("What the last check found:"), *found, Line(advice)]
+    return [Line(headline, "strong"), Line("What the last check found:"), *finding_lines, Line(advice)]

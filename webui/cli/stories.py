@@ -1,4 +1,4 @@
-"""The commands `jobkit trace` and `jobkit scenarios`: the board's stories as text."""
+"""The commands `jobkit trace` and `jobkit scenarios`, which print the board's stories as text."""
 
 import click
 

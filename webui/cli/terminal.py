@@ -42,7 +42,7 @@ def say_lines(text: str) -> None:
 
 
 def show(lines: Iterable["Line"]) -> None:
-    """Print a report's lines, in colour if the output is a terminal."""
+    """Print a report's lines, in color if the output is a terminal."""
     for line in lines:
         _print(click.style(line.text, **TONES.get(line.tone, {})))
 
@@ -59,7 +59,7 @@ def say_if_open(text: str, out: TextIO) -> None:
 
 
 def _print(text: str, out: TextIO | None = None) -> None:
-    """Print text that is already escaped; fall back to ASCII if the stream can't encode it."""
+    """Print text that is already escaped, in ASCII if the stream can't encode it."""
     color = False if os.environ.get("NO_COLOR") else None
     try:
         click.echo(text, out, color=color)
@@ -100,13 +100,13 @@ def _plain_errors() -> Iterator[None]:
 
 
 def _without_password(message: str) -> str:
-    """Hide a password in an argument that Click quotes.
+    """Return a Click error message with any password in it hidden.
 
     An extra argument can be any piece of a URL that the shell has split, so no part of it is safe to show.
     """
-    if stray := _STRAY_URL.match(message):
+    if match := _STRAY_URL.match(message):
         return (
-            f"{stray['error']}, not shown because it may contain a password. Put a URL in quotes, after its "
+            f"{match['error']}, not shown because it may contain a password. Put a URL in quotes, after its "
             "option."
         )
     return masked(message)
@@ -116,12 +116,15 @@ class PlainFormatter(logging.Formatter):
     """A log formatter that escapes control characters, also in tracebacks, which quote error messages."""
 
     def format(self, record: logging.LogRecord) -> str:
-        """Return the record as escaped lines. Later lines are indented, so that none can pass for jobkit's."""
+        """Format the record with control characters escaped.
+
+        Lines after the first are indented, so that they can't be mistaken for jobkit's own log lines.
+        """
         return _plain_lines(super().format(record)).replace("\n", "\n  ")
 
 
 def examples(*lines: str, note: str = "") -> str:
-    r"""Return the epilog for a command's help: example lines that click doesn't rewrap, then a note.
+    r"""Return the epilog for a command's help, with example lines that click doesn't rewrap and a note.
 
     >>> examples("jobkit check ex03")
     '\x08\nExamples:\n  jobkit check ex03'

@@ -1,4 +1,7 @@
-"""`jobkit token`: makes a token for the HTTP API. `webui/token_files.py` has the token file's format."""
+"""`jobkit token`: creates a token for the HTTP API.
+
+`webui/token_files.py` defines the token file's format.
+"""
 
 import click
 

@@ -1,4 +1,4 @@
-"""Warns in a worker's log of ready jobs that no worker takes, such as those with a misspelt type.
+"""Warns in a worker's log of ready jobs that no worker takes, such as those with a misspelled type.
 
 A background thread lists some ready jobs every few seconds. If a job is ready in two lists in a row, no other
 worker has taken it. If this worker has no handler for its type either, the log says so, once for each type.
@@ -19,7 +19,10 @@ MOST_LISTED = 20
 
 
 class UntakenTypes:
-    """Finds the job types that no worker takes. `own_types` are those for which this worker has handlers."""
+    """Warns about job types that no worker takes.
+
+    `own_types` are the types that this worker has handlers for.
+    """
 
     def __init__(self, queue: ServedQueue | QueueClient, own_types: Collection[str], log: WorkerLog) -> None:
         self._queue = queue
@@ -30,7 +33,7 @@ class UntakenTypes:
 
     @contextmanager
     def watching(self) -> Iterator[None]:
-        """Call `check` every few seconds, in a background thread, until the end of the block."""
+        """Call `check` every few seconds in a background thread, for the duration of the `with` block."""
         stopped = threading.Event()
 
         def watch() -> None:
@@ -46,18 +49,24 @@ class UntakenTypes:
             stopped.set()
 
     def check(self) -> None:
-        """Report the other types among the jobs that are ready now, and were at the previous call too."""
+        """Log a warning if a job has stayed ready since the last call, and this worker can't handle its type.
+
+        Each type is reported only once.
+        """
         previous = self._ready
         self._ready = self._ready_jobs()
         still_ready = [job_id for job_id in self._ready if job_id in previous]
         for job_id in still_ready:
             job_type = self._ready[job_id] or previous[job_id] or self._queue.view(job_id).type
-            self._ready[job_id] = job_type  # which saves the next call that query
+            self._ready[job_id] = job_type  # so that the next call needn't query the type again
             if job_type not in self._own_types and job_type not in self._reported_types:
                 self._report(job_id, job_type)
 
     def _ready_jobs(self) -> dict[str, str | None]:
-        """Return some ready jobs: each id with the job's type, or with None if that would cost a query."""
+        """Return the types of up to `MAX_LISTED_JOBS` ready jobs, by job id.
+
+        A type is None if reading it would take another query.
+        """
         if hasattr(self._queue, "next_up"):  # jobs that nobody takes end up at the head of the line
             return dict.fromkeys(self._queue.next_up(MOST_LISTED))
         # An HTTP client has no `next_up`.

@@ -29,13 +29,17 @@ ALL_MISSIONS = "missions"
 
 @dataclass(frozen=True, slots=True)
 class _Options:
-    """The command's flags. With --json it is `quiet`: nothing but the final JSON is printed."""
+    """The flags of `jobkit verify`.
+
+    --json sets `quiet`, so that only the final JSON is printed.
+    """
 
     write: bool
     quick: bool
     quiet: bool
 
     def progress(self, text: str) -> None:
+        """Print a progress message, unless `quiet` is set."""
         if not self.quiet:
             say(text)
 
@@ -97,7 +101,11 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
 
 
 def _verify_all(name: str | None, options: _Options) -> dict[str, Verified]:
-    """Verify what NAME stands for. Return the results by exercise id, and the missions' as one."""
+    """Verify the exercise or the missions that `name` selects, or everything if `name` is None.
+
+    With --exercises, "everything" means the teacher's own exercises. Return the results by exercise id. All
+    missions share one result, under `ALL_MISSIONS`.
+    """
     if name == ALL_MISSIONS:
         return {ALL_MISSIONS: _verify_missions(options)}
     if name is not None:

@@ -1,4 +1,4 @@
-"""Verifies several exercises at once, each in a process of its own, so that none can affect another.
+"""Verifies several exercises in parallel, each in its own process, so that none can affect another.
 
 Each process is `jobkit verify ID --json`, which prints `{"ID": {"skipped": "", "problems": [...]}}`. A pool of
 threads starts the processes, and each thread only waits for one.
@@ -23,7 +23,10 @@ FEW_PROCESSORS = 2
 
 @dataclass(frozen=True, slots=True)
 class Verified:
-    """The result of verifying one exercise, or all missions: why it was skipped, or its problems."""
+    """The result of verifying one exercise, or all missions.
+
+    `skipped` is the reason why the verification was skipped, or "".
+    """
 
     skipped: str
     problems: tuple[str, ...]
@@ -40,7 +43,10 @@ class Verified:
 def verify_in_parallel(
     exercises: Sequence[Exercise], flags: Sequence[str]
 ) -> Generator[tuple[Exercise, Verified], None, None]:
-    """Yield each exercise with its result once it is ready. Each process gets the `flags`."""
+    """Verify the exercises in subprocesses, and yield each exercise with its result as it finishes.
+
+    `flags` are added to each subprocess's command line.
+    """
     slowest_first = sorted(exercises, key=_estimated_cost, reverse=True)
     running: set[subprocess.Popen[str]] = set()
     thread_numbers = count()
@@ -51,7 +57,7 @@ def verify_in_parallel(
         }
         for future in as_completed(futures):
             yield futures[future], future.result()
-    finally:  # also after Ctrl-C: nothing more is begun, and what runs is ended
+    finally:  # also after Ctrl-C, start no more processes and terminate the running ones
         pool.shutdown(wait=False, cancel_futures=True)
         for process in list(running):
             process.terminate()
@@ -61,7 +67,10 @@ def verify_in_parallel(
 def _verify_in_process(
     exercise: Exercise, flags: Sequence[str], running: set[subprocess.Popen[str]]
 ) -> Verified:
-    """Verify one exercise. Its process is in `running` meanwhile, for the caller to end."""
+    """Verify one exercise in a subprocess.
+
+    The subprocess is in the set `running` while it runs, so that the caller can terminate it.
+    """
     command = module_command("webui.cli", "verify", exercise.id, "--json", *flags)
     with subprocess.Popen(  # noqa: S603  our own command
         command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=os.environ | NO_COLORS, encoding="utf-8"
@@ -80,7 +89,7 @@ def _verify_in_process(
 
 
 def _estimated_cost(exercise: Exercise) -> int:
-    """Estimate how long an exercise takes to verify, in units of one plain answer."""
+    """Estimate an exercise's verification time, in multiples of the time to check one ordinary answer."""
     answers = sum(len(wrong.forms) for wrong in exercise.misconceptions)
     cost = 2 if exercise.threads else 1
     if exercise.kind == "tests":
@@ -89,7 +98,7 @@ def _estimated_cost(exercise: Exercise) -> int:
 
 
 def _pin_to_a_processor(thread_numbers: Iterator[int]) -> None:
-    """Pin this thread and its child processes to one processor, on a Linux machine with at most two.
+    """Pin this thread and its child processes to one processor, on Linux with at most two processors.
 
     The grader and an answer's threads take turns, again and again. That's cheaper on a single processor.
     """

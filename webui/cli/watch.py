@@ -45,23 +45,23 @@ def watch(context: click.Context, *, name: str | None, once: bool, poll: bool) -
     Without NAME, the command continues your unfinished exercise, or starts the next one. With --once, NAME
     defaults to the exercise that you worked on last.
     """
-    goes_on = name is None and not (once and Progress.read(workplace()).last)
-    first = exercise_to_go_on_with() if goes_on else named_or_last(name)
+    should_continue = name is None and not (once and Progress.read(workplace()).last)
+    first = exercise_to_go_on_with() if should_continue else named_or_last(name)
     if first is None:
         return
     answer = AnswerFile.of(first, workplace())
-    if not goes_on:
+    if not should_continue:
         answer.read(first)  # only for its error, if there is no answer yet
-    if goes_on or not once:
+    if should_continue or not once:
         begin(first)
     if once:
         checked = check_and_save(first, answer, answer.read(first))
         show_report(checked)
         context.exit(0 if checked.result.passed else 1)
 
-    watcher, how = choose_watcher(poll=poll)
+    watcher, watcher_description = choose_watcher(poll=poll)
     stop_politely()
-    say(f"Watching {answer.path} ({how}). Ctrl-C stops it.")
+    say(f"Watching {answer.path} ({watcher_description}). Ctrl-C stops it.")
     exercise: Exercise | None = first
     try:
         while exercise is not None:
@@ -84,7 +84,10 @@ def _check_until_passed(exercise: Exercise, watcher: Watcher) -> None:
 
 
 def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
-    """Yield a file's content now, and again after each change. Say once if it's gone or can't be read."""
+    """Yield a file's current content, and then its new content after each change.
+
+    If the file is missing or unreadable, print that once and keep watching.
+    """
     latest: bytes | None = None
     misses = 0  # how many times in a row the file couldn't be read
     for _ in watcher(path):  # it yields whenever the file may have changed
@@ -106,23 +109,28 @@ def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
 
 
 def _offer_next(done: Exercise) -> Exercise | None:
-    """Offer the next unfinished exercise, and start and return it; None if there is none, or on "no"."""
+    """Ask whether to continue with the next unfinished exercise, and if so, start and return it.
+
+    Return None if the learner declines, or if no exercise is left.
+    """
     offer = after_pass(Progress.read(workplace()), done)
     if not offer.exercise:
         if offer.closing_words:
             show([Line(), Line(offer.closing_words, "good")])
         return None
     say()
-    following = find(offer.exercise)
+    next_exercise = find(offer.exercise)
     if lesson := offer.lesson:
-        say(f"Before {following.short}, read lesson {lesson.number}, {lesson.title}: {jobkit()} lab")
+        say(f"Before {next_exercise.short}, read lesson {lesson.number}, {lesson.title}: {jobkit()} lab")
     try:
-        goes_on = click.confirm(f"Continue with {following.short}, {following.title}?", default=True)
-    except click.Abort:  # Ctrl-C, or nobody is there to answer
+        should_continue = click.confirm(
+            f"Continue with {next_exercise.short}, {next_exercise.title}?", default=True
+        )
+    except click.Abort:  # Ctrl-C, or the input is closed
         say()
-        goes_on = False
-    if not goes_on:
-        say(f"Later: {jobkit()} start {following.as_argument}")
+        should_continue = False
+    if not should_continue:
+        say(f"Later: {jobkit()} start {next_exercise.as_argument}")
         return None
-    say(f"Watching {begin(following).path} now.")
-    return following
+    say(f"Watching {begin(next_exercise).path} now.")
+    return next_exercise

@@ -17,7 +17,10 @@ _STDIN, _STDOUT, _STDERR = 0, 1, 2  # file descriptors
 
 
 def protect_streams() -> None:
-    """Change the standard streams so that writes to them never raise. Call it before the store is opened."""
+    """Patch the standard streams, so that writing to them never raises.
+
+    Call this before the store is opened.
+    """
     # The system reuses a closed descriptor. If the store's socket got it, a handler's output would go there.
     for descriptor in (_STDIN, _STDOUT, _STDERR):
         if not _is_open(descriptor):
@@ -53,7 +56,7 @@ def _new_protected_stream(descriptor: int, name: str) -> TextIO:
 
 
 def _protect(stream: Any) -> None:
-    """Make a stream drop what it can't write, and stay open for later jobs when a handler closes it.
+    """Patch a stream, so that it ignores write errors and stays open when a handler closes it.
 
     A text stream has three layers: the stream writes to its buffer, and that to the file. This replaces methods
     of each. A wrapper wouldn't do, because programs compare the stream with `sys.__stdout__`.
@@ -78,7 +81,10 @@ def _protect(stream: Any) -> None:
 
 
 def replace_broken_streams() -> None:
-    """Point a stream whose reader is gone to the null device: SIGPIPE would kill a handler's child process."""
+    """Redirect standard output or error to the null device if its reader has gone.
+
+    Otherwise SIGPIPE would kill a handler's child process.
+    """
     if sys.platform != "win32":
         watched = select.poll()
         for descriptor in (_STDOUT, _STDERR):

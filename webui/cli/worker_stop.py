@@ -1,4 +1,7 @@
-"""Stops `jobkit worker` on a signal, says what it waits for, and ends that wait at a second Ctrl-C."""
+"""Stops `jobkit worker` on a signal, and logs the jobs that it's waiting for.
+
+A second Ctrl-C ends that wait.
+"""
 
 import signal
 import threading
@@ -11,13 +14,16 @@ from jobqueue.worker import Worker
 from webui.cli.worker_log import WorkerLog
 
 ECHO_SECONDS = 0.1
-"""A Ctrl-C this soon after the first is the same one: a parent such as `timeout` passes the terminal's on."""
+"""A Ctrl-C this soon after the first is a duplicate, which a parent process such as `timeout` has forwarded."""
 
 MOST_NAMED = 10
 
 
 class WorkerStop:
-    """Handles a worker's stop signals. A thread writes the log's lines, since a signal handler can't lock."""
+    """Handles a worker's stop signals.
+
+    A background thread writes the log lines, because a signal handler can't safely take a lock.
+    """
 
     def __init__(self, worker: Worker, log: WorkerLog) -> None:
         self._worker = worker
@@ -28,7 +34,7 @@ class WorkerStop:
         self._changes: SimpleQueue[None] = SimpleQueue()  # its `put` is safe in a signal handler
 
     def on_signal(self, number: int) -> None:
-        """Stop the worker; at a second Ctrl-C, end its grace period."""
+        """Stop the worker, and end its grace period if this is the second Ctrl-C."""
         if number != signal.SIGINT:
             if self._is_stopping:
                 return
@@ -45,7 +51,7 @@ class WorkerStop:
 
     @contextmanager
     def announcing(self) -> Iterator[None]:
-        """Log what each signal has changed, in a background thread, until the end of the block."""
+        """Log the effect of each stop signal from a background thread, for the duration of the `with` block."""
         has_ended = threading.Event()
 
         def announce() -> None:

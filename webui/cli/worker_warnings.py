@@ -15,7 +15,10 @@ from webui.cli.terminal import PlainFormatter
 
 
 def keep_warnings() -> None:
-    """Print the warnings of the `jobqueue` loggers that exist by now. Call it again after new ones are made."""
+    """Make the existing `jobqueue` loggers print their warnings, however logging is configured.
+
+    Call this again after new loggers have been created.
+    """
     for name, logger in list(logging.root.manager.loggerDict.items()):
         is_ours = name.partition(".")[0] == "jobqueue"
         if is_ours and type(logger) is logging.Logger:  # not a placeholder, and not changed already
@@ -23,13 +26,16 @@ def keep_warnings() -> None:
 
 
 class _WarningLogger(logging.Logger):
-    """A logger that always prints warnings. The application's log handlers get only what it has configured."""
+    """A logger that always prints warnings.
+
+    The application's log handlers still get only the records that its configuration allows.
+    """
 
     def isEnabledFor(self, level: int) -> bool:  # noqa: N802 - the standard library's name
         return level >= logging.WARNING or super().isEnabledFor(level)
 
     def handle(self, record: logging.LogRecord) -> None:
-        """Pass a record to the application's log handlers. Print a warning unless one of them does."""
+        """Pass a record to the application's log handlers, and print a warning that none of them prints."""
         is_wanted_by_application = super().isEnabledFor(record.levelno)
         handlers = list(self._handlers_for(record)) if is_wanted_by_application else []
         if handlers:
@@ -40,7 +46,7 @@ class _WarningLogger(logging.Logger):
             print_log_line(f"{timestamp()} {PlainFormatter().format(record)}", sys.stderr)
 
     def _handlers_for(self, record: logging.LogRecord) -> Iterator[logging.Handler]:
-        """Yield the log handlers that would emit the record: this logger's, then its ancestors'."""
+        """Yield the handlers of this logger and its ancestors that would emit the record."""
         logger: logging.Logger | None = self
         while logger is not None:
             for handler in logger.handlers:
