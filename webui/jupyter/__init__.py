@@ -1,4 +1,4 @@
-"""The lessons in Jupyter, and the board beside them.
+"""Runs the lessons in Jupyter, with the board beside them.
 
 lab.py      starts and stops JupyterLab for `jobkit lab`; lab_settings.py and workspace.py prepare it
 sign_in.py  the one link that signs in to Jupyter and lands on the front page

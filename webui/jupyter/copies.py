@@ -1,8 +1,8 @@
-"""The learner's copies of the lessons: made once, never overwritten, and compared with the kit's.
+"""Makes the learner's copies of the lessons, and detects outdated copies.
 
-A lesson that was run and saved must not change the kit itself, so `jobkit lab` calls `copy_lessons`. Besides
-the notebooks, their folder gets a file of hashes (`NOTES`), and the *finder*: a small `lesson.py` that
-replaces itself with the kit's package of that name.
+A lesson that was run and saved must not change the kit itself, so `jobkit lab` calls `copy_lessons`. A copy is
+never overwritten. Besides the notebooks, the folder gets a file of hashes (`HASHES_FILE`) and an *import shim*,
+a small `lesson.py` that replaces itself with the kit's package of that name.
 """
 
 import json
@@ -46,23 +46,26 @@ finally:
 '''
 """The `lesson.py` beside the copies: VS Code, Notebook 7 and nbconvert can import only from that folder."""
 _FINDERS_FIRST_LINE = _FINDER.partition("\n")[0]
-"""The first line, by which our `lesson.py` is recognised. If it changed, existing folders would be refused."""
+"""The line by which our `lesson.py` is recognized. If it changed, existing folders would be rejected."""
 
 
 def originals(folder: Path) -> list[Path]:
-    """Return the kit's notebooks in their folder. In a JupyterHub, a learner's own ex18 can be beside them."""
+    """Return the paths of the kit's own notebooks in `folder`.
+
+    The notebook for ex18 is left out, because in a JupyterHub a learner's own ex18 can be in the same folder.
+    """
     return sorted(path for path in folder.glob("*.ipynb") if path.stem != OWN_QUEUE_ID)
 
 
 def copy_lessons(folder: Path) -> list[str]:
-    """Copy the lessons into a folder; one that is there already stays as the learner left it.
+    """Copy the lessons into a folder, without overwriting existing copies.
 
     Returns:
         The names of the copies that are damaged, or whose original has since changed or gone.
 
     Raises:
         FileExistsError: the folder has a `lesson.py` of the learner's own, which the lessons would import.
-        OSError: a file can't be written, or the notes are there and can't be read.
+        OSError: a file can't be written, or the file of hashes exists but can't be read.
     """
     folder.mkdir(parents=True, exist_ok=True)
     _write_finder(folder)
@@ -82,14 +85,17 @@ def copy_lessons(folder: Path) -> list[str]:
 
 
 def _write_finder(folder: Path) -> None:
-    finder = folder / "lesson.py"
-    if finder.exists() and not read_whole(finder).startswith(_FINDERS_FIRST_LINE.encode()):
-        raise FileExistsError(f"{finder} is a file of your own; choose another folder")
-    write_whole(finder, _FINDER)
+    shim = folder / "lesson.py"
+    if shim.exists() and not read_whole(shim).startswith(_FINDERS_FIRST_LINE.encode()):
+        raise FileExistsError(f"{shim} is a file of your own; choose another folder")
+    write_whole(shim, _FINDER)
 
 
 def _is_outdated(copy: Path, original: Path, hash_when_copied: str | None) -> bool:
-    """Return whether a copy is damaged, or the kit's lesson has changed. The learner's edits don't count."""
+    """Return whether a copy is damaged, or the kit's lesson has changed since it was copied.
+
+    The learner's edits don't make a copy outdated.
+    """
     try:
         sources = _sources(copy)
     except OSError:  # it may be intact, so the learner mustn't be told to replace it
@@ -104,7 +110,7 @@ def _hash_of(file: Path) -> str:
 
 
 def _with_tooltips(original: Path) -> bytes:
-    """Return the content of a lesson's copy: the notebook, with a tooltip on each term's first use."""
+    """Return a lesson's notebook file with a tooltip added to the first use of each glossary term."""
     notebook = json.loads(original.read_bytes())
     lesson_number = original.name.partition("_")[0]
     cells = with_terms_marked(notebook["cells"], lesson_number, as_tooltip)
@@ -113,17 +119,20 @@ def _with_tooltips(original: Path) -> bytes:
     return json.dumps(notebook | {"cells": cells}, indent=1, ensure_ascii=False).encode()
 
 
-def _read_hashes(notes: Path) -> dict[str, str]:
-    """Return the hash of each copy's original, by file name; empty if the notes are missing or damaged."""
+def _read_hashes(hashes_file: Path) -> dict[str, str]:
+    """Return the recorded hash of each copy's original, by file name.
+
+    The result is empty if the file is missing or damaged.
+    """
     try:
-        found = json.loads(read_whole(notes).decode())
+        hashes = json.loads(read_whole(hashes_file).decode())
     except (FileNotFoundError, ValueError):
         return {}
-    return found if isinstance(found, dict) else {}
+    return hashes if isinstance(hashes, dict) else {}
 
 
 def _sources(notebook: Path) -> list[str] | None:
-    """Return the text of each cell, without outputs and tooltips; None if the notebook is damaged."""
+    """Return the source text of each cell without tooltips, or None if the notebook is damaged."""
     try:
         cells = json.loads(read_whole(notebook).decode())["cells"]
         return [without_tooltips("".join(cell["source"])) for cell in cells]

@@ -1,7 +1,7 @@
 """Finds the learner's lessons and their work below Jupyter's root, which can hold several copies of the course.
 
-A *work folder* is the folder around `answers/`. The board and each kernel choose it separately, so the choice
-depends only on the files.
+A *work folder* is the folder that contains `answers/`. The board and each kernel choose it separately, so the
+choice depends only on the files.
 """
 
 import os
@@ -29,7 +29,10 @@ FIRST_LESSON = "00_start_here.ipynb"
 
 
 class _Work(NamedTuple):
-    """What a work folder holds. A later field only breaks a tie."""
+    """A sort key that ranks work folders by how much of the learner's work they hold.
+
+    Each field matters only if the earlier fields tie.
+    """
 
     is_writable: bool = True
     has_edits: bool = False
@@ -39,7 +42,7 @@ class _Work(NamedTuple):
 
 
 def lessons_folder(root: Path = Path()) -> str | None:
-    """Return the path of the learner's lessons from `root`, such as "notebooks/"; None if there are none."""
+    """Return the learner's lessons folder relative to `root`, such as "notebooks/", or None."""
     work = work_folder_below(root)
     return max(
         _folders_with_lessons(root),
@@ -49,25 +52,28 @@ def lessons_folder(root: Path = Path()) -> str | None:
 
 
 def work_folder_below(root: Path) -> Path:
-    """Return the work folder with the learner's work. Until they have any, return that of their lessons."""
-    found = [root / lessons for lessons in _folders_with_lessons(root)]
-    courses = [lessons for lessons in found if _is_course(lessons)] or found or [root]
+    """Return the folder below `root` whose `answers/` holds the learner's work.
+
+    If the learner has no work yet, return the work folder that belongs to their lessons.
+    """
+    lesson_folders = [root / lessons for lessons in _folders_with_lessons(root)]
+    courses = [lessons for lessons in lesson_folders if _is_course(lessons)] or lesson_folders or [root]
     candidates = list(dict.fromkeys(map(_work_folder, courses)))
     # The editor also works before a class's files arrive, and beside a stray lesson.
-    for work in map(_work_folder, [*found, root]):
+    for work in map(_work_folder, [*lesson_folders, root]):
         if work not in candidates and _work_in(work).has_edits:
             candidates.append(work)
     return candidates[0] if len(candidates) == 1 else max(candidates, key=_work_in)
 
 
 def _folders_with_lessons(root: Path) -> list[str]:
-    """Return the path of each folder with lessons: a whole course, or a stray copy of its first lesson."""
-    found = []
-    for above in "", "*/":  # a class often gets its files as a clone in the home folder
-        for usual in _USUAL_FOLDERS:
-            matches = glob(above + usual or ".", root_dir=root)  # noqa: PTH207 - it raises no errors
-            found += sorted(map(Path, matches))
-    with_lessons = [path for path in found if _has(root / path, FIRST_LESSON, *_SIGNS_OF_A_COURSE)]
+    """Return the relative path of each folder that has a whole course, or just its first lesson."""
+    candidates = []
+    for parent_pattern in "", "*/":  # a class often gets its files as a clone in the home folder
+        for usual_folder in _USUAL_FOLDERS:
+            matches = glob(parent_pattern + usual_folder or ".", root_dir=root)  # noqa: PTH207 - it raises no errors
+            candidates += sorted(map(Path, matches))
+    with_lessons = [path for path in candidates if _has(root / path, FIRST_LESSON, *_SIGNS_OF_A_COURSE)]
     return ["".join(f"{part}/" for part in path.parts) for path in with_lessons]
 
 
@@ -102,12 +108,15 @@ def _work_in(work: Path) -> _Work:
 
 
 def _is_edited(answer: Path) -> bool:
-    """Return whether an answer or its backup differs from the starter, which opening the editor writes."""
+    """Return whether an answer file, or a backup of one, differs from the exercise's starter code.
+
+    That the file exists isn't enough, because opening the editor writes the starter code.
+    """
     exercise_id = answer.name.partition(".")[0]
-    places = [folder / exercise_id / "starter.py" for folder in (EXERCISES, own_folder()) if folder]
+    starter_paths = [folder / exercise_id / "starter.py" for folder in (EXERCISES, own_folder()) if folder]
     try:
         source = source_of(read_regular(answer, LARGEST_ANSWER_BYTES))
-        starters = [path.read_text(encoding="utf-8") for path in places if path.exists()]
+        starters = [path.read_text(encoding="utf-8") for path in starter_paths if path.exists()]
     except (OSError, ValueError):
         return False
     return not any(is_starter(source, starter) for starter in starters)

@@ -1,4 +1,7 @@
-"""A notebook for each exercise, beside the learner's lessons: the task, the starter, and the worked example."""
+"""Writes a notebook for each exercise, with its task, starter code and worked example.
+
+The notebooks go beside the learner's lessons.
+"""
 
 import json
 import re
@@ -75,13 +78,16 @@ EXAMPLES: dict[str, str] = tomllib.loads((files("exercises.course") / "examples.
 
 
 def write_exercise_notebooks(lessons: Path) -> None:
-    """Write the notebooks that are missing. One that is there stays as the learner left it."""
+    """Write a notebook for each exercise into the folder `lessons`, without overwriting any."""
     for folder in folders():
         _write_if_missing(folder, lessons)
 
 
 def write_contents(lessons: Path) -> None:
-    """Write the notebook at the top of the folder, which puts the others in order. An edited one stays."""
+    """Write the table-of-contents notebook, which lists the lessons and exercises in the course's order.
+
+    An existing file is kept, unless it's the unedited table of contents from release 0.9.0.
+    """
     lines = [_CONTENTS]
     course = PATHS[WHOLE_COURSE]
     steps = steps_of(course)
@@ -108,7 +114,7 @@ def write_contents(lessons: Path) -> None:
 
 def _exercise_line(folder: Path) -> str:
     short, _, title = folder.name.partition("_")
-    with suppress(BadExerciseError):  # a teacher's draft goes by its folder's name
+    with suppress(BadExerciseError):  # a teacher's draft gets its title from its folder's name
         title = load(folder).title
     return f"- [{title}]({folder.name}.ipynb) <small>{short}</small>"
 
@@ -124,7 +130,10 @@ def _is_outdated_contents(file: Path) -> bool:
 
 
 def write_own_queue_notebook() -> None:
-    """Write ex18's notebook beside the lessons here. It's for a hub whose board runs no answers."""
+    """Write the notebook for ex18 into the lessons folder below the current directory.
+
+    It's for a JupyterHub whose board can't run learners' answers.
+    """
     if (lessons := lessons_folder()) is not None:
         with suppress(OSError):  # `%%exercise ex18` works in any other notebook
             _write_if_missing(EXERCISES / OWN_QUEUE_ID, Path(lessons), has_board=False, has_threads=True)
@@ -138,24 +147,24 @@ def _write_if_missing(folder: Path, lessons: Path, **surroundings: bool) -> None
 def exercise_notebook(
     folder: Path, *, has_board: bool = True, has_build_page: bool = False, has_threads: bool = False
 ) -> dict[str, Any]:
-    """Return the notebook for an exercise's folder, in Jupyter's file format.
+    """Return the notebook for the exercise in `folder`, in Jupyter's file format.
 
-    A browser's has no board, but it can be in a site that has the page "Build your own queue".
-    A hub's can lack a board too, but it `has_threads`.
+    The flags describe where the notebook will run. In a browser there is no board, but the site may have the
+    page "Build your own queue" (`has_build_page`). A JupyterHub may lack a board too, but it has threads.
     """
     task = (folder / "task.md").read_text(encoding="utf-8-sig").rstrip()
     starter = (folder / "starter.py").read_text(encoding="utf-8-sig").rstrip()
     short = folder.name.partition("_")[0]
     example = EXAMPLES.get(short, "")
     example_name = "the worked example"
-    how = _HOW.format(name=folder.name)
+    instructions = _HOW.format(name=folder.name)
     with suppress(BadExerciseError):  # a teacher's draft gets its whole text, and the check says what's wrong
         if (exercise := load(folder)).task_by_task:
             task = _first_task(exercise, has_build_page=has_build_page, has_threads=has_threads)
             example = tasks.example(exercise, 1)
             example_name = "the example of task 1"
         if origin := exercise.origin:  # the notebook is made before there is an answer to copy
-            how += _HOW_IT_GROWS.format(origin=origin.short)
+            instructions += _HOW_IT_GROWS.format(origin=origin.short)
     if folder.name == OWN_QUEUE_ID and has_board:
         cells = [
             _text_cell("how", _HOW_TO_BUILD.format(name=folder.name)),
@@ -164,7 +173,7 @@ def exercise_notebook(
     else:
         cells = [
             _text_cell("task", task),
-            _text_cell("how", how),
+            _text_cell("how", instructions),
             _code_cell("import", "import lesson  # turns on %%exercise"),
         ]
     cells.append(_code_cell("answer", f"%%exercise {short}\n{for_a_cell(starter)}"))
@@ -181,7 +190,7 @@ def _notebook(cells: list[dict[str, object]]) -> dict[str, Any]:
 
 
 def _first_task(exercise: Exercise, *, has_build_page: bool, has_threads: bool) -> str:
-    """Return the Markdown of an exercise's title, an overview of its tasks, and the first of them."""
+    """Return Markdown with an exercise's title, an overview of its tasks, and the first task."""
     opening = exercise.text("task.md").partition("\n## ")[0].strip()
     if exercise.id == OWN_QUEUE_ID and has_threads:
         opening = _OWN_QUEUE_IN_HUB

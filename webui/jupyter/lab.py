@@ -56,18 +56,21 @@ sys.exit(main())
 
 
 class JupyterFailedError(Exception):
-    """JupyterLab didn't start. If it has ended, the message has the last line of its log."""
+    """JupyterLab didn't start.
+
+    If its process has exited, the message is the last line of its log.
+    """
 
 
 class Links(NamedTuple):
-    """Two addresses that sign a browser in to Jupyter. Both hold its token."""
+    """Two URLs that sign a browser in to Jupyter with its token."""
 
     front_page: str
     lessons: str
 
 
 def is_installed() -> bool:
-    """Return whether JupyterLab can be started from here."""
+    """Return whether JupyterLab is installed in this Python environment."""
     return importlib.util.find_spec("jupyterlab") is not None
 
 
@@ -75,17 +78,17 @@ def is_installed() -> bool:
 def jupyter(
     board_url: str, lessons: Path, work: Path, scratch: Path, port: int | None = None
 ) -> Iterator[Links]:
-    """Run JupyterLab on a folder of lessons until the end of the block; yield the addresses to open.
+    """Run JupyterLab on a folder of lessons during the `with` block, and yield the URLs to open.
 
     Args:
-        board_url: where the board is, for the lessons that show it.
-        lessons: their folder.
-        work: the folder in which its terminals open: the one around `answers/`.
-        scratch: a folder for its log, its settings and its runtime files.
-        port: where it must listen; None for 8888 or the next free port.
+        board_url: the board's URL, for the lessons that show the board.
+        lessons: the folder with the lessons' notebooks.
+        work: the folder that contains `answers/`. Terminals open there.
+        scratch: a folder for JupyterLab's log, settings and runtime files.
+        port: the port to listen on, or None for 8888 or the next free port.
 
     Raises:
-        JupyterFailedError: it ended, or did not answer within a minute.
+        JupyterFailedError: JupyterLab exited, or didn't respond within a minute.
     """
     root = lessons if lessons == work else work / FOLDER  # Jupyter shows this folder, with the answers in it
     lessons_path = "".join(f"{part}/" for part in lessons.relative_to(root).parts)  # such as "lessons/", or ""
@@ -134,7 +137,7 @@ def _command(root: Path, port: int | None) -> list[str]:
 def _running(
     command: list[str], folder: Path, environment: dict[str, str], log: Path
 ) -> Iterator["subprocess.Popen[bytes]"]:
-    """Run the child process in a folder until the end of the block, with its output in the file `log`."""
+    """Run a command in `folder` for the duration of the `with` block, with its output in the file `log`."""
     with log.open("wb") as output:
         # Ctrl-C in the terminal reaches this program alone, which stops both in order.
         process = subprocess.Popen(  # noqa: S603 - our own interpreter, no shell, no foreign text
@@ -153,7 +156,7 @@ def _running(
 
 
 def _wait_for_port(process: "subprocess.Popen[bytes]", scratch: Path, token: str, log: Path) -> int:
-    """Wait until JupyterLab answers, and return the port that it wrote to its runtime file."""
+    """Wait until JupyterLab responds, and return the port that it wrote to its runtime file."""
     deadline = time.monotonic() + _LONGEST_START_SECONDS
     while time.monotonic() < deadline and process.poll() is None:
         # The folder is ours alone, so any such file in it is this server's. Its name holds the server's process
@@ -171,14 +174,20 @@ def _wait_for_port(process: "subprocess.Popen[bytes]", scratch: Path, token: str
 
 
 def _answers(port: int, token: str) -> bool:
-    """Return whether JupyterLab answers. Not with urllib, which would send the token to an `http_proxy`."""
+    """Return whether JupyterLab responds on this port.
+
+    This avoids urllib, which would send the token to an `http_proxy`.
+    """
     with closing(HTTPConnection("127.0.0.1", port, timeout=2)) as connection:
         connection.request("GET", "/api/status", headers={"Authorization": f"token {token}"})
         return connection.getresponse().status == HTTPStatus.OK
 
 
 def _stop(process: "subprocess.Popen[bytes]") -> None:
-    """Close the pipe, which ends JupyterLab. A signal might reach only a launcher in front of it."""
+    """Stop JupyterLab by closing its standard input, and kill it if that takes too long.
+
+    A signal isn't used first, because it might reach only a launcher process in front of JupyterLab.
+    """
     if process.stdin is not None:
         process.stdin.close()
     try:

@@ -1,6 +1,7 @@
-"""Settings for the JupyterLab of `jobkit lab`: no news, the system's theme, readable cells, terminals, tabs.
+"""Writes the settings for the JupyterLab that `jobkit lab` starts.
 
-They go into a temporary folder, which Jupyter reads in addition to the user's own settings.
+They turn off announcements, follow the system's theme, and set up cells, terminals and browser tabs. They go
+into a temporary folder, which Jupyter reads in addition to the user's own settings.
 """
 
 import json
@@ -24,7 +25,7 @@ _NOTEBOOK = "@jupyterlab/notebook-extension:tracker"
 
 DEFAULTS = {
     "@jupyterlab/apputils-extension:themes": {"adaptive-theme": True},  # like the board
-    _NOTEBOOK: {"codeCellConfig": {"lineNumbers": True}},  # reports cite them
+    _NOTEBOOK: {"codeCellConfig": {"lineNumbers": True}},  # the grader's reports cite line numbers
 }
 """The defaults that `jobkit lab` and the static site share."""
 
@@ -37,10 +38,10 @@ _LAB_DEFAULTS = DEFAULTS | {
 
 
 def settings(folder: Path, work: Path, board_url: str = "", lessons_path: str = "") -> dict[str, str]:
-    """Write settings that are added to the reader's own; return the variables that lead Jupyter to them.
+    """Write JupyterLab's extra settings, and return the environment variables that make Jupyter load them.
 
     Args:
-        folder: where to write them.
+        folder: where to write the settings.
         work: where terminals open.
         board_url: where the board is, for the extension in `EXTENSIONS`.
         lessons_path: the lessons' folder as a path from Jupyter's root, such as "lessons/".

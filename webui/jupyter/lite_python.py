@@ -1,8 +1,8 @@
-"""The Python of the JupyterLite site: Pyodide's runtime, and a wheel of every package that the lessons import.
+"""Assembles the JupyterLite site's Python from Pyodide's runtime and the wheels that the lessons need.
 
-Pyodide finds packages through its lock file, whose "packages" has an entry for each, with its file, its hash
-and its dependencies. Ours lists exactly the wheels in the site, so the browser never
-asks another host.
+Pyodide finds packages through its lock file. The key "packages" has an entry for each package, with its file,
+hash and dependencies. Our lock file lists exactly the wheels in the site, so the browser never contacts another
+host.
 """
 
 import json
@@ -42,7 +42,10 @@ _Entries = dict[str, dict[str, Any]]
 
 
 def write_python(folder: Path, npm_package: Path, exercises: Sequence[Exercise] = ()) -> str:
-    """Write Pyodide's runtime, the wheels and their lock file. Return where the kernel installs the wheels."""
+    """Write Pyodide's runtime, the wheels and their lock file into `folder`.
+
+    Return the site-packages path at which the kernel installs the wheels.
+    """
     _unpack_runtime(npm_package, folder)
     lock = json.loads((folder / _LOCK).read_text(encoding="utf-8"))
     known = _kernel_packages(lock["packages"])
@@ -70,15 +73,15 @@ def _unpack_runtime(npm_package: Path, folder: Path) -> None:
 
 def _kernel_packages(packages: _Entries) -> _Entries:
     """Return the Pyodide packages that the kernel needs, with all their dependencies, by file name."""
-    found: _Entries = {}
+    needed: _Entries = {}
     unvisited = list(_KERNEL_NEEDS)
     while unvisited:
         name = unvisited.pop().lower().replace("_", "-")  # as the lock file's keys spell it
         package = packages[name]
-        if package["file_name"] not in found:
-            found[package["file_name"]] = package
+        if package["file_name"] not in needed:
+            needed[package["file_name"]] = package
             unvisited += package["depends"]
-    return found
+    return needed
 
 
 def _download_wheels(requirements: list[str], folder: Path, python_version: str) -> None:
@@ -106,18 +109,21 @@ def _write_kit(folder: Path, exercises: Sequence[Exercise] = ()) -> None:
                     wheel.writestr(f"exercises/{exercise.id}/{file}", text)
 
         # The three files that make a zip file a wheel.
-        about = f"Metadata-Version: 2.1\nName: jobkit\nVersion: {version('jobkit')}\n"
-        wheel.writestr(f"{name}.dist-info/METADATA", about)
+        metadata = f"Metadata-Version: 2.1\nName: jobkit\nVersion: {version('jobkit')}\n"
+        wheel.writestr(f"{name}.dist-info/METADATA", metadata)
         tag = "Wheel-Version: 1.0\nGenerator: jobkit\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
         wheel.writestr(f"{name}.dist-info/WHEEL", tag)
         wheel.writestr(f"{name}.dist-info/RECORD", "")
 
 
 def _belongs_in_wheel(path: Path) -> bool:
-    """Return whether a file goes into the wheel. What a learner or a tool left among the lessons doesn't."""
+    """Return whether a file of the kit goes into the jobkit wheel for JupyterLite.
+
+    Files that a learner or a tool left among the lessons are excluded.
+    """
     if any(part.startswith(".") or part == "__pycache__" for part in path.parts):
         return False
-    if path.parts[0] == "webui":  # for `jobkit check` and its like, which need no page
+    if path.parts[0] == "webui":  # only for commands such as `jobkit check`, which need no web pages
         return path.suffix == ".py" and (path.parent.name in {"webui", "cli", "jupyter"})
     if path.parts[1] == OWN_QUEUE_ID:  # a teacher's ex18 takes its place
         return EXERCISES / OWN_QUEUE_ID in folders()

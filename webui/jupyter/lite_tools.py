@@ -8,12 +8,18 @@ from jobqueue.installation import NO_COLORS
 
 
 class LiteFailedError(Exception):
-    """The site could not be made; the message says what to do."""
+    """The JupyterLite site couldn't be built.
+
+    The message says what to do.
+    """
 
 
 def run_tool(command: list[str], folder: Path) -> str:
-    """Run a program in a folder, and return what it printed. If it fails, raise `LiteFailedError`."""
-    done = subprocess.run(  # noqa: S603 - our own
+    """Run a program in a folder, and return its standard output.
+
+    Raise `LiteFailedError` if the program fails.
+    """
+    result = subprocess.run(  # noqa: S603 - our own
         command,
         cwd=folder,
         env=os.environ | NO_COLORS,
@@ -22,7 +28,7 @@ def run_tool(command: list[str], folder: Path) -> str:
         errors="replace",
         check=False,
     )
-    if done.returncode:
-        lines = (done.stderr or done.stdout).strip().splitlines() or ["it printed no error"]
+    if result.returncode:
+        lines = (result.stderr or result.stdout).strip().splitlines() or ["it printed no error"]
         raise LiteFailedError(f"{Path(command[0]).name} {command[1]} ... failed: {lines[-1]}")
-    return done.stdout
+    return result.stdout

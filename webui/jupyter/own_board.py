@@ -1,6 +1,7 @@
-"""The program of the learner's own board below Jupyter's address. `server_extension.py` starts it.
+"""The program that serves the learner's own board under Jupyter's URL.
 
-It has no port. Only Jupyter and this user's other programs can reach its socket.
+`server_extension.py` starts it. It listens on a Unix socket instead of a port, so only Jupyter and this user's
+other programs can reach it.
 """
 
 import os
@@ -24,16 +25,19 @@ from webui.stopping import stop_politely
 
 
 def own_board(root: Path, base_url: str, key: str) -> Flask:
-    """Return the board for the lessons below Jupyter's `root`. It passes a guest on to a shared one."""
+    """Create the Flask application for the learner whose lessons are below Jupyter's `root`.
+
+    Requests from guests, who may not run kernels, go to a second application, which is a shared board.
+    """
     config: dict[str, object] = {
         "PREFIX": base_url + proxy.NAME,
         "KEY_ADDRESS": base_url + proxy.KEY_PATH,
-        "ALLOWED_HOSTS": None,  # Jupyter checks the name, and its cookie goes to no other
+        "ALLOWED_HOSTS": None,  # Jupyter checks the host name, and its cookie goes to no other host
         "FRAME_ANCESTORS": [],  # only Jupyter's own origin
     }
     app = create_app(config | {"EDITOR_KEY": key})
-    for_the_learner = app.wsgi_app
-    for_guests = create_app(config).wsgi_app
+    learner_app = app.wsgi_app
+    guest_app = create_app(config).wsgi_app
 
     @app.before_request
     def find_the_lessons() -> None:
@@ -48,7 +52,7 @@ def own_board(root: Path, base_url: str, key: str) -> Flask:
 
     def by_role(environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
         is_learner = environ.get(f"HTTP_{proxy.ROLE_HEADER.upper()}") == proxy.LEARNER
-        board = for_the_learner if is_learner else for_guests
+        board = learner_app if is_learner else guest_app
         return board(environ, start_response)
 
     app.wsgi_app = by_role  # type: ignore[method-assign]
@@ -56,16 +60,16 @@ def own_board(root: Path, base_url: str, key: str) -> Flask:
 
 
 def serve(socket_file: Path) -> None:
-    """Serve the board until Jupyter stops it, or is killed."""
+    """Serve the board on a Unix socket until Jupyter stops this process, or Jupyter itself is killed."""
     stop_politely()
-    jupyter = os.getppid()
+    jupyter_pid = os.getppid()
     key = os.environ.pop(proxy.KEY_VARIABLE)  # so that no answer or lesson can print it
     app = own_board(Path(os.environ[proxy.ROOT_VARIABLE]), os.environ[proxy.BASE_VARIABLE], key)
 
     socket_file.unlink(missing_ok=True)  # the proxy restarts a killed board with the same path
     sock = socket.create_server(str(socket_file), family=socket.AF_UNIX)
     with serving(app, sock), suppress(KeyboardInterrupt):
-        while os.getppid() == jupyter:
+        while os.getppid() == jupyter_pid:
             time.sleep(0.5)
 
 

@@ -19,13 +19,13 @@ SIGN_IN_PATH = "start-jobkit"
 """Where the Jupyter of `jobkit lab` signs a browser in, and sends it to the board."""
 
 SIGNED_IN_VARIABLE = "JOBKIT_SIGNED_IN"
-"""Has the value of a cookie that a browser gets there. It's new at each start, and grants nothing."""
+"""The environment variable with the sign-in cookie's value, which is new at each start and grants no access."""
 
 ROOT_VARIABLE = "JOBKIT_JUPYTER_ROOT"
 BASE_VARIABLE = "JOBKIT_JUPYTER_BASE"
 """These have Jupyter's root folder and base URL, if `server_extension.py` serves the learner's own board."""
 
-# Between that extension and its board. The header has no hyphen, which an underscore could pass for.
+# Shared by that extension and its board. The header has no hyphen, since WSGI treats "-" and "_" alike.
 KEY_VARIABLE = "JOBKIT_EDITOR_KEY"
 KEY_PATH = "api/jobkit/editor-key"
 ROLE_HEADER = "Jobkitrole"
@@ -55,7 +55,10 @@ def server() -> dict[str, Any]:
 
 
 def own_board_path(work: Path) -> str:
-    """Return the path of the board that this process's Jupyter serves, if that has this work folder; or ""."""
+    """Return the URL path of the learner's own board that this process's Jupyter serves.
+
+    Return "" if there is no such board, or if that board's work folder isn't `work`.
+    """
     root = os.environ.get(ROOT_VARIABLE)
     if root is None or ADDRESS_VARIABLE in os.environ or work_folder_below(Path(root)) != work.resolve():
         return ""
@@ -63,11 +66,14 @@ def own_board_path(work: Path) -> str:
 
 
 def is_in_a_notebook() -> bool:
-    """Return whether this process is a kernel or its child. A terminal in Jupyter is neither."""
+    """Return whether this process is a Jupyter kernel, or a kernel's child process.
+
+    A terminal in Jupyter doesn't count.
+    """
     return "JPY_PARENT_PID" in os.environ
 
 
 def running_lesson(name: str) -> str:
-    """Return the URL that opens a lesson in Jupyter; "" if this process knows of no Jupyter."""
+    """Return the URL that opens a lesson in Jupyter, or "" if no running Jupyter is known."""
     lessons = os.environ.get(LESSONS_VARIABLE, "")
     return f"{lessons}{name}.ipynb" if lessons else ""

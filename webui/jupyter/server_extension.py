@@ -1,4 +1,4 @@
-"""An extension of Jupyter's server: serves the learner's own board below Jupyter's address, as in a hub.
+"""A Jupyter server extension that serves the learner's own board under Jupyter's URL, as in a JupyterHub.
 
 Installing the kit enables it; see `enable.json`. Without it, that address has the shared board of `proxy.py`.
 
@@ -26,7 +26,7 @@ from webui.jupyter.lab_settings import EXTENSIONS, prepended
 
 _OLDEST_PROXY = Version("4.6")
 _RIGHT = ("execute", "kernels")
-_POLLS = {"i#ticker", "i#watcher"}  # as htmx names the elements that ask by themselves
+_POLLS = {"i#ticker", "i#watcher"}  # htmx's names for the elements that poll the board
 
 
 class _EditorKey(APIHandler):
@@ -43,7 +43,7 @@ class _EditorKey(APIHandler):
 
 
 class _WithRole(JupyterHandler):
-    """Tells the board who is asking, once the proxy has checked the sign-in."""
+    """Adds a header that tells the board whether the signed-in user is the learner or a guest."""
 
     _editor_key = ""
 
@@ -64,12 +64,15 @@ class _WithRole(JupyterHandler):
 
 
 def _is_activity(handler: JupyterHandler) -> bool:
-    """Return whether a person has caused a request. A page that is left open mustn't keep a server alive."""
+    """Return whether a person caused the request, rather than a page's automatic polling.
+
+    A page that is left open mustn't keep an idle server alive.
+    """
     return handler.request.headers.get("HX-Source") not in _POLLS
 
 
 def _board_handler(key: str) -> tuple[type, dict[str, Any]]:
-    """Return the handler that starts `own_board.py` and forwards to it, with its arguments."""
+    """Return the Tornado handler class that starts `own_board.py` and forwards to it, and its arguments."""
     from jupyter_server_proxy.config import ServerProcess  # type: ignore[import-untyped]  # noqa: PLC0415 - an extra
 
     environment = {proxy.KEY_VARIABLE: key}
@@ -87,16 +90,19 @@ def _board_handler(key: str) -> tuple[type, dict[str, Any]]:
 
 
 def _link_jupyter_server_extension(server: ServerApp) -> None:
-    """Decide whether to serve the board. Jupyter calls a function of this name before it loads extensions."""
+    """Decide whether this Jupyter server will serve the learner's own board.
+
+    Jupyter calls a function of this name before it loads extensions.
+    """
     os.environ.pop(proxy.ROOT_VARIABLE, None)  # a terminal of another Jupyter can have started this one
-    forwarder = server.extension_manager.extensions.get("jupyter_server_proxy")
+    proxy_extension = server.extension_manager.extensions.get("jupyter_server_proxy")
     has_a_board = proxy.ADDRESS_VARIABLE in os.environ  # as under `jobkit lab`
     # On Windows, asyncio has no Unix sockets.
-    if os.name != "posix" or has_a_board or not forwarder or not forwarder.enabled:
+    if os.name != "posix" or has_a_board or not proxy_extension or not proxy_extension.enabled:
         return
-    if Version(forwarder.version) < _OLDEST_PROXY:
+    if Version(proxy_extension.version) < _OLDEST_PROXY:
         message = "jobkit's editor is off: it needs jupyter-server-proxy %s or newer, and found %s."
-        server.log.warning(message, _OLDEST_PROXY, forwarder.version)
+        server.log.warning(message, _OLDEST_PROXY, proxy_extension.version)
         return
     os.environ[proxy.ROOT_VARIABLE] = server.root_dir
     for lab in server.extension_manager.extension_apps.get("jupyterlab", ()):
@@ -104,7 +110,10 @@ def _link_jupyter_server_extension(server: ServerApp) -> None:
 
 
 def _load_jupyter_server_extension(server: ServerApp) -> None:
-    """Add the two handlers. Jupyter calls a function of this name."""
+    """Register the handlers for the board and for its editor's key.
+
+    Jupyter calls a function of this name.
+    """
     if not os.environ.pop(proxy.ROOT_VARIABLE, ""):
         return
     key = secrets.token_urlsafe(32)
@@ -123,5 +132,8 @@ def _load_jupyter_server_extension(server: ServerApp) -> None:
 
 
 def _jupyter_server_extension_points() -> list[dict[str, str]]:
-    """Tell Jupyter that this module is a server extension. Jupyter calls a function of this name."""
+    """Tell Jupyter that this module is a server extension.
+
+    Jupyter calls a function of this name.
+    """
     return [{"module": __name__}]

@@ -1,4 +1,4 @@
-"""An extension for the lab's Jupyter: one link that signs the browser in, and leads on to the front page.
+"""A Jupyter extension for `jobkit lab`, whose link signs the browser in and redirects to the front page.
 
 Jupyter sets its cookie when it sees the token. The redirect drops the token, so the board never gets it.
 JupyterLab's own tab for the board opens the same link, and so does a lesson's link to its task, with a `page`.
@@ -30,10 +30,16 @@ class _ToTheBoard(JupyterHandler):
 
 
 def _load_jupyter_server_extension(server: ServerApp) -> None:
-    """Add the link's handler. Jupyter calls a function of this name."""
+    """Register the handler for the sign-in link.
+
+    Jupyter calls a function of this name.
+    """
     server.web_app.add_handlers(".*$", [(f"{server.base_url}{SIGN_IN_PATH}", _ToTheBoard)])  # type: ignore[no-untyped-call]
 
 
 def _jupyter_server_extension_points() -> list[dict[str, str]]:
-    """Tell Jupyter that this module is a server extension. Jupyter calls a function of this name."""
+    """Tell Jupyter that this module is a server extension.
+
+    Jupyter calls a function of this name.
+    """
     return [{"module": __name__}]

@@ -43,7 +43,9 @@ _TOOLTIP = re.compile(r'<abbr title="[^"]*">(.*?)</abbr>', re.DOTALL)
 
 
 def with_terms_marked(cells: list[Cell], lesson: str, mark: Mark) -> list[Cell]:
-    """Return a lesson's cells with the first use of each term marked. `lesson` is its number, such as "02b".
+    """Return a lesson's cells with `mark` applied to the first use of each glossary term.
+
+    `lesson` is the lesson's number, such as "02b".
 
     Terms that no lesson teaches, such as "run" and "check", are everyday words too, and stay unmarked. A use in
     an optional task counts only if the main text has none.
@@ -95,7 +97,10 @@ class _FirstUseMarker:
 
 
 def _pattern_of(term: str) -> str:
-    """Return the pattern for a term's spellings. A space in it also matches a line break."""
+    """Return a regular expression that matches a term's spellings.
+
+    A space in the term also matches a line break.
+    """
     return _SPELLINGS.get(term, f"{term}(?:s|d|ed|ing)?").replace(" ", r"\s")
 
 
@@ -110,10 +115,10 @@ def as_tooltip(term: str, spelling: str) -> str:
 
 
 def without_tooltips(text: str) -> str:
-    """Return a cell's text as it was before `as_tooltip` marked its terms."""
+    """Return a cell's text without the glossary tooltips that `render_tooltip` added."""
     return _TOOLTIP.sub(r"\1", text)
 
 
 def _meaning(term: str) -> str:
-    """Return a term's meaning as plain text that can stand between double quotes."""
+    """Return a term's glossary definition, escaped for use between double quotes."""
     return escape(TERMS[term].meaning.replace("`", ""), quote=False).replace('"', "&quot;")

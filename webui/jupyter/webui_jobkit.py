@@ -1,4 +1,6 @@
-"""What Jupyter imports to find the kit. It's installed as a top-level module; see `pyproject.toml`.
+"""The entry point that Jupyter imports to find the kit.
+
+It's installed as a top-level module (see `pyproject.toml`).
 
 `python -m jupyterlab` searches the current folder first, so `import webui` could run somebody else's
 `webui.py`. This module has a name that nobody else uses, and imports the kit's packages by their location.
@@ -16,10 +18,10 @@ _EXTENSION = "webui.jupyter.server_extension"
 
 def _import_from_kit(module: str) -> Any:
     original = sys.path[:]
-    elsewhere = [folder for folder in original if Path(folder).resolve() != Path.cwd()]
+    other_folders = [folder for folder in original if Path(folder).resolve() != Path.cwd()]
     # The current folder comes last, because it can be a clone of another version.
-    kit = next(folder for folder in (*elsewhere, *original) if _is_kit(folder))
-    sys.path[:] = [kit, *elsewhere]
+    kit = next(folder for folder in (*other_folders, *original) if _is_kit(folder))
+    sys.path[:] = [kit, *other_folders]
     try:
         return import_module(module)
     finally:
@@ -36,7 +38,10 @@ def server() -> Any:
 
 
 def _is_configured_by_full_name(app: Any) -> bool:
-    """Return whether Jupyter's settings switch the extension itself on or off, as release 0.9.0 documented."""
+    """Return whether Jupyter's settings enable or disable `webui.jupyter.server_extension` directly.
+
+    Release 0.9.0 documented that setting.
+    """
     return _EXTENSION in app.extension_manager.extensions
 
 

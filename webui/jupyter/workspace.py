@@ -1,4 +1,4 @@
-"""Writes the workspace of the JupyterLab that `jobkit lab` starts: the file that says which tabs are open.
+"""Writes the JupyterLab workspace for `jobkit lab`, which is the file that lists the open tabs.
 
 The format is JupyterLab's own. Its "data" has one entry for the layout, and one for each tab, under the tab's
 id. JupyterLab saves the learner's tabs in the same file, so only a first visit gets ours.
@@ -21,10 +21,12 @@ _UNVISITED_SIDEBAR = {"collapsed": False, "visible": True, "current": "filebrows
 
 
 def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
-    """Write JupyterLab's workspace, and return its folder. Only a first visit gets the default tabs.
+    """Write JupyterLab's workspace file, and return the folder that contains it.
+
+    Only a first visit gets the default tabs.
 
     Args:
-        lessons: the folder of the lessons, which remembers the tabs.
+        lessons: the folder of the lessons, in which the workspace is stored.
         lessons_path: that folder's path from Jupyter's root, such as "lessons/".
         board_url: what the board's tab opens. jupyter-server-proxy 4.6.1 drops a tab whose URL isn't below
             Jupyter's own, so give one that redirects to the board.
@@ -50,7 +52,7 @@ def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
 
 
 def _first_visit(lessons_path: str) -> dict[str, Any]:
-    """Return a workspace in JupyterLab's own format: the first lesson, the board, and a closed file browser."""
+    """Return workspace data that opens the first lesson and the board, with the file browser closed."""
     lesson_tab = f"notebook:{lessons_path}{FIRST_LESSON}"
     tabs = {"type": "tab-area", "currentIndex": 0, "widgets": [lesson_tab, _BOARD_TAB]}
     return {
