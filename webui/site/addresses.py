@@ -13,7 +13,9 @@ _FILE_TYPES = {".html", ".css", ".js", ".json", ".svg", ".gif", ".webp", ".txt"}
 
 
 def file_of(address: str) -> str:
-    """Return the static site's file name for a URL. Links name the file, so a host needs no rewrite rules.
+    """Return the static site's file name for one of the board's URLs.
+
+    Links name the file, so a host needs no rewrite rules.
 
     >>> [file_of(address) for address in ("/", "/lessons", "/load?preset=storm", "/static/site.css")]
     ['index.html', 'lessons.html', 'load/storm.html', 'static/site.css']
@@ -23,7 +25,9 @@ def file_of(address: str) -> str:
 
 
 def address_of(file: str, query: str = "") -> str:
-    """Return the board's URL for a file of the static site. JavaScript can have appended a path to the name.
+    """Return the board's URL for a file of the static site.
+
+    JavaScript may have appended a path to the file name.
 
     >>> address_of("index.html"), address_of("b/x.html/steps", "from=3"), address_of("load/storm.html")
     ('/', '/b/x/steps?from=3', '/load?preset=storm')
@@ -42,6 +46,9 @@ def addresses_in(text: str) -> list[str]:
     return _ADDRESS.findall(text)
 
 
-def relocated(text: str, place: Callable[[str], str]) -> str:
-    """Replace each of the board's URLs in a text with `place(file)`, where `file` is that URL's file name."""
-    return _ADDRESS.sub(lambda found: place(file_of(found[1])), text)
+def relocated(text: str, link_to_file: Callable[[str], str]) -> str:
+    """Replace each of the board's URLs in a text with `link_to_file(file)`.
+
+    `file` is the static site's file name for that URL.
+    """
+    return _ADDRESS.sub(lambda found: link_to_file(file_of(found[1])), text)

@@ -1,4 +1,4 @@
-"""Runs in a visitor's browser: hands a page's request to the Flask application, as a server would.
+"""Passes a page's request to the Flask application inside a visitor's browser, as a server would.
 
 The service worker, `static/js/site/worker.js`, calls `answer` under Pyodide. A request names a file of the
 static site, such as "missions/zombie.html". It's translated to the board's URL, and the URLs in the response
@@ -27,7 +27,7 @@ _UNPACKED = Path(__file__).resolve().parents[2]
 
 @cache
 def packed_site() -> Site:
-    """Return the site that `bundle.py` has packed this Python for."""
+    """Return the site's options, which `bundle.py` packed into the zip file with this code."""
     if not (_UNPACKED / SETTINGS_FILE).exists():  # outside a browser
         return Site(has_lite=True, is_running=True)
     settings = json.loads((_UNPACKED / SETTINGS_FILE).read_text(encoding="utf-8"))
@@ -40,34 +40,37 @@ def packed_site() -> Site:
 
 
 def add_teachers_exercises() -> None:
-    """Put the exercises that a teacher has published into the catalogue."""
+    """Add the exercises that a teacher has published to the catalog."""
     if (_UNPACKED / TEACHERS_FOLDER).is_dir():
         os.environ[OWN_EXERCISES] = str(_UNPACKED / TEACHERS_FOLDER)
 
 
 @cache
 def application() -> Flask:
-    """Return the one application of this Python."""
+    """Return the Flask application that runs in the browser, which is created on the first call."""
     app = static_board(packed_site(), outputs={})
     # The site can be on any host, and an error should become an error page.
     app.config.update(ALLOWED_HOSTS=None, PROPAGATE_EXCEPTIONS=False)
     return app
 
 
-def rendered(top: str, template: str, variables: dict[str, Any]) -> str:
-    """Render a template, with links to the files of the site at `top`."""
+def rendered(site_url: str, template: str, variables: dict[str, Any]) -> str:
+    """Render a template, with its links pointing into the static site at `site_url`."""
     with application().test_request_context(environ_overrides={"SCRIPT_NAME": ROOT}):
-        return _on_the_site(top, render_template(template, **variables))
+        return _on_the_site(site_url, render_template(template, **variables))
 
 
-def _on_the_site(top: str, text: str) -> str:
-    return relocated(text, lambda file: urlsplit(top).path + packed_site().versioned(file))
+def _on_the_site(site_url: str, text: str) -> str:
+    return relocated(text, lambda file: urlsplit(site_url).path + packed_site().versioned(file))
 
 
 def answer(
     top: str, method: str, url: str, headers: dict[str, str], body: bytes
 ) -> tuple[int, list[list[str]], bytes]:
-    """Return the status, headers and body of the answer to a request. `top` is the site's own address."""
+    """Handle an HTTP request with the Flask application, and return the status, headers and body.
+
+    `top` is the URL of the static site's top folder. JavaScript calls this function by name.
+    """
     site = urlsplit(top)
     requested = urlsplit(url)
     address = address_of(requested.path.removeprefix(site.path), requested.query)

@@ -24,39 +24,44 @@ _PAGES_PER_REPORT = 25
 
 @plain_commands()
 def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
-    """Write the site into a folder, and return how many pages it has. `report` gets lines of progress.
+    """Write the static site into the folder `out`, and return its number of pages.
+
+    `report` is called with each progress message.
 
     Raises:
         SiteError: the folder holds something else, or a part can't be made. The folder is then unchanged.
     """
     out = out.resolve()
-    former = _former_site(out)
+    previous_paths = _former_site(out)
     if manual_folder() is None:
         raise SiteError("This installation has no manual (README.md and docs/). Run the command in a clone.")
 
     out.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix=f".{out.name}-", dir=out.parent) as scratch:
-        fresh = Path(scratch, "fresh")
+        new_site = Path(scratch, "fresh")
         old = Path(scratch, "old")
-        fresh.mkdir()
+        new_site.mkdir()
         old.mkdir()
         if site.has_lite:  # first: it needs npm and the network, so it is the likeliest part to fail
             site = replace(site, static_folder=static_folder_for(site))
-            _write_python_for_browsers(fresh, site, report)
+            _write_python_for_browsers(new_site, site, report)
 
-        writer = Writer(static_board(site, _lesson_outputs(report)), site, fresh)
-        first = ["/"]
+        writer = Writer(static_board(site, _lesson_outputs(report)), site, new_site)
+        start_urls = ["/"]
         if site.has_lite:  # no link has to lead to these
-            first += ["/404", *(f"/exercises/{name}" for name in site.with_a_page)]
-        pages = _write_pages(writer, first, report)
-        (fresh / ".nojekyll").touch()  # else GitHub Pages, serving a branch, drops names that begin with _
-        (fresh / MARKER).write_text("\n".join(_contents(fresh)), encoding="utf-8")
-        _replace(out, former, fresh, old)
+            start_urls += ["/404", *(f"/exercises/{name}" for name in site.with_a_page)]
+        pages = _write_pages(writer, start_urls, report)
+        (new_site / ".nojekyll").touch()  # else GitHub Pages, serving a branch, drops names that begin with _
+        (new_site / MARKER).write_text("\n".join(_contents(new_site)), encoding="utf-8")
+        _replace(out, previous_paths, new_site, old)
     return pages
 
 
 def _former_site(out: Path) -> list[Path]:
-    """Return the top-level paths that the last build wrote. Raise `SiteError` if other files would be lost."""
+    """Return the top-level paths in `out` that the previous build wrote.
+
+    Raise `SiteError` if replacing the site would delete other files.
+    """
     if not (out / MARKER).is_file():
         if not out.exists() or all(path.name.startswith(".") for path in out.iterdir()):  # such as .git
             return []
@@ -95,22 +100,22 @@ def _lesson_outputs(report: Callable[[str], None]) -> dict[str, Outputs]:
     """Return every lesson's outputs by its name, from the cache or else from a run."""
     outputs = {}
     for number, idea in enumerate(IDEAS.values(), 1):
-        found = cached_outputs(idea.lesson)
-        if found is None:
+        lesson_outputs = cached_outputs(idea.lesson)
+        if lesson_outputs is None:
             report(f"Running lesson {idea.number} ({number} of {len(IDEAS)}) ...")
             try:
-                found = run_lesson(idea.lesson)
+                lesson_outputs = run_lesson(idea.lesson)
             except LessonFailedError as error:
                 raise SiteError(f"Lesson {idea.number} failed, so no site was written: {error}") from error
-        outputs[idea.lesson] = found
+        outputs[idea.lesson] = lesson_outputs
     return outputs
 
 
-def _write_pages(writer: Writer, first: list[str], report: Callable[[str], None]) -> int:
-    """Write the pages in `first` and all pages reachable from them by links. Return the number of pages."""
+def _write_pages(writer: Writer, start_urls: list[str], report: Callable[[str], None]) -> int:
+    """Write the pages at `start_urls` and all pages that their links reach, and return the page count."""
     report("Writing the pages ...")
     writer.write_static()
-    addresses = list(first)
+    addresses = list(start_urls)
     for count, address in enumerate(addresses, 1):  # the list grows as links are found
         for link in writer.write(address):
             if link not in addresses:
@@ -120,11 +125,14 @@ def _write_pages(writer: Writer, first: list[str], report: Callable[[str], None]
     return len(addresses)
 
 
-def _replace(out: Path, former: list[Path], fresh: Path, old: Path) -> None:
-    """Swap the former site for the fresh one, or undo every move. Other files, such as .git, stay."""
+def _replace(out: Path, previous_paths: list[Path], new_site: Path, old: Path) -> None:
+    """Replace the previous site in `out` with the new site, and undo every move if one fails.
+
+    Other files, such as .git, stay.
+    """
     # The former site moves into `old`, and is deleted with the temporary folder.
-    moves = [(path, old / path.name) for path in former]
-    moves += [(path, out / path.name) for path in fresh.iterdir()]
+    moves = [(path, old / path.name) for path in previous_paths]
+    moves += [(path, out / path.name) for path in new_site.iterdir()]
     out.mkdir(exist_ok=True)
     completed: list[tuple[Path, Path]] = []
     try:

@@ -46,7 +46,7 @@ serve({{ loadPython, bundles: {bundles}, size: {size} }});
 
 
 def static_folder_for(site: Site) -> str:
-    """Return a folder name that changes with each script, style sheet and file of the bundles."""
+    """Return a name for the static folder that changes whenever a static or bundled file changes."""
     digest = sha256()
     for files in _bundles(site).values():
         for name, content in sorted(files.items()):
@@ -57,7 +57,7 @@ def static_folder_for(site: Site) -> str:
 
 
 def write_bundle(folder: Path, site: Site) -> None:
-    """Add the application and its workers to a site's folder, which has Pyodide already.
+    """Write the zipped application and its JavaScript workers into a site folder that already has Pyodide.
 
     Raises:
         SiteError: the application doesn't run under Pyodide.
@@ -91,23 +91,23 @@ def _write_worker(file: Path, static: Path, script: str, bundles: list[str]) -> 
 def _compile(folder: Path, bundles: list[Path]) -> None:
     node = shutil.which("node") or "node"
     script = Path(__file__).with_name("compile.mjs")
-    done = subprocess.run(  # noqa: S603 - our own script
+    result = subprocess.run(  # noqa: S603 - our own script
         [node, script, folder / _PYODIDE, *bundles],
         capture_output=True,
         text=True,
         errors="replace",
         check=False,
     )
-    if done.returncode:
-        raise SiteError(f"The pages don't run under Pyodide: {done.stderr.strip()[-500:]}")
+    if result.returncode:
+        raise SiteError(f"The pages don't run under Pyodide: {result.stderr.strip()[-500:]}")
 
 
 def _bundles(site: Site) -> dict[str, dict[str, bytes]]:
-    """Return each zip file's contents, by their names in it."""
+    """Return the files for each zip file, as `{zip name: {file name: content}}`."""
     application = dict(_application_files())
     settings = {"static_folder": site.static_folder, "exercises": site.with_a_page}
     application[SETTINGS_FILE] = json.dumps(settings).encode()
-    # By its folder, the Python in the browser would offer an exercise whose number a teacher has taken.
+    # Leave out the kit's exercises that a teacher has replaced, or the Python in the browser would offer them.
     for replaced in set(folders(EXERCISES)) - set(folders()):
         del application[f"exercises/{replaced.name}/task.md"]
     if not site.can_build:
@@ -131,7 +131,11 @@ def _application_files() -> Iterator[tuple[str, bytes]]:
 
 
 def _exercise_files(site: Site) -> Iterator[tuple[str, bytes]]:
-    """Yield what the checks need. Even a kit's exercise without a page lends its checks or hints to others."""
+    """Yield the name and content of each exercise file that the checks need in the browser.
+
+    All of the kit's exercises are included, even those without a page, because others reuse their checks or
+    hints.
+    """
     for exercise in catalogue():
         if not exercise.is_own:
             for path in exercise.folder.rglob("*"):

@@ -32,7 +32,10 @@ _LINK_TO_PYTHON = re.compile(
 
 
 class SiteError(Exception):
-    """The site can't be written; the message says what to do."""
+    """The static site can't be written.
+
+    The message says what to do.
+    """
 
 
 class Writer:
@@ -44,7 +47,10 @@ class Writer:
         self._folder = folder
 
     def write_static(self) -> None:
-        """Copy the style sheets and scripts. They are in `static` too, which other pages can link to."""
+        """Copy the style sheets and scripts into the site's static folder.
+
+        They are also copied to the folder `static`, which other pages can link to.
+        """
         for name in {"static", self._site.static_folder}:
             shutil.copytree(
                 str(self._app.static_folder),
@@ -94,8 +100,8 @@ class Writer:
             picture = f"previews/{name}.png"
             story = name.removeprefix("scenarios/") if name.startswith("scenarios/") else "zombie"
             # A page that isn't a story gets the zombie's timeline. The route is in `webui/released.py`.
-            strip = self._app.test_client().get(f"/scenarios/{story}/strip.svg").text
-            self._write_file(picture, preview.draw(title, description, strip))
+            timeline_svg = self._app.test_client().get(f"/scenarios/{story}/strip.svg").text
+            self._write_file(picture, preview.draw(title, description, timeline_svg))
         with self._app.app_context():
             tags = render_template(
                 "site/_preview.html",

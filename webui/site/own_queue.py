@@ -1,12 +1,13 @@
-"""Runs in a visitor's browser: answers the requests of an exercise's page, and checks the answer.
+"""Handles the requests of an exercise's page inside a visitor's browser, and checks the learner's answer.
 
-`static/js/site/own_queue_worker.js` makes one `Board`, in a worker that the page can end. This Python has one
-thread. So the board answers requests *inside* a check, between two commands to the answer.
+`static/js/site/own_queue_worker.js` creates one `Board`, in a web worker that the page can terminate. This
+Python has one thread. So the board handles requests *inside* a check, between two commands to the answer. That
+needs JSPI (JavaScript Promise Integration), which lets Python wait for a JavaScript promise.
 
-The page keeps the learner's files in its storage, and the work folder here is only a copy. A request brings
-the files if another tab has changed them, and a reply takes them back if they have changed here. All
-exercises share the files. If two tabs change them at once, the page refuses the later reply, and that board
-merges its changes into the other's.
+The page keeps the learner's files in its storage, and the work folder here is only a copy. A request includes
+the files if another tab has changed them, and a reply includes them if they have changed here. All exercises
+share the files. If two tabs change them at the same time, the page rejects the later reply, and that tab's
+board merges its changes into the other tab's.
 """
 
 import json
@@ -52,46 +53,61 @@ TROUBLES = {
         "object, and press Run. Or download your file, and load it into this page in another browser."
     ),
 }
-"""What the page says in place of a check, after it had to end the last Python for one of these reasons."""
+"""The message that replaces a check's result, by the reason why the page had to restart Python."""
 
 
 class StoredFile(TypedDict):
-    """A file in the page's storage. Its content has a character for each byte."""
+    """A file in the page's storage.
+
+    `content` has one character for each byte, and `seconds` is the modification time.
+    """
 
     content: str
     seconds: int
 
 
 class _Stored(NamedTuple):
-    """The files as the page has them, and what their progress says of this board's exercise."""
+    """The files in the page's storage, and the progress that they record for this board's exercise."""
 
     files: dict[str, StoredFile]
     state: ExerciseProgress
 
 
 class Worker(Protocol):
-    """The JavaScript around this Python. Requests and replies are JSON."""
+    """The JavaScript web worker that runs this Python.
+
+    Requests and replies are JSON strings.
+    """
 
     has_jspi: bool
 
     def next_request(self) -> str:
-        """Return a request that has arrived; empty if there is none."""
+        """Return the page's next waiting request, or "" if there is none."""
 
     def reply(self, reply: str) -> None:
-        """Answer the last request."""
+        """Send the page the reply to its last request."""
 
     def pause(self) -> object:
-        """Return a promise during which requests can arrive; None if the last pause was just now."""
+        """Return a JavaScript promise to wait for, so that the page's requests can arrive.
+
+        Return None if it's too soon after the last pause.
+        """
 
     def answer_runs(self) -> None:
-        """Give the page a sign of life. It ends this Python if no other one follows."""
+        """Send the page a keep-alive message while the learner's code is running.
+
+        The page terminates this Python if these messages stop.
+        """
 
     def answer_has_left(self) -> None:
-        """Tell the page to expect no signs of life."""
+        """Tell the page that the learner's code has stopped, so it expects no more keep-alive messages."""
 
 
 class _CautiousWorkbench(Workbench):
-    """Runs no answer that has ended the last Python, until the learner changes it or presses Run."""
+    """A workbench that doesn't rerun an answer that made Python crash or hang.
+
+    The answer runs again once the learner changes it or presses Run.
+    """
 
     trouble = ""
     _troubled_text: bytes | None = None
@@ -104,6 +120,10 @@ class _CautiousWorkbench(Workbench):
         super().check_part_one()
 
     def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
+        """Return the answer's current revision, or raise `ExerciseError` if that code forced a restart.
+
+        With `again`, the code runs anyway.
+        """
         if self.trouble and not again and not self.waits_for_part_one():
             text = self.file.read(self.exercise)
             if self._troubled_text in {None, text}:
@@ -118,13 +138,13 @@ def _can_take(step: CourseStep) -> bool:
 
 
 class Board:
-    """The board of one tab.
+    """Handles the requests of one browser tab that shows an exercise's page.
 
     Args:
-        top: The site's own address.
-        worker: Brings the requests.
+        top: The URL of the static site's top folder.
+        worker: Delivers the page's requests, and sends the replies.
         folder: An empty work folder.
-        trouble: Why the page has ended the last Python: "crash", one of `TROUBLES`, or empty if it hasn't.
+        trouble: Why the page restarted Python: "crash", a key of `RESTART_MESSAGES`, or "" if it didn't.
         exercise: The short name of the tab's exercise.
     """
 
@@ -137,7 +157,7 @@ class Board:
         self._stored = _Stored({}, ExerciseProgress())
         self._stored_before_reply = self._stored
         self._checks = deque[Callable[[], None]]()
-        self._scenes = deque[Callable[[], None]]()  # and examples: they are short, so a check lets them pass
+        self._scenes = deque[Callable[[], None]]()  # and examples; both are short, so they run during a check
         self._is_answering = False
         self._has_shown_revision = False
 
@@ -146,7 +166,7 @@ class Board:
         self._bench.trouble = TROUBLES.get(trouble, "")
 
         awake_seconds.longest_gap = 1.0
-        PAGE.can_race = worker.has_jspi and trouble != "crash"  # stacks are the likeliest cause
+        PAGE.can_race = worker.has_jspi and trouble != "crash"  # JSPI is a crash's likeliest cause
         PAGE.no_races = _HAS_CRASHED if worker.has_jspi else _NO_JSPI
         PAGE.slowdown_after_a_stop = 1
         PAGE.between_commands = self._let_the_page_go_on
@@ -154,7 +174,10 @@ class Board:
         PAGE.on_answer_leaves = worker.answer_has_left
 
     def work(self) -> None:
-        """Answer the requests that have arrived, and do all that they begin."""
+        """Handle the page's waiting requests, and run the checks and scenes that they start.
+
+        JavaScript calls this method by name.
+        """
         self._answer_requests()
         # Without JSPI, no request arrives during a check. So the page first has to drop the old verdict.
         while self._checks and self._has_shown_revision:
@@ -184,7 +207,7 @@ class Board:
             self._worker.reply(json.dumps(self._answer(json.loads(request))))
             while self._scenes:
                 self._scenes.popleft()()
-            BrowserAnswer.step_aside()  # that of a free play
+            BrowserAnswer.step_aside()  # for the answer that a free play runs
         self._is_answering = False
 
     def _answer(self, request: dict[str, Any]) -> dict[str, Any]:
@@ -224,7 +247,10 @@ class Board:
         return HTTPStatus.OK, bridge.rendered(self._top, "workbench/world.html", view.variables())
 
     def _copy_in(self, files: dict[str, StoredFile]) -> None:
-        """Make the changes that the page has seen. A check can have written other files meanwhile."""
+        """Apply the changes in the page's stored files to the work folder.
+
+        Only changed files are written, because a check may have written other files in the meantime.
+        """
         own_state = self._state()
         has_unstored_result = own_state != self._stored.state
         for name in self._stored.files.keys() - files.keys():
@@ -244,7 +270,10 @@ class Board:
         return self._bench.progress().of(self._bench.exercise.id)
 
     def _read_files(self) -> dict[str, StoredFile]:
-        """Return the learner's own files. The task's text and pytest's set-up are the kit's."""
+        """Return the learner's own files in the work folder, by relative path.
+
+        The task's Markdown and pytest's conftest.py are left out, because they belong to the kit.
+        """
         files = {}
         for path in self._folder.rglob("*"):
             if path.is_file() and path.suffix != ".md" and path.name != "conftest.py":
@@ -255,7 +284,10 @@ class Board:
         return files
 
     def _note_course(self, course: dict[str, Any]) -> None:
-        """Copy the visitor's path and lessons from the site's own progress. They decide where a task leads."""
+        """Save the visitor's learning path and finished lessons, which the page sends, in the progress file.
+
+        They determine which step follows a task.
+        """
         progress = self._bench.progress()
         finished = [idea.number for idea in IDEAS.values() if f"lessons/{idea.lesson}" in course["done"]]
         path = course["path"] if course["path"] in PATHS else progress.course.path
@@ -265,7 +297,10 @@ class Board:
             save(progress)
 
     def _standing(self) -> dict[str, Any]:
-        """Return what the page shows before Python has started, and what the site's map counts as done."""
+        """Return the learner's progress in this exercise as JSON values for the page to store.
+
+        The page shows them before Python has started, and the course map uses them to mark steps as done.
+        """
         bench = self._bench
         state = self._state()
         progress = bench.progress()

@@ -1,4 +1,6 @@
-"""Adapts the board for the static site: stories come whole, and pages that need a server point to the kit.
+"""Adapts the board's pages for the static site, which has no server.
+
+A story's page includes all of its steps, and pages that need a server tell the visitor to get the kit.
 
 `static_board` makes an ordinary board, and swaps some of its views for those at the end of this file.
 `files.py` then requests each page from it. With `--lite`, `bridge.py` runs the same application in the
@@ -76,16 +78,18 @@ site_pages = Blueprint("site", __name__)
 
 @dataclass(frozen=True)
 class Site:
-    """The options of a static site. Templates see it as `site`; on a served board that name is undefined.
+    """The options of a static site.
+
+    Templates see this object as `site`. On a served board, that name is undefined.
 
     Args:
         base_url: where the site will be published, with a slash at its end; empty if unknown.
         source_url: the repository from which readers get the kit; empty if unknown.
         has_lite: whether the lessons, the front page, the missions and the labs also run in the browser.
-        is_running: whether this is the Python in the browser.
+        is_running: whether this code is running in a visitor's browser.
         publishes_checks: whether a teacher's own exercises are checked in the browser too.
         static_folder: where the scripts and the kit's Python are. With `--lite`, each version has its own.
-        packed_exercises: `with_a_page`, for the Python in the browser, which can't load the catalogue.
+        packed_exercises: the saved `exercises_with_editor`, since the browser can't load the catalog.
     """
 
     base_url: str = ""
@@ -98,12 +102,15 @@ class Site:
 
     @property
     def can_build(self) -> bool:
-        """Whether the site has the page "Build your own queue". A teacher's ex18 takes the kit's place."""
+        """Whether the site has the page "Build your own queue".
+
+        The page is missing without `--lite`, or if a teacher's own ex18 replaces the kit's.
+        """
         return self.has_lite and EXERCISES / OWN_QUEUE_ID in folders()
 
     @cached_property
     def with_a_page(self) -> tuple[str, ...]:
-        """The short names of the exercises that have the page with the editor."""
+        """The short names of the exercises that have a page with a code editor on this site."""
         if self.is_running:
             return self.packed_exercises
         if not self.can_build:
@@ -116,7 +123,7 @@ class Site:
         return self.has_lite and not is_private and not missing_feature(exercise)
 
     def versioned(self, file: str) -> str:
-        """Return the name under which the pages link to a file: a static one is in `static_folder`."""
+        """Return a file's path with a leading "static/" replaced by the versioned `static_folder`."""
         folder, _, name = file.partition("/")
         return f"{self.static_folder}/{name}" if folder == "static" else file
 
@@ -146,13 +153,13 @@ class Site:
         return {name: exercises()[name].title for name in names if name in self.with_a_page}
 
     def lite_address(self, idea: Idea) -> str:
-        """Return the JupyterLite URL of an idea's lesson; empty if the lesson can't run in the browser."""
+        """Return the JupyterLite URL of a lesson, or "" if the lesson can't run in the browser."""
         if not self.has_lite or idea.lesson in NEEDS:
             return ""
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={idea.lesson}.ipynb"
 
     def notebook_address(self, exercise: Exercise) -> str:
-        """Return the JupyterLite URL of an exercise's notebook; empty if a browser can't check it."""
+        """Return the JupyterLite URL of an exercise's notebook, or "" if a browser can't check the exercise."""
         if not self.can_check(exercise):
             return ""
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={exercise.id}.ipynb"
@@ -174,7 +181,9 @@ def _as_json(step: CourseStep, path: CoursePath) -> dict[str, object]:
 
 
 def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
-    """Return the application whose pages become the files. It has no work folder, so it reads no progress.
+    """Create the Flask application whose pages are saved as the static site.
+
+    It has no work folder, so it reads no learner's progress.
 
     Args:
         site: the site's options.
@@ -200,13 +209,13 @@ def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
 
 @site_pages.get("/paths/<name>")
 def path(name: str) -> str:
-    """Show the map of one path."""
+    """Show the course map for the learning path `name`."""
     return render_map(Progress(Path(), course=Standing(path=name)))
 
 
 @site_pages.get("/get")
 def get_the_kit() -> str:
-    """Say what the kit adds to the site, and how to get it."""
+    """Show the page that explains why and how to install jobkit locally."""
     about = "With the kit on your own machine, you can change the stories and write your own code."
     return render_template("site/get.html", title="Get the kit", about=about)
 
@@ -227,7 +236,10 @@ def _front_page() -> str:
 
 
 def _build_page(exercise: str = OWN_QUEUE) -> str:
-    """Render an exercise's page with every step's first picture, which needs no Python in the browser."""
+    """Render an exercise's editor page, with each step's first picture included.
+
+    Those pictures can be shown before Python has loaded in the browser.
+    """
     with TemporaryDirectory() as folder:
         bench = Workbench(find(exercise), Path(folder))
         if bench.part.has_scenes:
@@ -240,9 +252,9 @@ def _build_page(exercise: str = OWN_QUEUE) -> str:
     pictures = {step: render_template("workbench/world.html", **view) for step, view in views.items()}
     version = version_of(answer.text.encode()) if bench.part.has_scenes else NO_FILE
     starter = {"text": answer.text, "version": version, "earlier": []}
-    # Only the visitor's Python knows the text of an answer that grows from another.
-    beginning = {"pictures": pictures, "file": None if bench.exercise.origin else starter}
-    return render_template("site/build.html", beginning=beginning, **next(iter(views.values())))
+    # If an answer starts as a copy of an earlier answer, its text is known only in the visitor's browser.
+    initial_state = {"pictures": pictures, "file": None if bench.exercise.origin else starter}
+    return render_template("site/build.html", beginning=initial_state, **next(iter(views.values())))
 
 
 def _needs_python_page() -> str:

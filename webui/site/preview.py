@@ -1,4 +1,6 @@
-"""Draws a page's preview picture, which chat programs show with a link: its title, description and a timeline.
+"""Draws the preview picture that chat programs show with a link to a page.
+
+The picture has the page's title, its description and a story's timeline.
 
 `files.py` calls `draw` for each page. Pillow is optional, so it's imported only then. All sizes are pixels.
 """
@@ -29,17 +31,20 @@ _ATTRIBUTE = re.compile(r'([\w-]+)="([^"]*)"')
 
 
 class TextStyle(NamedTuple):
-    """How a paragraph is set. A longer text is cut off."""
+    """The font size, color and line limits of a paragraph.
+
+    Text beyond the limits is cut off.
+    """
 
     font_size: int
     colour: str
     line_length: int  # in characters
-    most_lines: int
+    max_lines: int
 
 
-_BRAND = TextStyle(font_size=34, colour=_FAINT, line_length=10, most_lines=1)
-_TITLE = TextStyle(font_size=64, colour=_INK, line_length=32, most_lines=2)
-_DESCRIPTION = TextStyle(font_size=34, colour=_FAINT, line_length=62, most_lines=3)
+_BRAND = TextStyle(font_size=34, colour=_FAINT, line_length=10, max_lines=1)
+_TITLE = TextStyle(font_size=64, colour=_INK, line_length=32, max_lines=2)
+_DESCRIPTION = TextStyle(font_size=34, colour=_FAINT, line_length=62, max_lines=3)
 
 
 def can_draw() -> bool:
@@ -48,14 +53,17 @@ def can_draw() -> bool:
 
 
 def draw(title: str, description: str, strip: str) -> bytes:
-    """Return a PNG. `strip` is a story's timeline, as the SVG that `strip_of` draws."""
+    """Return a page's link preview picture as PNG bytes.
+
+    `strip` is a story's timeline, as the SVG that `strip_of` draws.
+    """
     from PIL import Image, ImageDraw, ImageFont  # noqa: PLC0415 - comes with an extra
 
     image = Image.new("RGB", SIZE, _PAPER)
     pen = ImageDraw.Draw(image, "RGBA")
     top = _TEXT_TOP
     for text, style in (("jobkit", _BRAND), (title, _TITLE), (description, _DESCRIPTION)):
-        for line in textwrap.wrap(text, style.line_length, max_lines=style.most_lines, placeholder=" ..."):
+        for line in textwrap.wrap(text, style.line_length, max_lines=style.max_lines, placeholder=" ..."):
             pen.text((_MARGIN, top), line, style.colour, ImageFont.load_default(style.font_size))
             top += round(style.font_size * _LINE_SPACING)
         top += _PARAGRAPH_GAP
