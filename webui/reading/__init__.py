@@ -1,4 +1,4 @@
-"""Pages to read: lessons, exercises' tasks, the manual and source files.
+"""The board's pages for reading lessons, exercises' tasks, the manual and source files.
 
 pages.py             the routes of lessons and tasks
 essay.py             a lesson's notebook as the blocks of its page; blocks.py has their kinds

@@ -1,25 +1,28 @@
-"""The blocks that a lesson's page consists of. `essay.py` makes them from the lesson's notebook.
+"""The blocks that a lesson's page consists of.
 
-The macro `part` in `templates/lesson.html` has a branch for each `kind`.
+`essay.py` builds them from the lesson's notebook. The macro `part` in `templates/lesson.html` has a branch for
+each `kind`.
 """
 
 from dataclasses import dataclass
-from typing import ClassVar, NamedTuple
+from typing import ClassVar, Literal, NamedTuple
 
 from markupsafe import Markup
 
 from webui.course.questions import Question
 
+BlockKind = Literal["prose", "code", "html", "text", "guess", "reveal", "quiz", "slider", "task", "optional"]
+
 
 class Block:
     """One part of a lesson's page."""
 
-    kind: ClassVar[str]
+    kind: ClassVar[BlockKind]
 
 
 @dataclass(frozen=True)
 class Prose(Block):
-    """A Markdown cell. Search results link to it by the cell's id."""
+    """A Markdown cell, which search results link to by the cell's id."""
 
     kind = "prose"
     html: Markup
@@ -44,7 +47,7 @@ class HtmlOutput(Block):
 
 @dataclass(frozen=True)
 class TextOutput(Block):
-    """What a cell printed."""
+    """The text that a code cell printed."""
 
     kind = "text"
     text: str
@@ -52,7 +55,10 @@ class TextOutput(Block):
 
 @dataclass(frozen=True)
 class Guess(Block):
-    """A question before an experiment, below its picture. The page hides what follows until it's answered."""
+    """A question that asks the reader to predict an experiment's result, shown below its picture.
+
+    The page hides the following blocks until the question is answered.
+    """
 
     kind = "guess"
     question: Question | None
@@ -76,7 +82,10 @@ class Quiz(Block):
 
 
 class Frame(NamedTuple):
-    """A slider's picture for one value, or the run of a puzzle's idea below its `code`."""
+    """One choice of a `Slider`, with the picture that it shows.
+
+    For a puzzle, the choice is a proposed solution, and `code` is shown above the picture.
+    """
 
     label: str
     html: Markup
@@ -86,7 +95,7 @@ class Frame(NamedTuple):
 
 @dataclass(frozen=True)
 class Slider(Block):
-    """A slider or a puzzle, as radio buttons that each show a picture which was drawn in advance."""
+    """A slider or a puzzle, shown as radio buttons that switch between pictures drawn in advance."""
 
     kind = "slider"
     label: str
@@ -98,7 +107,7 @@ class Slider(Block):
 
 @dataclass(frozen=True)
 class JupyterTask(Block):
-    """An optional task that only Jupyter can run. It's folded, and has no outputs."""
+    """An optional task that only Jupyter can run, shown collapsed and without outputs."""
 
     kind = "task"
     title: str
@@ -107,7 +116,10 @@ class JupyterTask(Block):
 
 @dataclass(frozen=True)
 class PlayableTask(Block):
-    """A further topic, or an optional task with guesses, which can be played on the page. It's folded too."""
+    """An optional topic, or an optional task with guesses, that works on the page without Jupyter.
+
+    It's shown collapsed.
+    """
 
     kind = "optional"
     title: str

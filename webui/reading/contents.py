@@ -1,4 +1,7 @@
-"""The manual's pages in their order. The table in docs/README.md lists them: a new page needs only a row."""
+"""Reads the list of the manual's pages from the table in docs/README.md.
+
+A new page needs only a row in that table.
+"""
 
 import posixpath
 import re
@@ -15,7 +18,10 @@ _ROW = re.compile(
 
 
 class Entry(NamedTuple):
-    """A page of the manual. `name` is the path of its file, without ".md"."""
+    """A page in the manual's table of contents.
+
+    `name` is the path of the page's file, without ".md".
+    """
 
     group: str
     title: str
@@ -24,7 +30,9 @@ class Entry(NamedTuple):
 
 
 def entries(table: str) -> list[Entry]:
-    r"""Return the pages that docs/README.md lists. A row without a group is in the group above it.
+    r"""Return the manual's pages in the order of the table in docs/README.md.
+
+    A row without a group belongs to the group above it.
 
     >>> entries("| Use | [Rules](rules.md) | promises |\n| | [Limits](limits.md) | sizes |")[1]
     Entry(group='Use', title='Limits', name='docs/limits', about='sizes')

@@ -37,13 +37,16 @@ def blocks_of_lesson(cells: list[Cell], outputs: Outputs, resolve: LinkResolver)
 
 
 def _is_playable(section: list[Cell]) -> bool:
-    """Return whether an optional part works without Jupyter: it's a further topic, or it has a guess."""
+    """Return whether an optional section of a lesson works without Jupyter.
+
+    That's the case for an optional topic, and for a task that asks the reader to predict a result.
+    """
     is_topic = section[0]["id"].startswith("optional-")
     return is_topic or any("lesson.predict(" in _source(cell) for cell in section)
 
 
 def _blocks_of_cells(cells: Iterable[Cell], outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:
-    text_id = ""  # of the latest text, which has a puzzle's goal
+    text_id = ""  # the id of the latest Markdown cell, which states a puzzle's goal
     for cell in cells:
         if cell["cell_type"] == "markdown":
             text_id = cell["id"]
@@ -58,13 +61,16 @@ def _visible_code(cell: Cell, outputs: Outputs) -> str:
     if cell["metadata"]:  # only a cell that is folded in Jupyter has metadata
         return ""
     kinds = {kind for kind, _content in outputs.get(cell["id"], ())}
-    if "ideas" in kinds:  # each has its own code
+    if "ideas" in kinds:  # each of a puzzle's proposed solutions shows its own code
         return ""
     return _source(cell) if "whole" in kinds else without_plumbing(_source(cell))
 
 
 def _blocks_of_outputs(cell_id: str, text_id: str, outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:
-    """Yield a block for each output of a cell. `notebooks/lesson/runner.py` lists the kinds of output."""
+    """Yield a block for each output of a code cell.
+
+    `notebooks/lesson/runner.py` lists the kinds of output. `text_id` is the id of the preceding Markdown cell.
+    """
     picture = Markup()  # comes just before the guess that it belongs to
     for kind, content in outputs.get(cell_id, ()):
         match kind:

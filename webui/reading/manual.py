@@ -1,4 +1,6 @@
-"""The manual's routes: the README, the Markdown files that docs/README.md lists, and their search index.
+"""The routes for the manual's pages and its search index.
+
+The pages are the README, and the Markdown files that docs/README.md lists.
 
 A page's name is its file's path without ".md", so `/manual/docs/glossary` shows `docs/glossary.md`. The files
 are written for GitHub, and their relative links are turned into the board's URLs here.
@@ -39,7 +41,10 @@ _MOVED_PAGES = {"docs/limits": "docs/reference/limits", "docs/performance": "doc
 
 @cache
 def manual_folder() -> Path | None:
-    """Return the folder with README.md and docs/: the clone, or the wheel's copy. None if there is neither."""
+    """Return the folder that has README.md and docs/, or None if this installation has no manual.
+
+    That folder is the clone, or else the copy inside the installed wheel.
+    """
     clone = NOTEBOOKS.parent
     if (clone / "hatch_build.py").is_file() and (clone / "docs").is_dir():
         return clone
@@ -52,7 +57,11 @@ def manual_folder() -> Path | None:
 
 
 def _file(name: str) -> Path:
-    """Return a file of the manual. The name is looked up, not joined: a clone holds a learner's files too."""
+    """Return the path of one of the manual's files, or abort with 404.
+
+    The name is looked up in a list of known files rather than joined to a path, because a clone also holds the
+    learner's files.
+    """
     folder = manual_folder()
     if folder is None:
         abort(404, "This installation has no manual. You can read README.md and docs/ in a clone of jobkit.")
@@ -72,7 +81,7 @@ def contents() -> str:
 
 @manual.get("/manual/search.json")
 def search_index() -> Response:
-    """Return the search index as JSON: every passage of the manual, lessons, stories and exercises."""
+    """Return all searchable passages of the manual, lessons, stories and exercises as JSON."""
     pages = []
     for entry in _entries():
         _title, text = _read(entry.name)
@@ -118,7 +127,7 @@ def _draw_state_diagram(_mermaid: re.Match[str]) -> str:
 
 
 def _resolve(folder: str, address: str) -> str | None:
-    """Return the board's URL for a link on a manual page in `folder`; None if the target has no page."""
+    """Return the board's URL for a link on a manual page in `folder`, or None if the target has no page."""
     path, _, anchor = address.partition("#")
     if not path:
         return address

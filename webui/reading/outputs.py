@@ -32,11 +32,17 @@ _LONGEST_SECONDS = 600
 
 
 class LessonFailedError(Exception):
-    """A lesson failed before its end; the message is the last line of its error output."""
+    """A lesson's notebook didn't run to its end.
+
+    The message is the last line of its error output.
+    """
 
 
 def run_lesson(name: str) -> Outputs:
-    """Run a lesson, and cache and return its outputs. Raise `LessonFailedError` if a cell fails."""
+    """Run a lesson's notebook, cache its outputs, and return them.
+
+    Raise `LessonFailedError` if a cell fails.
+    """
     text = _without_install_commands(_run_notebook(name))
     with suppress(OSError):  # then it runs again at the next start
         _write_cache(name, text)
@@ -69,7 +75,7 @@ def _run_notebook(name: str) -> str:
 
 
 def _write_cache(name: str, text: str) -> None:
-    """Write a lesson's cache file, and delete those of other versions of the kit."""
+    """Write a lesson's cache file, and delete its cache files from other versions of the kit."""
     file = _cache_file(name)
     write_whole(file, text)
     for outdated in set(file.parent.glob(f"{name}-*.json")) - {file}:
@@ -77,7 +83,10 @@ def _write_cache(name: str, text: str) -> None:
 
 
 def _without_install_commands(text: str) -> str:
-    """Reword the install commands in the outputs' JSON: they name local folders, and pages get published."""
+    """Replace the install commands in the outputs' JSON with a general instruction.
+
+    The commands name local folders, and the pages may be published.
+    """
     for extra in ("postgres", "compare", "django"):
         command = install_command(extra)
         for spelling in (command, escape(command)):
@@ -87,7 +96,7 @@ def _without_install_commands(text: str) -> str:
 
 
 def cached_outputs(name: str) -> Outputs | None:
-    """Return a lesson's outputs if this version of the kit has run it before."""
+    """Return a lesson's cached outputs, or None if this version of the kit hasn't run the lesson."""
     try:
         outputs: Outputs = json.loads(_cache_file(name).read_text(encoding="utf-8"))
     except (OSError, ValueError):
@@ -101,7 +110,7 @@ def _cache_file(name: str) -> Path:
 
 @cache
 def _version() -> str:
-    """Return a hash of everything that an output can depend on."""
+    """Return a hash of all the kit's files that a lesson's output can depend on."""
     digest = sha256()
     for folder in ("notebooks", "jobqueue", "webui/compare", "exercises/course"):
         for path in sorted((NOTEBOOKS.parent / folder).rglob("*")):

@@ -1,4 +1,4 @@
-"""The routes of a lesson's page, of the playground's, and of an exercise's task.
+"""The routes for the lessons, the playground, and the exercises' tasks.
 
 A lesson's page shows the lesson's notebook with its outputs, and guesses that can be clicked. The first request
 runs the notebook in the background (`outputs.py`); until it has ended, the page has only the text, and reloads
@@ -36,7 +36,10 @@ _DRAFT = "This exercise can't be checked yet. If it's yours, find out why by run
 
 @dataclass(frozen=True, slots=True)
 class Further:
-    """The names of the lesson and the exercise that go with a scenario; empty if there is none."""
+    """The names of the lesson and the exercise that go with a scenario.
+
+    A name is empty if there is no such lesson or exercise.
+    """
 
     lesson: str
     exercise: str
@@ -44,7 +47,10 @@ class Further:
 
 @dataclass(frozen=True, slots=True)
 class LessonRun:
-    """The state of a lesson's run. It has no outputs while it's running, or if it has failed."""
+    """The state of the background run that computes a lesson's outputs.
+
+    `outputs` is empty while the lesson is running, or if it has failed.
+    """
 
     outputs: Outputs
     is_running: bool = False
@@ -52,7 +58,7 @@ class LessonRun:
 
 
 def further_of(scenario: Scenario) -> Further:
-    """Return the lesson and the exercise of a scenario, by the names that their pages have."""
+    """Return the names of the lesson and the exercise that go with a scenario."""
     lesson = scenario.lesson if scenario.lesson in _LESSONS else ""
     return Further(lesson, scenario.exercise if scenario.exercise in _task_files() else "")
 
@@ -64,7 +70,7 @@ def _task_files() -> dict[str, Path]:
 
 @texts.get("/lessons/<name>")
 def lesson(name: str) -> Response:
-    """Show a lesson with its outputs. While they're being computed, show its text."""
+    """Show a lesson with its outputs, or only its text while the outputs are being computed."""
     if name not in _LESSONS:
         abort(404, "There is no such lesson.")
     idea = _LESSONS[name]
@@ -101,7 +107,10 @@ def lesson(name: str) -> Response:
 
 
 def _run_of(name: str) -> LessonRun:
-    """Start a lesson's run if needed, and wait a moment for it. `create_app` sets up this `Background`."""
+    """Return the state of a lesson's background run, after starting it if needed and waiting briefly.
+
+    `create_app` sets up the `Background` object that runs the lessons.
+    """
     try:
         finished = current_app.extensions["lesson_outputs"].find(name)
     except LessonFailedError as error:
@@ -111,7 +120,10 @@ def _run_of(name: str) -> LessonRun:
 
 @texts.get("/lessons/playground")
 def playground() -> str:
-    """Show the playground's text and code. It has no outputs here, since its board needs a kernel."""
+    """Show the playground notebook's text and code.
+
+    The page has no outputs, because the playground's board needs a kernel.
+    """
     title_cell, *body = json.loads((NOTEBOOKS / f"{_PLAYGROUND}.ipynb").read_text(encoding="utf-8"))["cells"]
     title, opening = split_title(without_jupyter("".join(title_cell["source"])))
     every_line: Outputs = {cell["id"]: [("whole", None)] for cell in body}
@@ -126,30 +138,30 @@ def playground() -> str:
 
 @texts.get("/exercises/<name>")
 def exercise(name: str) -> str:
-    """Show an exercise: the learner's score, the task, the starter, and how to begin."""
+    """Show an exercise's page, with the learner's score, the task, the starter code and how to begin."""
     path = _task_files().get(name)
     if path is None:
         abort(404, "There is no such exercise.")
     title, task = split_title(path.read_text(encoding="utf-8-sig"))
     html = prose(with_programs(task), resolve_link, has_anchors=True)
     try:
-        shown = load(path.parent)
+        loaded_exercise = load(path.parent)
     except BadExerciseError:  # a teacher's draft
         return render_template(
             "problem.html", title=title, text=_DRAFT.format(jobkit=jobkit(), name=name), task=html
         )
     return render_template(
         "exercise.html",
-        exercise=shown,
-        record=learner.progress().exercises.get(shown.id),
-        starter=shown.text("starter.py"),
+        exercise=loaded_exercise,
+        record=learner.progress().exercises.get(loaded_exercise.id),
+        starter=loaded_exercise.text("starter.py"),
         coloured=coloured,
         jupyter=learner.notebook_address(path.parent.name),
         name=name,
         title=title,
         task=html,
         about=first_words(html),
-        idea=None if shown.is_own else idea_of(name),
+        idea=None if loaded_exercise.is_own else idea_of(name),
         is_own_queue=path.parent.name == OWN_QUEUE_ID,
         is_shared=learner.is_shared(),
     )
@@ -157,7 +169,10 @@ def exercise(name: str) -> str:
 
 @texts.get("/starters/<name>.txt")
 def starter(name: str) -> Response:
-    """Send an exercise's starter. On a site it's a .txt file, since some hosts would run a .py file."""
+    """Send an exercise's starter code as plain text.
+
+    The URL ends in .txt, because some hosts of a static site would run a .py file.
+    """
     path = _task_files().get(name)
     if path is None or not (file := path.with_name("starter.py")).is_file():
         abort(404, "There is no such exercise.")
@@ -165,7 +180,10 @@ def starter(name: str) -> Response:
 
 
 def resolve_link(address: str) -> str | None:
-    """Return where a link leads: to a lesson, an exercise, the glossary, or an address on the web."""
+    """Return the URL for a Markdown link to a lesson, an exercise, the glossary or the web.
+
+    Return None for any other target.
+    """
     name = _name_in(address)
     if name in _LESSONS and not address.startswith(_ON_THE_WEB):
         return learner.lesson_address(name)
@@ -177,7 +195,10 @@ def _name_in(address: str) -> str:
 
 
 def _resolve_to_pages(address: str) -> str | None:
-    """Like `resolve_link`, for a learner who is reading a lesson's page, and so gets other lessons' pages."""
+    """Return the URL for a Markdown link, or None if its target has no page.
+
+    Unlike with `resolve_link`, a link to a lesson always leads to that lesson's web page, never to Jupyter.
+    """
     name = _name_in(address)
     if address.startswith(_ON_THE_WEB):
         return address

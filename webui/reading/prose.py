@@ -64,14 +64,17 @@ def prose(text: str, resolve: LinkResolver = lambda _: None, *, has_anchors: boo
 
 
 def coloured(source: str) -> Markup:
-    """Return Python source as HTML that Pygments has highlighted. No element spans two lines."""
+    """Return Python source as HTML that Pygments has highlighted.
+
+    No HTML element spans two lines.
+    """
     html = highlight(source, PythonLexer(stripnl=False), HtmlFormatter(nowrap=True, classprefix="py-"))
     return Markup(html.removesuffix("\n"))  # noqa: S704 - Pygments escapes
 
 
 @cache
 def markdown_parser() -> MarkdownIt:
-    """Return the parser: CommonMark with tables and highlighted Python, and without raw HTML."""
+    """Return the shared CommonMark parser, with tables and Python highlighting but without raw HTML."""
 
     def highlight_listing(code: str, language: str, _attributes: str) -> str:
         # A plain str: joined to Markup, the tags that the renderer puts around it would be escaped.
@@ -87,7 +90,7 @@ def _walk(tokens: list[Token]) -> Iterator[Token]:
 
 
 def _adapt_to_site(token: Token, resolve: LinkResolver) -> None:
-    """Change a token in place: its heading level, its link's target, or what a keyboard needs."""
+    """Adjust a Markdown token's heading level, link target or keyboard focus in place."""
     token.attrs.pop("style", None)  # a table column's alignment
     match token.type:
         case "heading_open" | "heading_close":
@@ -103,7 +106,10 @@ def _adapt_to_site(token: Token, resolve: LinkResolver) -> None:
 
 
 def _restore_allowed_tags(html: str) -> str:
-    """Unescape the tags for which Markdown has no syntax: exponents, and a lesson's folded solutions."""
+    """Unescape the `<sup>` and `<details>` tags, for which Markdown has no syntax.
+
+    Lessons use them for exponents and for collapsed solutions.
+    """
     html = _ESCAPED_SUP.sub(r"<sup>\1</sup>", html)
     return _ESCAPED_DETAILS.sub(r"<details><summary>\1</summary>\2</details>", html)
 
@@ -113,7 +119,10 @@ def _keep_flag_on_one_line(match: re.Match[str]) -> str:
 
 
 def add_anchors(tokens: list[Token]) -> None:
-    """Give each heading an id as GitHub does: "The `poll`" gets "the-poll", and a second one "the-poll-1"."""
+    """Give each heading the id that GitHub would give it.
+
+    "The `poll`" gets "the-poll", and a second heading with that text gets "the-poll-1".
+    """
     seen = Counter[str]()
     for token, heading in pairwise(tokens):
         if token.type == "heading_open":

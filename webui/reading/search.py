@@ -1,4 +1,4 @@
-"""What the manual's search looks through: the sections of its pages, the lessons, stories and exercises.
+"""Builds the manual's search index from its pages, the lessons, the stories and the exercises.
 
 The search itself runs in the browser, in `static/js/manual.js`, so a site of plain files has it too.
 """
@@ -25,7 +25,10 @@ _TAG = re.compile(r"</?(?:details|summary|small|sup)>")
 
 
 class Passage(TypedDict):
-    """One result that the search can give. `heading` is empty for the start of a page."""
+    """A piece of text that the search can find.
+
+    `heading` is empty for the start of a page.
+    """
 
     page: str
     heading: str
@@ -34,7 +37,10 @@ class Passage(TypedDict):
 
 
 def passages(manual: Iterable[tuple[Entry, str]]) -> Iterator[Passage]:
-    """Yield everything that can be found. `manual` has each page with its Markdown, without the title."""
+    """Yield every passage for the search index.
+
+    `manual` has each of the manual's pages with its Markdown, without the title.
+    """
     for entry, markdown in manual:
         yield from _manual_passages(entry, markdown)
     for idea in IDEAS.values():
@@ -63,7 +69,10 @@ def _exercise_passages(folder: Path) -> Iterator[Passage]:
 
 
 def _lesson_passages(idea: Idea) -> Iterator[Passage]:
-    """Yield a lesson's text cells, folded parts included. Each leads to its place on the lesson's page."""
+    """Yield the searchable passages of a lesson's Markdown cells, including collapsed parts.
+
+    Each passage links to its place on the lesson's page.
+    """
     notebook = json.loads((NOTEBOOKS / f"{idea.lesson}.ipynb").read_text(encoding="utf-8"))
     page = f"{idea.title} (lesson {idea.number})"
     heading = ""
@@ -73,7 +82,9 @@ def _lesson_passages(idea: Idea) -> Iterator[Passage]:
         text = _TAG.sub("", without_jupyter("".join(cell["source"])))
         if cell is notebook["cells"][0]:
             _, below_title = split_title(text)
-            _facts, _, text = below_title.strip().partition("\n\n")  # those name other lessons
+            _facts, _, text = below_title.strip().partition(
+                "\n\n"
+            )  # the facts would match other lessons' names
             href = url_for("texts.lesson", name=idea.lesson)
         else:
             href = url_for("texts.lesson", name=idea.lesson, _anchor=f"at-{cell['id']}")

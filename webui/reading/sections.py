@@ -23,7 +23,10 @@ _NEGATION = re.compile(r"\bnot\b|n't", re.IGNORECASE)
 
 
 class Section(NamedTuple):
-    """A heading, and the plain text up to the next one. The text before the first heading has level 0."""
+    """A heading, and the plain text up to the next heading.
+
+    The text before the first heading has level 0.
+    """
 
     level: int
     anchor: str
@@ -33,12 +36,12 @@ class Section(NamedTuple):
 
 @lru_cache(maxsize=128)
 def sections(text: str) -> tuple[Section, ...]:
-    r"""Return a text's sections, with the anchors that `prose` gives their headings.
+    r"""Split Markdown into sections at its headings, each with the anchor that `render_markdown` gives it.
 
     >>> sections("Read on.\n\n## The `poll`\n\nIt **leases** a job.")[1]
     Section(level=2, anchor='the-poll', heading='The poll', text='It leases a job.')
 
-    A table's cell gets its column's title if that negates it: a search result shows the row alone.
+    A table cell repeats its column's title if that is negative, since a search result shows the row alone.
 
     >>> sections("| Promised | Not promised |\n|-|-|\n| at least once | exactly once |")[0].text.split("\n")[1]
     'at least once · Not promised: exactly once'
@@ -46,10 +49,10 @@ def sections(text: str) -> tuple[Section, ...]:
     # The tokens are a flat list: an opening tag, an "inline" token with the text, a closing tag, and so on.
     tokens = markdown_parser().parse(text)
     add_anchors(tokens)
-    borders = [index for index, token in enumerate(tokens) if token.type == "heading_open"] + [len(tokens)]
+    boundaries = [index for index, token in enumerate(tokens) if token.type == "heading_open"] + [len(tokens)]
 
-    result = [Section(level=0, anchor="", heading="", text=_plain_text(tokens[: borders[0]]))]
-    for start, end in pairwise(borders):
+    result = [Section(level=0, anchor="", heading="", text=_plain_text(tokens[: boundaries[0]]))]
+    for start, end in pairwise(boundaries):
         opening, heading, *body = tokens[start:end]
         level = int(opening.tag.removeprefix("h"))
         result.append(Section(level, str(opening.attrs["id"]), _inline_text(heading), _plain_text(body)))
@@ -62,7 +65,7 @@ def _plain_text(tokens: Sequence[Token]) -> str:
 
 
 def _text_pieces(tokens: Sequence[Token]) -> Iterator[str]:
-    """Yield each token's text. Diagrams are left out."""
+    """Yield the plain text of each token, except for Mermaid diagrams."""
     column_titles: list[str] = []  # of the current table
     column = 0
     previous_type = ""
@@ -85,5 +88,5 @@ def _text_pieces(tokens: Sequence[Token]) -> Iterator[str]:
 
 
 def _inline_text(token: Token) -> str:
-    """Return the text inside an inline token, without its markup and on one line; "" for any other token."""
+    """Return an inline token's text on one line and without markup, or "" for any other token."""
     return "".join(" " if child.type == "softbreak" else child.content for child in token.children or [])

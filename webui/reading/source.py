@@ -31,7 +31,7 @@ class Line(NamedTuple):
 
 @cache
 def source_files() -> dict[str, Path]:
-    """Return the files that can be shown, by their names below `jobqueue/`."""
+    """Return the source files that the board can display, by their path relative to `jobqueue/`."""
     top = Path(jobqueue.__file__).parent
     files = {}
     for folder in _FOLDERS:
@@ -42,7 +42,10 @@ def source_files() -> dict[str, Path]:
 
 @cache
 def blocks_of(name: str) -> list[list[Line]]:
-    """Return a file's lines in blocks. A whole function is one block, and so is each other line."""
+    """Return a source file's highlighted lines, grouped into blocks.
+
+    Each function is one block. Each line outside a function is a block of its own.
+    """
     text = source_files()[name].read_text(encoding="utf-8")
     function_ends = _function_ends(text)
     blocks: list[list[Line]] = []
@@ -56,7 +59,10 @@ def blocks_of(name: str) -> list[list[Line]]:
 
 
 def _function_ends(source: str) -> dict[int, int]:
-    """Return each function's last line number by its first, which can be a decorator's."""
+    """Return a dict from each function's first line number to its last line number.
+
+    The first line is that of the first decorator, if there is one.
+    """
     ends = {}
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.FunctionDef):
