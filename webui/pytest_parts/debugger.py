@@ -20,22 +20,28 @@ from webui.cli.terminal import say, show
 
 
 def wants_debugger(config: pytest.Config, *, has_passed: bool) -> bool:
-    """Return whether the learner has asked to debug a check. --pdb applies only to one that has failed."""
+    """Return whether the learner has asked to debug a check.
+
+    --pdb applies only to a check that has failed.
+    """
     if config.getoption("usepdb", default=False) and not has_passed:
         return True
     return bool(config.getoption("trace", default=False)) or has_editor_debugger()
 
 
 def debug(item: pytest.Item, checked: Checked, check: CheckResult, report_lines: list[Line]) -> None:
-    """Show the report, and run the check under the debugger. If the learner quits, pytest stops after it."""
+    """Print the report, and run the check again under the debugger.
+
+    If the learner quits the debugger, pytest stops after this check.
+    """
     session = Session(checked.exercise, checked.answer, checked.text)
     with _uncaptured(item.config):
         say()
         show(report_lines)
         try:
             plan = session.plan(check)
-        except CannotDebugError as refusal:
-            show(wrapped(str(refusal), "strong"))
+        except CannotDebugError as error:
+            show(wrapped(str(error), "strong"))
             return
         if not debug_check(session, plan):
             # `pytest.exit` would drop this check's verdict, and the run would end with "16 passed".
@@ -44,7 +50,10 @@ def debug(item: pytest.Item, checked: Checked, check: CheckResult, report_lines:
 
 @contextmanager
 def _uncaptured(config: pytest.Config) -> Iterator[None]:
-    """Give the terminal back for a while, with its input, which `capsys.disabled` keeps."""
+    """Suspend pytest's capture of input and output for the duration of the `with` block.
+
+    `capsys.disabled` isn't enough, because it keeps capturing the input.
+    """
     capture = config.pluginmanager.getplugin("capturemanager")
     if capture is not None:
         capture.suspend_global_capture(in_=True)

@@ -19,15 +19,15 @@ from exercises.grader.reports.explanation import named_cause
 def failure_report(checked: Checked, check: CheckResult) -> list[Line]:
     """Return the report on one failed check of an answer."""
     result = checked.result
-    first = result.reported_check
-    if first is None or first.name == check.name:
+    reported = result.reported_check
+    if reported is None or reported.name == check.name:
         from webui.cli.board_link import watch_line_of  # noqa: PLC0415 - the HTTP client is slow to load
 
         return checked.report(watch_line_of(checked))
 
-    about_this = _AboutOneCheck(result.exercise, result.path, result.checks, chosen=check)
-    lines = report.lines(about_this, checked.exercise, hints=False, commands=False)
-    advice = f"Start with the check {first.name}."
+    single_result = _AboutOneCheck(result.exercise, result.path, result.checks, chosen=check)
+    lines = report.lines(single_result, checked.exercise, hints=False, commands=False)
+    advice = f"Start with the check {reported.name}."
     if result.diagnosis and not result.diagnosis.rivals:
         advice += f" {named_cause(result.diagnosis.title, is_proved=result.diagnosis.is_proved)}"
     return [*lines, *wrapped(advice)]
@@ -41,5 +41,5 @@ class _AboutOneCheck(Result):
 
     @property
     def reported_check(self) -> CheckResult | None:
-        """The chosen check."""
+        """The check that the report explains."""
         return self.chosen

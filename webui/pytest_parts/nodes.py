@@ -1,4 +1,4 @@
-"""pytest's nodes for a learner's answer: an `Answer` for the file, and below it a `CheckItem` for each check.
+"""Defines pytest's nodes for a learner's answer file (`Answer`) and for each of its checks (`CheckItem`).
 
 The grader runs once for each answer, when the first check needs it. An item only shows one verdict of that run.
 """
@@ -38,7 +38,10 @@ class _CheckFailedError(pytest.fail.Exception, bdb.BdbQuit):  # type: ignore[nam
 
 
 class Answer(pytest.Module):
-    """A learner's answer to one exercise. If the answer consists of tests, those are collected too."""
+    """The pytest collector for a learner's answer to one exercise.
+
+    If the answer consists of tests, those are collected too.
+    """
 
     has_failed_check = False  # set by the first `CheckItem` that fails
 
@@ -49,7 +52,10 @@ class Answer(pytest.Module):
 
     @cached_property
     def checked(self) -> Checked:
-        """The grader's run, made when the first check needs it."""
+        """The answer with its grading result.
+
+        The grader runs on first access, when the first check needs the result.
+        """
         answer = AnswerFile.of(self.exercise, self._work_folder())
         # `pytest answers` checks them all, but `jobkit hint` should stay with the one that's being edited.
         checked = check_answer(
@@ -60,27 +66,32 @@ class Answer(pytest.Module):
 
     @cached_property
     def printed(self) -> dict[str, str]:
-        """What the answer has printed in each check. The grader's run fills it."""
+        """The text that the answer printed, by check name.
+
+        The grader fills this dict when it runs.
+        """
         return {}
 
     @cached_property
     def chosen_failures(self) -> set[str]:
-        """The names of the checks that this run of pytest includes, and that neither pass nor wait."""
-        chosen = [item for item in self.session.items if isinstance(item, CheckItem) and item.path == self.path]
-        names = {item.name for item in chosen}
+        """The names of the checks that this pytest run selected, and that neither passed nor were skipped."""
+        selected = [
+            item for item in self.session.items if isinstance(item, CheckItem) and item.path == self.path
+        ]
+        names = {item.name for item in selected}
         return names - {*self.checked.result.named(Verdict.PASS), *self.checked.result.named(Verdict.SKIPPED)}
 
-    def awaited_by(self, waiting: CheckResult) -> CheckResult:
-        """Return the check that holds up a skipped one, directly or through other skipped checks."""
+    def awaited_by(self, skipped_check: CheckResult) -> CheckResult:
+        """Return the failing check that caused `skipped_check` to be skipped, directly or indirectly."""
         results = {result.name: result for result in self.checked.result.checks}
-        needs = next(check.needs for check in self.exercise.checks if check.name == waiting.name)
+        needs = next(check.needs for check in self.exercise.checks if check.name == skipped_check.name)
         for need in (results[name] for name in needs):
             if need.verdict is not Verdict.PASS:
                 return self.awaited_by(need) if need.verdict is Verdict.SKIPPED else need
-        return self.checked.result.reported_check or waiting  # it waits for a task that isn't begun
+        return self.checked.result.reported_check or skipped_check  # its task isn't started yet
 
     def _work_folder(self) -> Path:
-        """Return the folder that has `answers/`, as a report shows it."""
+        """Return the folder that contains `answers/`, as a relative path if possible, for use in reports."""
         try:
             return Path(os.path.relpath(self.path.parents[1]))
         except ValueError:  # on another drive
@@ -116,7 +127,7 @@ class CheckItem(pytest.Item):
 
     @property
     def result(self) -> CheckResult:
-        """This check's part of the grader's run."""
+        """The grader's result for this check."""
         try:
             results = self.parent.checked.result.checks
         except ExerciseError as problem:
@@ -125,7 +136,10 @@ class CheckItem(pytest.Item):
 
     @property
     def reason_to_skip(self) -> str:
-        """Why this check is skipped; empty if it isn't. It's skipped only if another one fails the run."""
+        """The reason for pytest to skip this check, or "" to run it.
+
+        A check is skipped only if another check makes the pytest run fail.
+        """
         result = self.result
         answer = self.parent
         if answer.has_failed_check and _cannot_load(answer.checked.result):
@@ -141,7 +155,10 @@ class CheckItem(pytest.Item):
         return ""
 
     def runtest(self) -> None:
-        """Fail with the report, unless the check has passed. If a debugger was asked for, run that first."""
+        """Fail with the grader's report, unless the check has passed.
+
+        If the learner asked for a debugger, the check first runs again in the debugger.
+        """
         result = self.result
         printed = self.parent.printed.get(self.name)
         if printed and (self.config.getoption("capture") == "no" or not result.printed):  # or the report has it
@@ -163,7 +180,10 @@ class CheckItem(pytest.Item):
             raise _CheckFailedError("\n".join(line.text for line in lines))
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
-        """Show the report alone. pytest's closing list gets the broken promise, and not the report's title."""
+        """Represent a failure by the grader's report alone.
+
+        pytest's short summary shows why the check failed, instead of the report's title.
+        """
         failure = super().repr_failure(excinfo, style)
         crash = getattr(failure, "reprcrash", None)  # the one line for that list, and its place
         if crash is not None and excinfo.errisinstance(pytest.fail.Exception):
