@@ -1,7 +1,7 @@
-"""Turns the failure of a helper that got a wrong argument into a sentence about that argument.
+"""Explains which argument was wrong when a `lesson` helper fails.
 
-The helper's type hints say what is right. They're read only after it has failed, so a call that works with
-something else, such as a list of events for a log, is never refused.
+The helper's type hints define the valid arguments. They're read only after the helper has failed, so a call
+that works with another type, such as a list of events in place of a log, is never rejected.
 """
 
 import inspect
@@ -30,7 +30,7 @@ _NOUNS: dict[object, str] = {
 
 
 def with_explanation(helper: Callable[..., Any]) -> Callable[..., Any]:
-    """Wrap a helper. If it fails with an argument of a wrong type, it raises a `TypeError` that says so."""
+    """Wrap a helper so that a failure caused by a wrong argument raises a `TypeError` that explains it."""
 
     @wraps(helper)
     def call(*args: object, **kwargs: object) -> object:
@@ -46,7 +46,7 @@ def with_explanation(helper: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def _mistake(helper: Callable[..., Any], args: Sequence[object], kwargs: Mapping[str, object]) -> str | None:
-    """Return a sentence on the first wrong argument; None if all look right."""
+    """Return a sentence about the first wrong argument, or None if all arguments match the type hints."""
     signature = inspect.signature(helper)
     try:
         arguments = signature.bind(*args, **kwargs).arguments
@@ -55,7 +55,7 @@ def _mistake(helper: Callable[..., Any], args: Sequence[object], kwargs: Mapping
 
     for name, given in arguments.items():
         parameter = signature.parameters[name]
-        kinds = _classes_of(parameter.annotation)
+        allowed_types = _classes_of(parameter.annotation)
         values = [given]
         if parameter.kind is parameter.VAR_POSITIONAL:
             values = given
@@ -63,10 +63,12 @@ def _mistake(helper: Callable[..., Any], args: Sequence[object], kwargs: Mapping
             values = given.values()
 
         for value in values:
-            if not isinstance(value, kinds):
-                wanted = " or ".join(dict.fromkeys(_noun(kind) for kind in kinds if kind is not NoneType))
+            if not isinstance(value, allowed_types):
+                wanted = " or ".join(
+                    dict.fromkeys(_noun(kind) for kind in allowed_types if kind is not NoneType)
+                )
                 found = _noun(Callable if inspect.isroutine(value) else type(value))
-                return f"`{name}` must be {wanted}, but it's {found}{_advice(value, kinds)}"
+                return f"`{name}` must be {wanted}, but it's {found}{_advice(value, allowed_types)}"
     return None
 
 
@@ -82,20 +84,21 @@ def _classes_of(hint: Any) -> tuple[type, ...]:
 
 
 def _noun(kind: Any) -> str:
+    """Return a type's everyday name with its article, such as "a number" for `int`."""
     article = "an" if kind.__name__[0] in "AEIOUaeiou" else "a"
     return _NOUNS.get(kind, f"{article} {kind.__name__}")
 
 
-def _advice(value: object, kinds: Collection[object]) -> str:
-    """Return a second sentence for a common slip; an empty one for any other."""
-    if Callable in kinds or type in kinds:
+def _advice(value: object, allowed_types: Collection[object]) -> str:
+    """Return a hint to append to the error message if `value` is a common mistake, or else ""."""
+    if Callable in allowed_types or type in allowed_types:
         return ". Pass only its name, without quotes or parentheses"
-    if JobQueue in kinds and hasattr(value, "poll") and not isinstance(value, type):
+    if JobQueue in allowed_types and hasattr(value, "poll") and not isinstance(value, type):
         return " of your own, which lacks the kit's event log. To see what it does, call lesson.board(queue)"
     if callable(value):
         return ". To call it, add parentheses"
-    if isinstance(value, ManualClock) and int in kinds:
+    if isinstance(value, ManualClock) and int in allowed_types:
         return ". Pass clock.now() instead"
-    if isinstance(value, Lease | JobView) and str in kinds:
+    if isinstance(value, Lease | JobView) and str in allowed_types:
         return '. A job\'s id looks like "J1"'
     return ""

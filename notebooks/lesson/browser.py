@@ -1,4 +1,4 @@
-"""What a notebook does differently in JupyterLite: it runs `jobkit` in its kernel, and talks to the site.
+"""Supports notebooks in JupyterLite, which run `jobkit` in the kernel and link to the course's site.
 
 `jobkit site --lite` puts JupyterLite into a folder of the course's site. After `jobkit lite`, it stands alone.
 The site has the page "Build your own queue" unless a teacher has replaced ex18. That page has its own answer.
@@ -41,12 +41,16 @@ def has_build_page() -> bool:
 
 
 def add_commands(shell: Any) -> None:
-    """Let a cell run `!jobkit ...`. It works without the `!` too, since reports print it for a terminal."""
+    """Let a cell run `!jobkit ...`.
+
+    The command also works without the `!`, because reports print it as it's typed in a terminal.
+    """
     shell.system = _shell_command
     shell.register_magic_function(lambda line: _shell_command(f"jobkit {line}"), magic_name="jobkit")
 
 
 def _shell_command(line: str) -> None:
+    """Run a cell's `!jobkit ...` line in this kernel, or print which commands a browser supports."""
     match shlex.split(line, comments=True):
         case ["jobkit", command, *arguments] if command in _COMMANDS:
             output = _TextOnly(sys.stdout)
@@ -59,14 +63,17 @@ def _shell_command(line: str) -> None:
 
 
 class _TextOnly(io.StringIO):
-    """Passes text on. The kernel's own stream accepts bytes, so Click sends those, and they get lost."""
+    """A stream that forwards text to another stream, and rejects bytes.
+
+    The kernel's own stream accepts bytes, so Click would send bytes, which get lost.
+    """
 
     def __init__(self, stream: TextIO) -> None:
         super().__init__()
         self._stream = stream
 
     def write(self, text: str) -> int:
-        length = super().write(text)  # refuses bytes
+        length = super().write(text)  # raises for bytes
         self._stream.write(text)
         return length
 
@@ -80,6 +87,7 @@ def jobkit(arguments: Sequence[str]) -> tuple[str, int]:
 
 
 def _run(arguments: Sequence[str]) -> int:
+    """Run the `jobkit` command line, send the progress to the site, and return the exit code."""
     from webui.cli import main  # noqa: PLC0415 - slow to load, and only exercises need it
 
     if has_build_page():
@@ -93,7 +101,11 @@ def _run(arguments: Sequence[str]) -> int:
 
 @contextmanager
 def time_limit(answer: Path) -> Iterator[None]:
-    """Stop an endless loop in an answer's demo, which no check runs. Elsewhere, Jupyter's stop button does."""
+    """In a browser, stop an answer's top-level demo code if it runs for too long.
+
+    No check runs the demo, so no check can catch an endless loop in it. Outside a browser, the learner can use
+    Jupyter's stop button.
+    """
     if not grader.IN_BROWSER:
         yield
         return
@@ -105,10 +117,13 @@ def time_limit(answer: Path) -> Iterator[None]:
 
 
 def below_report(exercise: Exercise, answer: Path) -> Shown:
-    """Return the links that download an answer, and lead back to the site."""
-    words = f"Download {answer.name} to hand in"
+    """Return the links below a check's report, which download the answer and lead back to the site.
+
+    If the next step can't run in this notebook, a card says where it can.
+    """
+    download_label = f"Download {answer.name} to hand in"
     content = f"data:text/x-python;base64,{b64encode(answer.read_bytes()).decode()}"
-    links = [tag("a", words, href=content, download=answer.name), site_link("course", "Course map")]
+    links = [tag("a", download_label, href=content, download=answer.name), site_link("course", "Course map")]
     is_own_queue = exercise.id == OWN_QUEUE_ID
     if is_own_queue and has_build_page():
         links.append(site_link("build", "Build your own queue"))
@@ -133,11 +148,11 @@ def below_report(exercise: Exercise, answer: Path) -> Shown:
         html += tag(
             "p", raw=f"A zombie's invoice is still paid twice. To learn the fix, continue with {lesson}."
         )
-    return Shown(html, words)
+    return Shown(html, download_label)
 
 
 def _move_to_the_page(step: str, note: str) -> str:
-    """Return a card that says where a step runs, and how to take the answer there."""
+    """Return an HTML card that says that a step runs on the build page, and how to move the code there."""
     page = site_link("build", "Build your own queue")
     where = f"{step} runs on the page {page}. {note}"
     how = (
@@ -148,13 +163,13 @@ def _move_to_the_page(step: str, note: str) -> str:
 
 
 def task_address(task: int, exercise: str = OWN_QUEUE) -> str:
-    """Return the URL of a task of the learner's own queue, on the site's page."""
+    """Return the URL of a task on the site's page "Build your own queue"."""
     page = "build" if exercise == OWN_QUEUE else f"build/{exercise}"
     return f"{_site_address()}{page}.html?task={task}"
 
 
 def site_link(page: str, words: str) -> str:
-    """Return an HTML link to a page of the site, such as "missions/zombie"; empty if there is no site."""
+    """Return an HTML link to a page of the site, such as "missions/zombie", or "" if there is no site."""
     if _STANDS_ALONE:
         return ""
     name, mark, anchor = page.partition("#")
@@ -162,13 +177,20 @@ def site_link(page: str, words: str) -> str:
 
 
 def _site_address() -> str:
-    """Return the site's whole URL: JupyterLab takes a relative link for one of the learner's files."""
+    """Return the site's absolute URL.
+
+    JupyterLab would treat a relative link as one of the learner's files.
+    """
     worker = str(import_module("js").location.href) if grader.IN_BROWSER else ""
     return urljoin(f"{worker.rpartition('/extensions/')[0]}/", "..")
 
 
 def share_progress(progress: Progress, *, with_path: bool = False) -> None:
-    """Tell the site which of its pages are done. A kernel can't reach its storage, so visitor.js listens."""
+    """Send the list of the learner's finished pages to the course's site.
+
+    A kernel can't reach the site's storage, so this broadcasts a message that visitor.js receives. With
+    `with_path`, the message includes the chosen learning path.
+    """
     if not grader.IN_BROWSER or _STANDS_ALONE:
         return
     course = PATHS[WHOLE_COURSE]

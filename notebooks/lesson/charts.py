@@ -1,4 +1,7 @@
-"""The lessons' charts: bars in rows that share one scale, on a card. `drawing/plot.py` draws them."""
+"""Builds the lessons' bar charts, whose rows share one scale.
+
+`drawing/plot.py` does the drawing.
+"""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
@@ -7,7 +10,7 @@ from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
 
 _MOST_NAMES = 6
-"""Up to this many bars with names, as opposed to numbers, all keep them on a narrow screen."""
+"""With at most this many bars, every bar keeps its text label, even on a narrow screen."""
 
 
 def bars(
@@ -30,10 +33,10 @@ def bars(
         title: what is counted.
         axis: what the labels are, below the last row.
         words: how a number is written, such as `lesson.seconds` for durations.
-        full: how much a bar of full height stands for, so that pictures can be compared; else their highest.
-        looks: colours, by a row's name or a label: "good", "bad", "other", "followed", "H", "N" or "L".
+        full: the value of a full-height bar, so that charts can be compared. The default is the highest value.
+        looks: colors, by a row's name or a label: "good", "bad", "other", "followed", "H", "N" or "L".
         limit: the name and the height of a dashed line across the first row.
-        says: a sentence to stand below it.
+        says: a sentence to show below the chart.
     """
     if any(len(row) != len(labels) for row in rows.values()):
         raise ValueError(f"bars: each row needs {len(labels)} numbers, one for each label")
@@ -69,7 +72,7 @@ def chart_card(title: str, parts: Iterable[str], says: str = "") -> str:
 
 
 def legend(looks: Mapping[str, str]) -> str:
-    """Return the line above a plot as HTML: each name, with a sample of its look."""
+    """Return a plot's legend as HTML, given the color style of each name."""
     entries = (tag("span", raw=f"{plot.key(look)} {tag('span', name)}") for name, look in looks.items())
     return tag("div", raw="".join(entries), cls="ch-legend")
 
@@ -77,7 +80,7 @@ def legend(looks: Mapping[str, str]) -> str:
 def _describe_peak(
     name: str, row: Sequence[int], labels: Sequence[str], axis: str, words: Callable[[int], str]
 ) -> str:
-    """Return where a row is highest, for screen readers."""
+    """Return a sentence for screen readers that says where a row of bars is highest."""
     if not any(row):
         return f"{name} is 0 throughout"
     where = labels[row.index(max(row))]

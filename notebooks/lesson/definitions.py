@@ -22,7 +22,10 @@ _DEFINED: dict[str, object] = {}
 
 
 def define(shell: Any, source: str, file: Path) -> str:
-    """Run an answer, and copy its names into the notebook. Return a note on imported names left unchanged."""
+    """Run an answer, and copy its top-level names into the notebook.
+
+    Names that the notebook has imported stay unchanged. Return a note that lists those names, or "".
+    """
     notebook = shell.user_ns
     not_copied = []
     for name, value in _run_answer(shell, source, file).items():
@@ -40,7 +43,10 @@ def define(shell: Any, source: str, file: Path) -> str:
 
 
 def _run_answer(shell: Any, source: str, file: Path) -> dict[str, Any]:
-    """Run an answer as a program, and return its variables. If it fails, show the traceback and go on."""
+    """Run an answer as a program, and return its variables.
+
+    If the answer raises an error, show the traceback, and return the variables defined so far.
+    """
     namespace: dict[str, Any] = {"__name__": "__main__", "__file__": str(file)}
     # The shell's cache keeps these lines for tracebacks, also after the file has changed.
     cached_name = shell.compile.cache(source)
@@ -71,7 +77,10 @@ def _is_imported(name: str, notebook: dict[str, Any]) -> bool:
 
 @contextmanager
 def _importing_from(answers: Path) -> Iterator[None]:
-    """Let the answer import the learner's modules beside it. They're read afresh each time, as in the check."""
+    """Let an answer import the learner's other modules from the folder `answers`.
+
+    The modules are unloaded afterward, so each run reads them again, as the check does.
+    """
     before = set(sys.modules)
     sys.path.append(str(answers))
     try:

@@ -1,9 +1,10 @@
-"""What every output of a lesson is made of: `Shown`, which is HTML with a text fallback, cards and text."""
+"""The building blocks of a lesson's outputs, such as `Shown`, cards and formatted text."""
 
 import re
 import time
 from collections.abc import Iterable, Sequence
 from html import escape
+from typing import Literal
 
 from pygments.lexers import get_lexer_by_name
 from pygments.token import Token
@@ -38,11 +39,11 @@ _COLOURS = {
     Token.Literal.Number: "var(--jp-mirror-editor-number-color,#2e8b57)",
     Token.Comment: "var(--jp-mirror-editor-comment-color,#5f8787)",
 }
-"""The CSS colour of each kind of code token: JupyterLab's, or else one readable on light and dark."""
+"""The CSS color of each kind of code token. Outside JupyterLab, the fallbacks suit light and dark themes."""
 
 
 class Shown:
-    """What a notebook shows in a cell's output: `html` on a page, `text` in a terminal.
+    """A cell's output, as `html` for a web page and as `text` for a terminal.
 
     The lesson's page on the board, where no cell can be run, shows `essay` instead. If that is None, the page
     shows `html`, and if it's "", nothing.
@@ -60,16 +61,19 @@ class Shown:
         return self.html
 
 
-def scroll_here(place: str = "start") -> str:
-    """Return HTML that brings its parent into sight, once: after Shift+Enter, a verdict can be off the screen.
+def scroll_here(place: Literal["start", "center"] = "start") -> str:
+    """Return HTML that scrolls its parent element into view once.
 
-    `place` is where in the window, "start" or "center".
+    After Shift+Enter, a verdict could otherwise be off the screen. `place` is the position in the window.
     """
     return tag("style", id=f"report-{time.time_ns()}", onload=_SCROLL % place, raw="/**/")
 
 
 def card(parts: Iterable[str], *, right: bool | None = None) -> str:
-    """Return HTML parts in a card whose edge is green if `right`, amber if it's False, and blue if None."""
+    """Wrap HTML fragments in a bordered box.
+
+    Its left edge is green if `right` is True, amber if it's False, and blue if it's None.
+    """
     style = (
         f"border:1px solid {PALETTE['edge']};border-left:6px solid {_EDGE_COLOURS[right]};border-radius:8px;"
     )
@@ -82,20 +86,23 @@ def message_card(lines: Sequence[str], *, right: bool | None = None) -> Shown:
 
 
 def empty_log_card() -> Shown:
-    """Return the advice for a picture whose log has no events."""
+    """Return a card that explains that an empty event log leaves nothing to draw."""
     return message_card(
         ["Nothing to draw: the log is empty. Create the queue with JobQueue(..., log=log), and submit a job."]
     )
 
 
 def picture(svg: str, share: float = 1) -> str:
-    """Wrap an SVG in HTML that takes `share` of the width, and that scrolls in a narrow notebook."""
+    """Wrap an SVG in HTML that scrolls sideways in a narrow notebook.
+
+    `share` is the fraction of the notebook's width that the SVG takes.
+    """
     wide = svg.replace("<svg ", f'<svg style="min-width:{640 * share:.0f}px;width:{share:.0%}" ', 1)
     return tag("div", raw=wide, style="overflow-x:auto;contain:inline-size")
 
 
 def coloured(source: str, language: str = "python") -> str:
-    """Return code as HTML, in the colours of the notebook's own cells."""
+    """Return source code as syntax-highlighted HTML, in the colors of the notebook's own cells."""
     parts = []
     for kind, text in get_lexer_by_name(language, stripnl=False, ensurenl=False).get_tokens(source):
         colour = next((colour for family, colour in _COLOURS.items() if kind in family), None)
@@ -104,7 +111,7 @@ def coloured(source: str, language: str = "python") -> str:
 
 
 def rich(text: str) -> str:
-    """Return text as HTML, with `code`, **bold** and *stress* as Markdown has them; all else stays text."""
+    """Convert Markdown's `code`, **bold** and *italics* to HTML, and escape all other text."""
     html = re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))
     html = re.sub(r"\*\*([^*]+)\*\*", r"<b>\1</b>", html)
     return re.sub(r"\*(\S[^*]*\S)\*", r"<i>\1</i>", html)

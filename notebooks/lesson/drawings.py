@@ -1,7 +1,7 @@
-"""Box diagrams for lessons: a band cycle's rounds, and a crash between a worker's steps.
+"""Draws box diagrams of a priority cycle's rounds, and of a crash between a worker's steps.
 
-They use the board's colours: a box's body says its state, and its cap says who it is. Numbers are pixels from
-the top left; `shapes.py` has the shapes and their looks.
+They use the board's colors. A box's body shows the job's state, and the strip at its top shows the band.
+Coordinates are pixels from the top left. `shapes.py` has the shapes and their styles.
 """
 
 from collections.abc import Mapping, Sequence
@@ -20,12 +20,14 @@ _ORDER_SPACING = 112
 
 
 def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
-    """Draw hand-outs in the slots of a cycle, one row for each round. A skipped slot is dashed.
+    """Draw deliveries in the slots of a priority cycle, with one row for each round.
+
+    A skipped slot is dashed.
 
     Args:
         cycle: the slots, such as "HHHNNL".
-        bands: the band of each job that the queue handed out, in order.
-        yours: the index in `bands` of a job to point out.
+        bands: the band of each job that the queue delivered, in order.
+        yours: the index in `bands` of a job to highlight.
     """
     if not set(bands) <= set(cycle):
         raise ValueError(f"rounds: the cycle {cycle} must have a slot for each of {bands}")

@@ -1,4 +1,4 @@
-"""Renders the output of an `%%exercise` cell: the check's report, with a Hint button or the next step.
+"""Renders the check's report below an `%%exercise` cell, with a Hint button or the next step.
 
 `magic.py` shows a `FailedCheck`, or what `passed` returns. `progress.py` uses the links at a lesson's end too.
 """
@@ -50,7 +50,7 @@ def text_of(lines: Sequence[Line]) -> str:
 
 
 def listing(text: str, report: Sequence[Line] = (), closing: str = "") -> str:
-    """Return a text, a report's lines and closing words as one HTML listing, with the report's links."""
+    """Return `text`, a report's lines and `closing` as one HTML `<pre>` block, with clickable links."""
     html = escape(text)
     for line in report:
         row = escape(line.text)
@@ -64,7 +64,10 @@ def listing(text: str, report: Sequence[Line] = (), closing: str = "") -> str:
 
 
 class Checked(Shown):
-    """The report on an answer. Its output says when the cell ran, so `jobkit grade` finds the newest answer."""
+    """A check's report on an answer, as a cell's output.
+
+    Its metadata records when the cell ran, so that `jobkit grade` can find the newest answer.
+    """
 
     def __init__(self, html: str, text: str) -> None:
         super().__init__(html, text)
@@ -78,11 +81,11 @@ class FailedCheck(Checked):
     """The report on an answer that isn't right yet.
 
     Args:
-        notes: what the notebook itself has to say first.
+        notes: messages to show above the report.
         feedback: the report.
         short: the exercise, such as "ex03".
         hint: returns the hints so far, and one more.
-        task: the current task's Markdown, if the exercise is shown task by task. It's folded unless it's new.
+        task: the current task's Markdown, if the exercise is shown task by task. Only a new task is expanded.
         lesson: the lesson to read before a new task.
         pay_once: the line that offers "Pay once" before that lesson.
     """
@@ -100,7 +103,7 @@ class FailedCheck(Checked):
     ) -> None:
         self._hint = hint
         self._links = ""
-        words = notes + text_of(feedback.lines)
+        plain_text = notes + text_of(feedback.lines)
         if task and feedback.task_done:
             done, points = feedback.task_done
             self._report = card([tag("b", done.text), tag("div", points.text)], right=True)
@@ -109,16 +112,16 @@ class FailedCheck(Checked):
             self._report += card([rendered(f"{task}\n\n{_GO_ON}")])
             if steps := _before_task(pay_once, lesson):
                 self._links = card([step.html for step in steps])
-                words += "".join(f"{step.text}\n\n" for step in steps)
-            words += f"{task}\n\n{_GO_ON}"
+                plain_text += "".join(f"{step.text}\n\n" for step in steps)
+            plain_text += f"{task}\n\n{_GO_ON}"
         else:
             closing = "Change the cell, and run it again."
-            words += closing
+            plain_text += closing
             self._report = card([listing(notes, feedback.lines, closing)], right=False)
             if task:
                 self._report += _folded("Read the task again", rendered(task))
         advice = f"For a hint, run this in another cell: !jobkit hint {short}"
-        super().__init__(self._links + self._report + listing(advice), f"{words} {advice}")
+        super().__init__(self._links + self._report + listing(advice), f"{plain_text} {advice}")
 
     def _ipython_display_(self) -> None:
         from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
@@ -146,7 +149,7 @@ class FailedCheck(Checked):
 
 
 def _before_task(pay_once: Line | None, lesson: Idea | None) -> list[Shown]:
-    """Return the steps to take before a new task, each with its link."""
+    """Return links to whichever of "Pay once" and a lesson the learner should do before a new task."""
     steps = []
     if pay_once:
         steps.append(Shown(listing("", [pay_once]), pay_once.text))
@@ -161,33 +164,39 @@ def _before_task(pay_once: Line | None, lesson: Idea | None) -> list[Shown]:
 
 
 def folded_report(notes: str, feedback: Feedback, task: str) -> Shown:
-    """Return a short output for an answer whose page shows the task and the checks."""
-    words = "Saved. The pinned page shows your task and its checks."
+    """Return a collapsed report, for an exercise whose pinned page already shows the task and the checks."""
+    message = "Saved. The pinned page shows your task and its checks."
     details = _folded("Show the report and the current task here", listing("", feedback.lines) + rendered(task))
-    parts = [listing(notes) if notes else "", tag("div", words), details]
-    return Checked(card(parts), f"{notes}{text_of(feedback.lines)}{words}")
+    parts = [listing(notes) if notes else "", tag("div", message), details]
+    return Checked(card(parts), f"{notes}{text_of(feedback.lines)}{message}")
 
 
 def passed(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
-    """Return the report on a right answer, with a link to what comes next. `work` contains `answers/`."""
+    """Return the report on a correct answer, with a link to the next step.
+
+    `work` is the folder that contains `answers/`.
+    """
     progress = Progress.read(work)
     step = _next_step(done, progress)
     parts = [listing(notes, feedback.lines)]
-    words = notes + text_of(feedback.lines)
-    if done.id != OWN_QUEUE_ID:  # that ends with one next step
+    plain_text = notes + text_of(feedback.lines)
+    if done.id != OWN_QUEUE_ID:  # that exercise's report ends with a single next step
         parts.append(
             _folded("Compare your code with the kit's solution", _code(done.text("solution.py"), "python"))
         )
-        words += f"Compare your code with the kit's solution: !jobkit solution {done.short}\n"
+        plain_text += f"Compare your code with the kit's solution: !jobkit solution {done.short}\n"
     elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
         link = _lesson_link(idea_for_task(1, PART_TWO))
         step = Shown(f"Continue to part two: {link.html}", f"Continue to part two: {link.text}")
     html = scroll_here() + card([*parts, tag("div", raw=step.html)], right=True)
-    return Checked(html, words + step.text)
+    return Checked(html, plain_text + step.text)
 
 
 def _next_step(done: Exercise, progress: Progress) -> Shown:
-    """Return the path's end, or else the next open exercise, with the lesson that comes before it."""
+    """Return a link to the next open exercise, after a link to the lesson that comes before it.
+
+    If the learning path is finished, return a message that says so instead.
+    """
     following = after_pass(progress, done)
     if following.finished_path:
         return path_done(following.finished_path)
@@ -203,26 +212,29 @@ def _next_step(done: Exercise, progress: Progress) -> Shown:
     return Shown(f"Next: {html}", f"Next: {text}")
 
 
-def path_done(ahead: Outlook) -> Shown:
+def path_done(outlook: Outlook) -> Shown:
     """Return a message that the learning path is done, with the skills gained and the path to take next."""
-    head = f"Your path “{ahead.path.title}” is done. You can now:"
-    items = tag("ul", raw="".join(tag("li", skill) for skill in ahead.path.can_now), style="margin:4px 0")
+    head = f"Your path “{outlook.path.title}” is done. You can now:"
+    items = tag("ul", raw="".join(tag("li", skill) for skill in outlook.path.can_now), style="margin:4px 0")
     html = tag("b", head) + items
-    lines = [head, *(f"- {skill}" for skill in ahead.path.can_now)]
+    lines = [head, *(f"- {skill}" for skill in outlook.path.can_now)]
     if READ_AT_THE_END:
         pages = read_more(READ_AT_THE_END)
         html += pages.html
         lines.append(pages.text)
-    if ahead.then and not ahead.step:
+    if outlook.then and not outlook.step:
         lines.append(
-            f'To take “{PATHS[ahead.then].title}” next, run lesson.course("{ahead.then}") in a new cell.'
+            f'To take “{PATHS[outlook.then].title}” next, run lesson.course("{outlook.then}") in a new cell.'
         )
         html += tag("div", lines[-1])
     return Shown(html, "\n".join(lines))
 
 
 def exercise_link(name: str) -> Shown:
-    """Return a link to an exercise's notebook. If this folder has none, say how to begin."""
+    """Return a link to an exercise's notebook.
+
+    If the current folder has no such notebook, return instructions for starting the exercise in a cell.
+    """
     folder = next((path for path in folders() if name in {path.name, _short_name(path.name)}), None)
     if folder is None:
         raise LookupError(f'there is no exercise {name!r}. A name looks like "ex03"')
@@ -238,8 +250,8 @@ def _lesson_link(idea: Idea) -> Shown:
     return Shown(_link(idea.title, idea.lesson), f"lesson {idea.number}, {idea.title}")
 
 
-def _link(words: str, notebook: str) -> str:
-    return tag("a", raw=tag("b", words), href=f"{notebook}.ipynb")
+def _link(label: str, notebook: str) -> str:
+    return tag("a", raw=tag("b", label), href=f"{notebook}.ipynb")
 
 
 def _short_name(exercise_id: str) -> str:

@@ -1,4 +1,6 @@
-"""Makes a lone `notebooks` folder use the installed kit's `lesson`. A whole clone uses its own.
+"""Makes a `notebooks` folder outside the kit use the installed kit's `lesson` package.
+
+Such a folder is called a *lone* folder. A complete clone of the kit uses its own package.
 
 This package uses the kit's private names, so both must come from one release. But students keep the folder
 that their teacher handed out, while the kit is upgraded. Their copy of this file then runs beside a later
@@ -11,7 +13,10 @@ from pathlib import Path
 
 
 def hand_over(notebooks: Path) -> bool:
-    """Replace the `lesson` of this folder with the installed one, if it's a lone folder. Return whether so."""
+    """Replace this `lesson` package with the installed kit's, if `notebooks` lies outside a kit.
+
+    Return whether the package was replaced.
+    """
     package = _installed_package()
     if package is None or _is_kit(notebooks.resolve().parent):
         return False
@@ -21,7 +26,7 @@ def hand_over(notebooks: Path) -> bool:
 
     installed = module_from_spec(spec)
     vars(installed)["NOTEBOOKS"] = notebooks
-    sys.modules["lesson"] = installed  # an import returns whatever is here when it ends
+    sys.modules["lesson"] = installed  # the running `import lesson` will return this module
     del sys.modules[__name__]
     spec.loader.exec_module(installed)
     return True

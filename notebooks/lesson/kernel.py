@@ -1,4 +1,4 @@
-"""Finds out where a lesson runs: in IPython or not, in a browser's Python, for a person or for a program.
+"""Detects whether a lesson runs in IPython, in a browser's Python, and for a person.
 
 The *reader* is a person at the notebook. Without one, such as in a test, a lesson shows no widgets and no
 status lines, and leaves the learner's progress alone.
@@ -24,19 +24,23 @@ In a kernel that a program runs, nobody can click, and buttons would only hide t
 
 
 def shell() -> Any:
-    """Return the IPython shell that runs the cells; None outside a notebook."""
+    """Return the IPython shell that runs the cells, or None outside a notebook."""
     return getattr(builtins, "get_ipython", lambda: None)()
 
 
 def has_reader() -> bool:
-    """Return whether a person runs this kernel, and not a program such as a test."""
+    """Return whether a person is using this kernel interactively, rather than a program such as a test."""
     if os.environ.get("JOBKIT_WIDGETS") == "0":
         return False
     return IN_BROWSER or any(name in os.environ for name in _FRONTENDS)
 
 
 def widgets_work() -> bool:
-    """Return whether to show widgets: JOBKIT_WIDGETS=0 or 1 decides, or else whether a person can use them."""
+    """Return whether to show interactive widgets.
+
+    JOBKIT_WIDGETS=0 or 1 overrides the default, which is to show them if a person runs the kernel and
+    ipywidgets is installed.
+    """
     wanted = os.environ.get("JOBKIT_WIDGETS", "")
     if wanted in {"0", "1"}:
         return wanted == "1"
@@ -44,7 +48,10 @@ def widgets_work() -> bool:
 
 
 def not_in_browser(what: str) -> None:
-    """Raise a `RuntimeError` saying that `what`, such as "threads", is missing, if Python runs in a browser."""
+    """Raise a `RuntimeError` if Python runs in a browser.
+
+    `what` names the feature that a browser lacks, such as "threads".
+    """
     if IN_BROWSER:
         raise RuntimeError(
             f"This needs {what}, which Python in a browser doesn't have. To run it, use: jobkit lab"
@@ -53,7 +60,7 @@ def not_in_browser(what: str) -> None:
 
 @contextmanager
 def status_line() -> Iterator[Callable[[str], None]]:
-    """Yield a function that tells the reader what a slow cell is doing, in a line that is cleared later."""
+    """Yield a function that shows a slow cell's progress in one line, which is cleared on exit."""
     line = _StatusLine()
     try:
         yield line.show
@@ -62,7 +69,7 @@ def status_line() -> Iterator[Callable[[str], None]]:
 
 
 class _StatusLine:
-    """An output that is replaced by each new message. It appears with the first one."""
+    """A cell output that shows only the latest message."""
 
     def __init__(self) -> None:
         self._handle: Any = None  # IPython's handle on the output

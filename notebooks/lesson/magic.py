@@ -1,7 +1,7 @@
-"""The cell magic `%%exercise ex03`: writes the cell into the answer file and checks it, as in a terminal.
+"""The cell magic `%%exercise ex03`, which saves the cell as the answer file and checks it.
 
-The file is the one that `jobkit start` makes, and the words are those of `jobkit check`, run
-in a process of its own. So the verdict is the same, whatever the notebook's kernel has been through.
+The file is the one that `jobkit start` makes, and the report comes from `jobkit check`, run
+in a process of its own. So the verdict doesn't depend on the state of the notebook's kernel.
 A browser has no processes, so there the command runs in the kernel (`browser.py`).
 After the check the cell also runs in the kernel, so that later cells can call the answer.
 """
@@ -43,7 +43,7 @@ _WRITTEN: dict[Path, str] = {}
 
 
 def register(shell: Any) -> None:
-    """Register the `%%exercise` magic with an IPython shell. With None, do nothing."""
+    """Register the `%%exercise` magic with an IPython shell, unless `shell` is None."""
     if shell is not None:
         shell.register_magic_function(exercise, magic_kind="cell", magic_name="exercise")
         if IN_BROWSER:
@@ -54,7 +54,7 @@ def register(shell: Any) -> None:
 
 
 def _with_the_magic_first(lines: list[str]) -> list[str]:
-    r"""Move `%%exercise` above any comments and code: IPython knows a cell magic only on the first line.
+    r"""Move `%%exercise` to the cell's first line, the only place where IPython recognizes a cell magic.
 
     >>> _with_the_magic_first(["# Ada\n", "%%exercise ex03\n", "x = 1\n"])
     ['%%exercise ex03\n', '# Ada\n', 'x = 1\n']
@@ -70,7 +70,7 @@ def _with_the_magic_first(lines: list[str]) -> list[str]:
 
 
 def _with_a_body(lines: list[str]) -> list[str]:
-    r"""Add a blank line to an empty `%%exercise` cell: IPython refuses a cell magic without a body.
+    r"""Add a blank line to an empty `%%exercise` cell, because IPython rejects a cell magic without a body.
 
     >>> _with_a_body(["%%exercise ex03\n"])
     ['%%exercise ex03\n', '\n']
@@ -88,8 +88,8 @@ def exercise(line: str, cell: str) -> Shown:
     try:
         chosen = find(line)
         if IN_BROWSER and (feature := missing_feature(chosen)):
-            words = needs_the_kit(chosen.short, feature)
-            return Shown(card([listing(words), browser.site_link("get", "Get the kit")]), words)
+            message = needs_the_kit(chosen.short, feature)
+            return Shown(card([listing(message), browser.site_link("get", "Get the kit")]), message)
         answer = AnswerFile.of(chosen, folder())
         is_empty = not cell.strip()
         if chosen.grows_from and (is_empty or _is_starter(cell, chosen)):
@@ -107,15 +107,18 @@ def exercise(line: str, cell: str) -> Shown:
 
 
 def _check(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
-    """Check the saved answer, whose text is `cell`, and define its names. `notes` go above the report."""
+    """Check the saved answer, and define its names in the kernel.
+
+    `cell` is the answer's text. `notes` is shown above the report.
+    """
     if not IN_BROWSER or kernel.shell() is None:
         return _report(answer, chosen, cell, notes)
     from IPython.display import display  # noqa: PLC0415 - only a notebook gets here
 
     if not answer.task.exists():  # the last hint points to this file
         answer.start(chosen)
-    with kernel.status_line() as say:
-        say("Checking your code ...")
+    with kernel.status_line() as show_status:
+        show_status("Checking your code ...")
         display(_report(answer, chosen, cell, notes))
     return browser.below_report(chosen, answer.path)
 
@@ -168,7 +171,11 @@ class _Finished(NamedTuple):
 
 
 def _jobkit(*arguments: str) -> _Finished:
-    """Run a `jobkit` command. With --in-cell, its line numbers count the magic's line too."""
+    """Run a `jobkit` command, and return its output and exit code.
+
+    The output refers to lines of the cell instead of the answer file. With --in-cell, the line numbers count
+    the magic's line too.
+    """
     output, exit_code = browser.jobkit(arguments) if IN_BROWSER else _in_subprocess(arguments)
     return _Finished(re.sub(r"answers[/\\]+ex\w+\.py:(\d+)", r"line \1 of this cell", output), exit_code)
 
@@ -193,7 +200,7 @@ def _is_starter(text: str, exercise: Exercise) -> bool:
 
 
 def _has_other_work(answer: AnswerFile, exercise: Exercise) -> bool:
-    """Return whether the file holds work that no cell of this kernel wrote."""
+    """Return whether the answer file holds code that is neither the starter nor saved by this kernel."""
     if not answer.path.exists():
         return False
     text = _text_of(answer)
@@ -201,7 +208,10 @@ def _has_other_work(answer: AnswerFile, exercise: Exercise) -> bool:
 
 
 def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
-    """Write the cell to the answer file. Back up work from elsewhere first, and return a note on that."""
+    """Write the cell to the answer file, after backing up any code that was saved from elsewhere.
+
+    Return a note about the backup, or "" if none was needed.
+    """
     backup: Path | None = None
 
     def keep_other_work() -> None:
@@ -210,7 +220,8 @@ def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
             backup = answer.keep()
 
     try:
-        write_whole(answer.path, cell, before_replacing=keep_other_work)  # on a full disk, nothing moves
+        # The backup waits until the new text is written, so that a full disk leaves the old file in place.
+        write_whole(answer.path, cell, before_replacing=keep_other_work)
     except OSError as problem:
         moved = f"\n\nThe previous {answer.path.name} was saved as {backup.name}." if backup else ""
         raise ExerciseError(f"Your code wasn't saved or checked: {problem}{moved}") from problem
@@ -228,15 +239,18 @@ def _text_of(answer: AnswerFile) -> str:
 
 
 def _fill_with_copy(answer: AnswerFile, exercise: Exercise) -> Shown:
-    """Fill the cell with the answer that this one grows from. If there is none, a later run tries again."""
+    """Fill the cell with the learner's answer to the earlier exercise that this exercise builds on.
+
+    If there is no such answer, the cell stays unchanged, so a later run tries again.
+    """
     text = answer.read_starter(exercise)
     message = about_the_copy(exercise, answer, in_cell=True)
     if _is_starter(text, exercise):
         return Shown(card([rendered(message)]), message)
     shell = kernel.shell()
     if shell is None:
-        words = f"{message} Put this into the cell:\n\n{text}"
-        return Shown(card([listing(words)]), words)
+        instructions = f"{message} Put this into the cell:\n\n{text}"
+        return Shown(card([listing(instructions)]), instructions)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
     message += (
         f"\n\nWrite the code for this task in the cell, then run it again.\n\n{tasks.as_markdown(exercise, 1)}"
@@ -245,7 +259,10 @@ def _fill_with_copy(answer: AnswerFile, exercise: Exercise) -> Shown:
 
 
 def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Shown:
-    """Replace the cell's content with the saved answer, or else the starter. Outside a notebook, show it."""
+    """Replace the cell's content with the saved answer, or with the starter if there is no answer.
+
+    Outside a notebook, show that code instead.
+    """
     starter = exercise.text("starter.py")
     text = _text_of(answer) if answer.path.exists() else starter
     if _is_starter(text, exercise):
@@ -253,8 +270,8 @@ def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Sh
     what = "your code so far" if answer.path.exists() else "the starter"
     shell = kernel.shell()
     if shell is None:
-        words = f"Here is {what}. Put it into the cell.\n\n{text}"
-        return Shown(card([listing(words)]), words)
+        instructions = f"Here is {what}. Put it into the cell.\n\n{text}"
+        return Shown(card([listing(instructions)]), instructions)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
     if not _is_starter(text, exercise):
         return _check(answer, exercise, text, "The cell now has your saved code.\n\n")

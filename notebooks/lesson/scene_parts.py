@@ -1,7 +1,9 @@
-"""Draws a scene's two halves and their rows, and `lesson.setup`, a scene from a list of facts.
+"""Draws a scene's two halves and their rows.
 
-Scenes are HTML, so that their words wrap on a phone. `scene.css` has their classes, which begin with "jk-". A
-*look* is the name of a colour there, such as "ready" or "dead". An *actor* is a row of the right half: a
+`lesson.setup` builds a scene from a list of facts.
+
+Scenes are HTML, so that their text wraps on a phone. `scene.css` has their classes, which begin with "jk-". A
+*look* is the name of a color there, such as "ready" or "dead". An *actor* is a row of the right half: a
 worker, or a receiver such as a bank.
 """
 
@@ -14,11 +16,11 @@ from jobqueue.simulation.drawing.svg import PALETTE, tag
 from lesson.display import Shown, rich
 
 _ICON_NAMES = {"code": "source"}
-"""Icons that lessons name differently: there "code" is source code, and on the board a login code."""
+"""The icons that lessons name differently. "code" is source code in a lesson, but a login code on the board."""
 
 
 class WorkerStyle(NamedTuple):
-    """How a worker's state is drawn: its face icon, its description, and the style of its line to the queue."""
+    """The face icon, the description, and the style of the line to the queue, for one state of a worker."""
 
     face: str
     words: str
@@ -49,14 +51,14 @@ _COLOURS = "".join(
     f"--jk-{name}:var(--{name},{colour});" for name, colour in PALETTE.items() if "cap" not in name
 )
 _STYLE = f".jk-scene{{{_COLOURS}}}" + " ".join(Path(__file__).with_name("scene.css").read_text("utf-8").split())
-"""The CSS of a scene. It uses the board's theme colours, and the light ones in a notebook."""
+"""The CSS of a scene. It uses the board's theme colors, and the light ones in a notebook."""
 
 
 def setup(facts: Mapping[str, Any]) -> Shown:
     """Draw the situation that a question is about, from the rows of facts in its feedback file.
 
     Args:
-        facts: `left` has rows of an icon, a title and boxes; a box such as "ready: 12 photos" names its colour,
+        facts: `left` has rows of an icon, a title and boxes; a box such as "ready: 12 photos" names its color,
             and "→" is an arrow. `right` has rows of a worker's state or an icon, a title and a remark.
             `titles` can replace the headings of the two halves.
     """
@@ -75,15 +77,18 @@ def _row_of_boxes(icon: str, title: str, boxes: Sequence[str]) -> Shown:
 
 
 def _parse_box(box: str) -> tuple[str, str]:
-    """Return a box's look and words: "ready: 12 photos" becomes ("ready", "12 photos")."""
-    look, _, words = box.partition(": ")
+    """Split a box's description, such as "ready: 12 photos", into a color name and a label."""
+    look, _, label = box.partition(": ")
     if look in _LOOKS:
-        return look, words
+        return look, label
     return ("arrow" if box == "→" else "plain"), box
 
 
 def halves(left: Shown, right: Sequence[Shown], titles: Sequence[str] = _TITLES) -> Shown:
-    """Combine the queue's half and the workers' half into one picture. If `right` is empty, it's left out."""
+    """Combine the queue's half and the workers' half into one picture.
+
+    If `right` is empty, the workers' half is left out.
+    """
     html = tag("div", raw=tag("small", titles[0]) + left.html, cls="jk-left")
     if right:
         actors = "".join(actor.html for actor in right)
@@ -94,7 +99,7 @@ def halves(left: Shown, right: Sequence[Shown], titles: Sequence[str] = _TITLES)
 
 
 def actor_row(state: str, title: str, remark: str = "", hand: str = "") -> Shown:
-    """Draw one row of the right half.
+    """Draw a worker or a receiver, such as a bank, as one row of a scene's right half.
 
     Args:
         state: one of `WORKER_STATES` for a worker, or else the name of a receiver's icon.
@@ -111,12 +116,12 @@ def actor_row(state: str, title: str, remark: str = "", hand: str = "") -> Shown
 
 
 def label_html(icon: str, title: str, note: str = "", look: str = "plain") -> str:
-    """Draw the label at the start of a row of the left half."""
+    """Return the icon, title and note at the start of a row in a scene's left half, as HTML."""
     words = tag("span", raw=tag("b", title) + tag("span", note), cls="jk-words")
     return tag("div", raw=icon_html(icon, look) + words, cls="jk-label")
 
 
 def icon_html(name: str, look: str = "plain") -> str:
-    """Draw an icon; that of a plain job if there is none of this name."""
+    """Return an icon as HTML, or the generic job icon if `name` is unknown."""
     known = f"icon-{_ICON_NAMES.get(name, name)}"
     return symbol(known if known in SYMBOLS else "icon-job", f"jk-icon jk-{look}")

@@ -1,4 +1,4 @@
-"""`lesson.scene`: a still picture, with what the queue knows on the left, and what happens on the right.
+"""Draws `lesson.scene`, a still picture with the queue's records on the left and the workers on the right.
 
     lesson.scene(log, A=("frozen", "since 1 s"), B="polls", The_bank=("bank", "1 charge"))
 
@@ -8,7 +8,7 @@ the cell claims about a worker wherever the log contradicts it. `scene_parts.py`
 
 A worker's state is a key of `WORKER_STATES`, such as polls, working, frozen, crashed or zombie.
 A *zombie* still works on a job whose lease has expired. In the `Timeline` that is made from the log, `bars` has
-one `Attempt` for each hand-out.
+one `Attempt` for each delivery.
 """
 
 from collections.abc import Mapping, Sequence
@@ -28,7 +28,10 @@ _JOBLESS_STATES = {"idle", "polls", "empty_poll"}
 
 
 class Claim(NamedTuple):
-    """What a cell says about an actor. A receiver's `state` is the name of its icon."""
+    """The state and remark that a `scene` call gives for a worker or a receiver.
+
+    A receiver's `state` is the name of its icon.
+    """
 
     state: str
     remark: str = ""
@@ -38,18 +41,18 @@ def scene(log: Source, now: int | None = None, *, leases: bool = False, **others
     """Draw each job's life so far, in the order of arrival, beside the workers.
 
     Args:
-        log: a queue or its log. Where a lease has ended and the log doesn't say so yet, the picture asks "?".
+        log: a queue or its log. A lease that has expired without an event in the log is marked with "?".
         now: the instant to draw; by default a queue's own time, or that of a log's last event.
         leases: also draw ids, tokens, and where the current lease or backoff ends.
         others: what each worker is doing, alone or with a remark: `A="polls"`, `B=("frozen", "since 1 s")`.
-            The log has the last word: see `_true_state`. For a receiver it's an icon and a remark:
+            The log overrides a state that it contradicts. For a receiver it's an icon and a remark:
             `The_bank=("bank", "1 charge")`.
     """
     return scene_of(log, now, others, leases=leases)
 
 
 def scene_of(log: Source, now: int | None, others: Mapping[str, str | Sequence[str]], *, leases: bool) -> Shown:
-    """Draw a `scene` whose actors can have any names, even "log" or "now"."""
+    """Draw a `scene` with the workers and receivers in a mapping, so that even "log" or "now" can be a name."""
     past = past_of(log, now)
     events = [event for event in past.events if event.at <= past.now]
     history = past._replace(events=events).timeline()
@@ -67,7 +70,7 @@ def scene_of(log: Source, now: int | None, others: Mapping[str, str | Sequence[s
 
 
 def _claims_by_name(others: Mapping[str, str | Sequence[str]], history: Timeline) -> dict[str, Claim]:
-    """Return the claim about each actor, under the names that the workers have in the log.
+    """Return the state given for each worker or receiver, using the workers' names from the log.
 
     Say the cell claims `A="working"`, but the learner has changed the poll above, so the log has only "Ada".
     Then Ada gets A's claim. Any other worker of the log is added while it holds a job.
@@ -106,9 +109,10 @@ def _worker_row(
 
 
 def _true_state(claimed: str, latest: Attempt | None, now: int) -> str:
-    """Return a worker's state, as far as the log can tell. It can't see that a worker froze or crashed.
+    """Return a worker's claimed state, corrected wherever the log contradicts it.
 
-    "working" and "zombie" both claim that the worker is still at its `latest` job. Its lease decides which.
+    The log can't show that a worker froze or crashed. "working" and "zombie" both claim that the worker is
+    still running its `latest` attempt, and the lease decides which applies.
     """
     if latest is None:
         return "idle" if claimed in {"working", "zombie", "reports", "failed"} else claimed

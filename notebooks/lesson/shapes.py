@@ -1,7 +1,7 @@
 """Boxes, texts and arrows as SVG, for the lessons' diagrams (`drawings.py`, `props/l09_locks.py`).
 
 Coordinates are pixels from the top left. A *look* is one or more of the CSS classes below, which use the
-board's colours.
+board's colors.
 """
 
 from collections.abc import Iterable
@@ -27,7 +27,10 @@ _STYLE = style_sheet("""
 
 
 def drawing(shapes: Iterable[str], words: str, *, height: int, width: int = _FULL_WIDTH) -> Shown:
-    """Return shapes as one picture. `words` is its text form, for a terminal and for screen readers."""
+    """Combine SVG shapes into one picture.
+
+    `words` is the picture's text form, for terminals and screen readers.
+    """
     svg = frame(shapes, width, height, words, _STYLE)
     return Shown(picture(svg, share=min(1, width / _FULL_WIDTH)), words)
 

@@ -1,4 +1,4 @@
-"""A slider with a picture that follows it: `lesson.drag(draw, "lease", [1000, 2000, 5000], lesson.seconds)`.
+"""A slider that redraws a picture, as in `lesson.drag(draw, "lease", [1000, 2000, 5000], lesson.seconds)`.
 
 Where widgets don't work, the pictures of a few values are shown below each other instead.
 """
@@ -44,11 +44,14 @@ class Drag:
 
     @property
     def has_names(self) -> bool:
-        """Whether the values are names, such as cures. Those get a button each, and no slider."""
+        """Whether all values are strings, which get radio buttons instead of a slider."""
         return all(isinstance(value, str) for value in self.values)
 
     def slider(self, first: Shown | None = None) -> Any:
-        """Return the slider above its picture; `first` is the picture at the start, if it's drawn already."""
+        """Return a widget with the slider above its picture.
+
+        `first` is the picture for the start value, if that is already drawn.
+        """
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
         picture = ipywidgets.HTML((first or self.draw(self.start)).html)
@@ -107,5 +110,8 @@ def drag(
     words: Callable[[Any], str] = str,
     start: Any = None,
 ) -> Drag:
-    """Let the reader drag a value and watch the picture change; without widgets, show a few values."""
+    """Show a slider that redraws a picture as the learner changes its value.
+
+    Without widgets, show the pictures for a few values.
+    """
     return Drag(draw, label, values, words, start)

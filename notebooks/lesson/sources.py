@@ -1,4 +1,4 @@
-"""Gets the events that a helper shows from a log, a simulated world or a queue. It never changes the queue."""
+"""Reads the events to draw from a log, a simulated world or a queue, without changing the queue."""
 
 # ruff: noqa: SLF001 - a queue's public calls, even `view`, first expire what is due
 
@@ -21,14 +21,20 @@ _INSTANTS = {"run_at", "run_at_millis", "lease_until", "deadline", "deadline_mil
 
 
 class Past(NamedTuple):
-    """What has happened up to `now`. If it `is_rebuilt`, the events come from the jobs' records."""
+    """A queue's events up to the time `now`.
+
+    If `is_rebuilt` is true, the events were reconstructed from the jobs' records, because the queue has no log.
+    """
 
     events: Sequence[Event]
     now: int
     is_rebuilt: bool = False
 
     def timeline(self, zombies: Iterable[str] = ()) -> Timeline:
-        """Return the timeline. A wait stays blank if the events don't say what the job waited for."""
+        """Return the timeline of these events.
+
+        A period between attempts is left blank if the events don't show what the job was waiting for.
+        """
         workers = dict.fromkeys(event.worker_id for event in self.events if event.worker_id)
         history = timeline(self.events, workers, self.now, zombies)
         if not self.is_rebuilt:
@@ -52,7 +58,10 @@ class Past(NamedTuple):
 
 
 def log_of(source: Source) -> EventLog:
-    """Return the log of a queue or a world, or say how to give a queue one."""
+    """Return the event log of a queue or a world, or `source` itself if it's a log.
+
+    Raise `TypeError` if the queue has no log.
+    """
     if isinstance(source, World):
         return source.log
     if not isinstance(source, JobQueue):
@@ -65,9 +74,10 @@ def log_of(source: Source) -> EventLog:
 
 
 def past_of(source: Source, now: int | None = None) -> Past:
-    """Return what has happened. `now` defaults to a queue's own time, or to that of a log's last event.
+    """Return the events of a queue, a log or a world, together with the current time.
 
-    Unless a queue's clock is a manual one, the result counts time from its first event.
+    `now` defaults to a queue's own time, or to the time of a log's last event. Unless a queue has a manual
+    clock, times are counted from its first event.
     """
     if not isinstance(source, JobQueue):
         events = log_of(source).events
@@ -98,5 +108,6 @@ def _rebuilt_events(store: MemoryStore) -> tuple[Event, ...]:
 
 
 def _counted_from(start: int, event: Event) -> Event:
+    """Return a copy of an event whose times are relative to `start`."""
     instants = {key: at - start for key, at in event.detail.items() if key in _INSTANTS and at is not None}
     return replace(event, at=event.at - start, detail={**event.detail, **instants})

@@ -1,6 +1,6 @@
-"""For `PYTHONSTARTUP`: a new kernel then explains a cell that runs before `import lesson` has.
+"""A `PYTHONSTARTUP` script that lets a new kernel explain a cell that runs before `import lesson`.
 
-It runs among the learner's own names, so it leaves none. In a terminal's Python it does nothing.
+It runs in the learner's namespace, so it deletes its own names. In a terminal's Python, it does nothing.
 """
 
 
@@ -16,7 +16,10 @@ def _explain_errors() -> None:
 
 
 def _exercise(line: str, cell: str) -> object:
-    """Stand in for `%%exercise` after a restart. Below a long cell, nobody would see that it's unknown."""
+    """Handle `%%exercise` in a restarted kernel, before `import lesson` has registered the real magic.
+
+    Below a long cell, the learner would miss IPython's error about an unknown magic.
+    """
     from lesson.magic import exercise  # noqa: PLC0415 - only a kernel with an exercise loads the kit
 
     return exercise(line, cell)

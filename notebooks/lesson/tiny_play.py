@@ -1,4 +1,4 @@
-"""`lesson.play`: runs a script of calls on a learner's `TinyQueue`, and shows which guarantees break.
+"""Runs a script of calls on a learner's `TinyQueue` for `lesson.play`, and shows which guarantees break.
 
     lesson.play(Mine, [(0, "submit"), (0, "poll", "A", 10_000), (12_000, "complete", "A", "J1:1")])
 
@@ -70,16 +70,16 @@ def play(
 
 
 def _overdue_flags(queue: TinyQueue, now: int) -> list[Flag]:
-    """Return a flag for the timeline for each job that is running after its lease's end.
+    """Return a timeline flag for each job that is still running after its lease's expiry time.
 
-    No event says that a lease wasn't ended, so the log alone would draw the same as for the right rule.
+    A missed expiry logs no event, so without the flags a wrong rule would look the same as the right one.
     """
     overdue = [job.id for job in queue.jobs if job.status == "RUNNING" and job.lease_until <= now]
     return [Flag(now, now, (f"{job_id} is still running at {seconds(now)}", job_id)) for job_id in overdue]
 
 
 def _verdict(violations: Iterable[Violation], starved: list[str]) -> Shown:
-    """Return a card with the broken guarantees, or else with the followed jobs that never ran."""
+    """Return a card that lists the broken guarantees or the starved jobs, or says that all guarantees held."""
     if broken := _broken_lines(violations):
         return message_card(broken, right=False)
     if starved:
@@ -88,7 +88,7 @@ def _verdict(violations: Iterable[Violation], starved: list[str]) -> Shown:
 
 
 def _broken_lines(violations: Iterable[Violation]) -> list[str]:
-    """Return a line for each broken guarantee: its first violation, and the number of further ones."""
+    """Return a line for each broken guarantee, with its first violation and the number of further ones."""
     sentences: dict[str, list[str]] = {}
     for violation in violations:
         sentences.setdefault(violation.invariant.title, []).append(violation.sentence)
@@ -104,7 +104,7 @@ def _broken_lines(violations: Iterable[Violation]) -> list[str]:
 
 
 def _why_stopped(stop: guard.Stop, now: int) -> list[str]:
-    """Return the lines about a learner's rule that has raised an error, or would never have returned."""
+    """Return the lines that explain that a learner's method raised an error or would never have returned."""
     error = stop.__cause__
     if error is None:
         return [f"✗ At {seconds(now)} the queue stops.", str(stop)]

@@ -13,7 +13,7 @@ from jobqueue import Event, EventKind, EventLog
 
 @dataclass
 class TinyJob:
-    """What the tiny queue remembers of a job."""
+    """A job's record in a `TinyQueue`."""
 
     number: int
     priority: int
@@ -31,23 +31,23 @@ class TinyJob:
 
     @property
     def token(self) -> str:
-        """The token of the latest hand-out."""
+        """The token of the job's latest delivery."""
         return f"{self.id}:{self.generation}"
 
 
 class TinyQueue:
-    """A whole job queue in a few lines. Override a rule and see what breaks."""
+    """A complete job queue in a few lines, whose rules you can override to see what breaks."""
 
     max_attempts = 3
 
     # -- the rules -----------------------------------------------------------------------------------------
 
     def rank(self, job: TinyJob) -> tuple[int, ...]:
-        """Return a job's sort key. The ready job with the smallest key is next."""
+        """Return a job's sort key, where the ready job with the smallest key is delivered next."""
         return (-job.priority, job.run_at, job.number)
 
     def is_over(self, job: TinyJob, now: int) -> bool:
-        """Has the lease of a RUNNING job ended?"""
+        """Return whether a RUNNING job's lease has expired."""
         return bool(now >= job.lease_until)
 
     def failed_at(self, job: TinyJob, now: int) -> int:  # noqa: ARG002 - an override can use it
@@ -55,15 +55,15 @@ class TinyQueue:
         return int(job.lease_until)
 
     def backoff(self, attempt: int) -> int:
-        """How long does a job wait after this attempt has failed?"""
+        """Return the delay in milliseconds before the retry that follows this failed attempt."""
         return int(min(60_000, 1000 * 2 ** (attempt - 1)))
 
     def is_dead(self, job: TinyJob) -> bool:
-        """Was that the last attempt?"""
+        """Return whether a job has used all its attempts."""
         return bool(job.attempts >= self.max_attempts)
 
     def believes(self, job: TinyJob, worker: str, token: str) -> bool:  # noqa: ARG002 - an override can use it
-        """Is this report from the current holder?"""
+        """Return whether to accept a worker's call, which requires a RUNNING job and its current token."""
         return bool(job.status == "RUNNING" and token == job.token)
 
     def new_end(self, job: TinyJob, now: int, lease_millis: int) -> int:
@@ -74,14 +74,14 @@ class TinyQueue:
         """Reset a job's attempts when it is redriven."""
         job.attempts = 0
 
-    # -- what uses them ------------------------------------------------------------------------------------
+    # -- the operations, which use the rules ---------------------------------------------------------------
 
     def __init__(self) -> None:
         self.log = EventLog()
         self.jobs: list[TinyJob] = []
 
     def submit(self, now: int, priority: int = 0) -> str:
-        """Add a job."""
+        """Add a job, and return its id."""
         self.sweep(now)
         job = TinyJob(len(self.jobs) + 1, priority, now)
         self.jobs.append(job)
@@ -91,7 +91,7 @@ class TinyQueue:
         return job.id
 
     def poll(self, now: int, worker: str, lease_millis: int) -> str | None:
-        """Hand out the next ready job, and return its token."""
+        """Deliver the next ready job and return its token, or return None if no job is ready."""
         self.sweep(now)
         ready = [job for job in self.jobs if job.status == "PENDING" and job.run_at <= now]
         if not ready:
@@ -106,7 +106,7 @@ class TinyQueue:
         return job.token
 
     def complete(self, now: int, worker: str, token: str) -> bool:
-        """Report success; return whether the queue accepts the report."""
+        """Mark a job as succeeded, and return whether the queue accepted the report."""
         self.sweep(now)
         job = self._job_of(token)
         if not self.believes(job, worker, token):
@@ -125,7 +125,7 @@ class TinyQueue:
             self.complete(now, worker, token)
 
     def fail(self, now: int, worker: str, token: str) -> bool:
-        """End an attempt as failed. Return whether the queue accepted the report."""
+        """End an attempt as failed, and return whether the queue accepted the report."""
         self.sweep(now)
         job = self._job_of(token)
         if self.believes(job, worker, token):
@@ -135,7 +135,7 @@ class TinyQueue:
         return False
 
     def renew(self, now: int, worker: str, token: str, lease_millis: int) -> bool:
-        """Ask for a longer lease."""
+        """Extend a job's lease, and return whether the queue accepted the call."""
         self.sweep(now)
         job = self._job_of(token)
         if self.believes(job, worker, token):
@@ -145,7 +145,10 @@ class TinyQueue:
         return False
 
     def redrive(self, now: int, job_id: str) -> None:
-        """Make a job ready again. Unlike `JobQueue`, it doesn't check that the job is DEAD."""
+        """Make a job ready again.
+
+        Unlike `JobQueue`, this queue doesn't check that the job is DEAD.
+        """
         self.sweep(now)
         job = self._job_of(job_id)
         job.status = "PENDING"
@@ -162,7 +165,7 @@ class TinyQueue:
                 self._end_attempt(job, at)
 
     def _end_attempt(self, job: TinyJob, at: int) -> None:
-        """End a failed attempt: schedule a retry after the backoff, or make the job a dead letter."""
+        """Schedule a retry after a failed attempt, or make the job a dead letter if it has no attempts left."""
         if self.is_dead(job):
             job.status = "DEAD"
             self._log_event(at, EventKind.DEAD_LETTERED, job, reason="attempts_exhausted")
@@ -178,7 +181,10 @@ class TinyQueue:
     def _log_event(
         self, at: int, kind: EventKind, job: TinyJob, worker: str | None = None, **detail: Any
     ) -> None:
-        """Log an event about a job. `worker` is who made the call; by default the job's holder."""
+        """Log an event about a job.
+
+        `worker` is the caller, and defaults to the worker that holds the job.
+        """
         generation = job.generation
         # An event with a token has that token's generation, which for a zombie is an old one.
         if "token" in detail:

@@ -21,7 +21,7 @@ font-size:14px;font-weight:700}
 """
 """CSS for widgets: it wraps long answers, which ipywidgets would cut off, and styles the options.
 
-An option looks as it does in a story, but has no key: in Jupyter, a digit turns a cell into a heading.
+An option looks as it does in a story, but has no shortcut key. In Jupyter, a digit turns a cell into a heading.
 """
 
 
@@ -66,11 +66,11 @@ _NO_DEAD_WIDGET = (
 
 
 def show_widget(widget: Any, still: Shown | str, metadata: dict[str, Any] | None = None) -> None:
-    """Display a box of widgets, and the still that shows whenever the widgets don't.
+    """Display a box of widgets, together with a static version that appears when the widgets don't work.
 
     Args:
         widget: an `ipywidgets.Box`.
-        still: a string is taken as HTML.
+        still: the static version. A string is taken as HTML.
         metadata: saved in the notebook with the still.
     """
     import ipywidgets  # noqa: PLC0415 - the lessons work without it

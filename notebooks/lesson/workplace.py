@@ -1,4 +1,4 @@
-"""Where a notebook finds its learner's answers and progress."""
+"""Finds the folder with a learner's answers and progress."""
 
 from pathlib import Path
 
@@ -6,5 +6,5 @@ from exercises.grader.judging.answers import work_folder_of_lessons
 
 
 def folder() -> Path:
-    """Return the folder that contains the learner's `answers/`, judging by the notebook's current folder."""
+    """Return the folder that contains the learner's `answers/`, based on the current working directory."""
     return work_folder_of_lessons(Path.cwd())

@@ -28,13 +28,18 @@ _JUMP_TO_ITSELF = bytes([dis.opmap["JUMP_BACKWARD"], 1])
 
 
 class Stop(BaseException):
-    """Ends a learner's run, with a sentence that says why. Without one, the run is just over."""
+    """Ends a run of the learner's code.
+
+    The message says why. An empty message means a planned end, such as a simulated power cut.
+    """
 
 
 def call(
     function: Callable[..., Any], *args: object, clock: ManualClock | None = None, until: float = math.inf
 ) -> Any:
-    """Return `function(*args)`. With a `clock`, a loop that advances it can run up to the instant `until`.
+    """Return `function(*args)`, while guarding against errors, endless loops and real waits.
+
+    With a `clock`, a loop that advances the clock can run until the time `until`.
 
     Raises:
         Stop: the function didn't return. If it raised an error, that is the `__cause__`.
@@ -58,7 +63,10 @@ def call(
 
 
 def call_for_millis(function: Callable[..., Any], arguments: Iterable[object], *, least: int) -> list[int]:
-    """Return the function's result for each argument, in whole milliseconds. Any other result raises `Stop`."""
+    """Call the learner's function with each argument, and return the results in whole milliseconds.
+
+    Raise `Stop` if a result isn't a finite number of at least `least`.
+    """
     results = call(list, map(function, arguments))  # in one call: in a browser, tracing is slow to turn on
     for millis in results:
         if not isinstance(millis, int | float) or not least <= millis < math.inf:
@@ -70,7 +78,10 @@ def call_for_millis(function: Callable[..., Any], arguments: Iterable[object], *
 
 
 class _Guard:
-    """Follows the learner's lines during one call. Once it has a `reason` to stop, each line raises `Stop`."""
+    """Traces the learner's lines during one call.
+
+    Once `reason` is set, each further line raises `Stop`.
+    """
 
     def __init__(self, clock: ManualClock | None, until: float) -> None:
         self._clock = clock
@@ -101,7 +112,10 @@ class _Guard:
         return self.trace
 
     def _note_error(self, error: BaseException) -> None:
-        """Keep a bare `except` from hiding a typo, or from surviving a power cut."""
+        """Set the reason to stop if the exception is a `Stop` or looks like a typo.
+
+        The learner's bare `except` then can't hide a typo or survive a simulated power cut.
+        """
         if isinstance(error, Stop):
             self.reason = str(error)
         elif isinstance(error, NameError | AttributeError | TypeError) and not is_about_none(error):
@@ -136,7 +150,10 @@ class _Guard:
 
 
 def _refuse_waits(frame: FrameType, event: str, function: object) -> None:
-    """Stop a sleep, or a wait for a lock: no other thread runs the learner's code, so none can release it."""
+    """Raise `Stop` if the learner's code sleeps, or waits for a lock that is held.
+
+    No other thread runs the learner's code, so nothing could release the lock.
+    """
     lock = getattr(function, "__self__", None) if event == "c_call" else None
     is_held = isinstance(lock, LockType) and lock.locked()
     if is_held and _is_learners(frame) and _is_blocking_acquire(frame, function):
@@ -169,17 +186,17 @@ def _is_learners(frame: FrameType) -> bool:
 
 
 def is_about_none(error: BaseException | None) -> bool:
-    """Return whether code has asked None for an attribute, as after a poll that got no job."""
+    """Return whether an error comes from reading an attribute of None, as after a poll that got no job."""
     return isinstance(error, AttributeError) and "'NoneType'" in str(error)
 
 
 def _describe(error: BaseException) -> str:
     """Return an error in one line, with the learner's line that caused it."""
-    message = re.sub(r"^[\w.<>]+\.(?=\w+\(\))", "", str(error))  # "_Shop._run.<locals>.send()" is "send()"
-    words = f"{type(error).__name__}: {message.rstrip('.')}."
+    message = re.sub(r"^[\w.<>]+\.(?=\w+\(\))", "", str(error))  # "a.b.<locals>.send()" becomes "send()"
+    summary = f"{type(error).__name__}: {message.rstrip('.')}."
     places = [(frame, line) for frame, line in traceback.walk_tb(error.__traceback__) if _is_learners(frame)]
     if not places:
-        return f"{words} Check that you haven't changed the cell's first or last line."
+        return f"{summary} Check that you haven't changed the cell's first or last line."
     frame, line = places[-1]
     if isinstance(error, NameError) and "sleep(" in _place(frame, line):  # an import wouldn't help
         return _about_sleep(frame, line)
@@ -188,11 +205,11 @@ def _describe(error: BaseException) -> str:
             f"{_place(frame, line)}: the queue rejected this call. The variable {name} is left over from "
             "another cell, so it doesn't belong to this job. Use your current lease instead."
         )
-    return f"{_place(frame, line)}: {words}{_suggestion(error, frame)}"
+    return f"{_place(frame, line)}: {summary}{_suggestion(error, frame)}"
 
 
 def _leftover(frame: FrameType, line: int) -> str | None:
-    """Return a variable of this line that holds an id, a token or a lease from another cell, if it has one."""
+    """Return the name of a variable in this line that holds a string or a lease from another cell, or None."""
     file = frame.f_code.co_filename
     cell = "".join(linecache.getlines(file))
     names: list[str] = re.findall(r"(?<![.\w])\w+", linecache.getline(file, line))

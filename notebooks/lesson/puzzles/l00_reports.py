@@ -1,4 +1,4 @@
-"""Lesson 00's puzzle: `page(name, queue, make_report)` responds immediately, and the report is still made."""
+"""Lesson 00's puzzle, in which `page(name, queue, make_report)` must leave its slow report to a worker."""
 
 import threading
 from collections.abc import Callable, Iterator
@@ -12,7 +12,7 @@ _REPORT_MILLIS = 30_000
 
 
 def play(page: Callable[..., object]) -> Iterator[Round]:
-    """Let Ada ask for her report, and then Bo."""
+    """Yield one round each for the visitors Ada and Bo, who ask the learner's page for a report."""
     for name in ("Ada", "Bo"):
         yield _visit(page, name)
 
@@ -28,7 +28,7 @@ def _visit(page: Callable[..., object], visitor: str) -> Round:
             clock.advance(_REPORT_MILLIS)
             reports.append(name)
 
-    answer = call(page, visitor, queue, make_report)
+    response = call(page, visitor, queue, make_report)
     waited = clock.now()
     faults = []
     if waited:
@@ -36,7 +36,7 @@ def _visit(page: Callable[..., object], visitor: str) -> Round:
     elif not queue.list_jobs():
         faults.append("Your page is fast, but it didn't submit a job, so the worker has nothing to do.")
 
-    if answer is None and not faults:
+    if response is None and not faults:
         faults.append(
             f"Your page returned None, so {visitor} gets no response. "
             'The last line of your function should be: return "Thank you!"'

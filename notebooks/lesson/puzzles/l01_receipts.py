@@ -1,4 +1,4 @@
-"""Lesson 01's puzzle: `worker(queue, clock, send)` emails four receipts, also through a power cut."""
+"""Lesson 01's puzzle, in which `worker(queue, clock, send)` must email four receipts despite a power cut."""
 
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -13,7 +13,7 @@ _CLOSES_AT = 40_000
 
 
 def play(worker: Callable[..., object]) -> Iterator[Round]:
-    """Run the worker on a quiet day, and then on a bad one."""
+    """Yield a round in which all jobs are ready, and then one with a power cut and a scheduled job."""
     quiet = _Shop({"Ada": 0, "Bo": 0, "Cy": 0, "Di": 0})
     yield quiet.play(worker, "Round 1 of 2: four ready jobs")
     bad = _Shop({"Eve": 0, "Flo": 0, "Cy": 0, "Di": 16_000}, cut_during="Cy")
@@ -21,7 +21,7 @@ def play(worker: Callable[..., object]) -> Iterator[Round]:
 
 
 class _Shop:
-    """A queue with each customer's receipt and when it's due, and the email server."""
+    """A simulated shop, with an email server and a queue that has one receipt job for each customer."""
 
     def __init__(self, orders: dict[str, int], cut_during: str = "") -> None:
         self.clock = ManualClock()
@@ -32,6 +32,7 @@ class _Shop:
         self.cut_at = 0
 
     def play(self, worker: Callable[..., object], title: str) -> Round:
+        """Run the learner's worker, restart it after a power cut, and return the round's result."""
         ending = self._run(worker)
         if self.cut_at:
             ending = self._run(worker)  # the machine starts again
@@ -55,7 +56,10 @@ class _Shop:
         )
 
     def _run(self, worker: Callable[..., object]) -> str:
-        """Run the worker until the power fails or the shop closes. Return why it ended earlier, if it did."""
+        """Run the learner's worker until the power fails or the round's time is up.
+
+        If the worker crashed or returned too early, return a sentence that says so, or else "".
+        """
 
         def send(name: str) -> None:
             if not isinstance(name, str) or name not in self.jobs:
@@ -89,7 +93,10 @@ class _Shop:
         return self.queue.view(self.jobs[name]).status == "SUCCEEDED"
 
     def _fault(self, name: str) -> str:
-        """Return what went wrong for a customer, with `{names}` for all to whom it happened; else ""."""
+        """Return a sentence on what went wrong with a customer's receipt, or "" if nothing did.
+
+        The sentence has the placeholder `{names}`, for all customers with the same problem.
+        """
         emails = self.emails[name]
         if self._is_done(name):
             if not emails:

@@ -1,4 +1,7 @@
-"""Lesson 02's puzzle: `lease_for(past)` outlasts a slow job, and soon frees a crashed worker's job."""
+"""Lesson 02's puzzle, in which `lease_for(past)` chooses the length of a lease.
+
+The lease must outlast a slow job, but expire soon after a worker crashes.
+"""
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -11,7 +14,11 @@ from lesson.puzzles.rounds import Round, counted, draw, duration, lanes_of, stac
 
 
 class JobType(NamedTuple):
-    """How long such jobs took, how long today's slow one takes, and how long a crash can hold one up, in ms."""
+    """A type of job in the puzzle, with its durations in milliseconds.
+
+    `past` has the durations of earlier jobs, and `slow` is the duration of today's slow job. `patience` is the
+    longest time that a job may be stuck after a crash.
+    """
 
     name: str
     past: list[int]
@@ -32,7 +39,7 @@ _ROUNDS = {
 
 
 def play(lease_for: Callable[..., object]) -> Iterator[Round]:
-    """Give each type of job its lease. One job of that type is slow, and another's worker crashes."""
+    """Yield rounds that test the learner's lease length on a slow job and on a job whose worker crashes."""
     for title, job_types in _ROUNDS.items():
         faults = []
         pictures = []
@@ -46,6 +53,7 @@ def play(lease_for: Callable[..., object]) -> Iterator[Round]:
 
 
 def _try_lease(job_type: JobType, lease_millis: int) -> tuple[list[str], Shown]:
+    """Simulate a slow job and a crash with this lease length, and return the faults and a picture."""
     slow = _run(job_type.name, "Slow job", lease_millis, job_type.slow)
     crashed = _run(job_type.name, "Worker crash", lease_millis, min(job_type.past), crashes="A")
     runs = slow.view("J1").attempts
@@ -74,7 +82,10 @@ def _try_lease(job_type: JobType, lease_millis: int) -> tuple[list[str], Shown]:
 
 
 def _run(name: str, title: str, lease_millis: int, work_millis: int, crashes: str = "") -> JobQueue:
-    """Return a queue in which one job has ended. As soon as a lease expires, the next worker takes the job."""
+    """Run one job on a new queue until the job ends, and return the queue.
+
+    As soon as a lease expires, the next worker takes the job. `crashes` names a worker that crashes.
+    """
     clock = ManualClock()
     queue = JobQueue(clock, RetryPolicy(3, 0, 0), log=EventLog())
     queue.submit(name, title)
@@ -98,7 +109,7 @@ def _why_too_short(job_type: JobType, lease_millis: int) -> str:
             f"{needs}, which is exactly as long as your lease. "
             "A report that arrives exactly at the lease's expiry time is already too late."
         )
-    words = f"{needs}, but your lease expired after {duration(lease_millis)}."
+    explanation = f"{needs}, but your lease expired after {duration(lease_millis)}."
     if job_type.slow > max(job_type.past):
-        words += f" Before today, the slowest job of this type took {duration(max(job_type.past))}."
-    return words
+        explanation += f" Before today, the slowest job of this type took {duration(max(job_type.past))}."
+    return explanation

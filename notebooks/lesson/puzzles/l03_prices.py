@@ -1,8 +1,11 @@
-"""Lesson 03's puzzle: `work(queue, lease, render, save)` publishes a price page, and a zombie runs it too."""
+"""Lesson 03's puzzle, in which `work(queue, lease, render, save)` publishes a price page.
+
+A zombie worker runs the same function, and mustn't overwrite the newer price.
+"""
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy
 from lesson.display import Shown
@@ -30,7 +33,11 @@ class Saved(NamedTuple):
 
 
 def play(work: Callable[..., object]) -> Iterator[Round]:
-    """Freeze a worker before it can ask about its lease, and after. Then wake one during its rival's lease."""
+    """Yield three rounds in which a worker freezes, loses its lease, and wakes up as a zombie.
+
+    The worker freezes inside `render` in round 1, and inside `save` in round 2. In round 3, it wakes up while
+    another worker holds the lease.
+    """
     yield _Site(work, ("A", "B"), "render", ("tea: €4", "tea: €5")).play(
         "Round 1 of 3: A freezes inside render()"
     )
@@ -46,7 +53,7 @@ def play(work: Callable[..., object]) -> Iterator[Round]:
 def _fails_after_redrive(work: Callable[..., object]) -> bool:
     """Return whether the old price comes back if the job dies and is redriven while the zombie is frozen.
 
-    That only earns a remark, because the lesson hasn't taught redrives yet.
+    This causes only a remark and not a failure, because the lesson hasn't taught redrives yet.
     """
     site = _Site(work, ("A", "B"), "render", ("tea: €2", "tea: €3"))
     site.use_all_attempts_but_one()
@@ -55,14 +62,20 @@ def _fails_after_redrive(work: Callable[..., object]) -> bool:
     return [saved.page for saved in site.saved] == [site.new_page, site.old_page]
 
 
+_WorkStep = Literal["render", "save"]
+
+
 class _Site:
-    """The first worker freezes inside one call. Meanwhile the price changes, and the second worker polls."""
+    """A simulated website whose price page two workers publish.
+
+    The first worker freezes inside one call. Meanwhile the price changes, and the second worker polls.
+    """
 
     def __init__(
         self,
         work: Callable[..., object],
         workers: tuple[str, str],
-        freezes_in: str,
+        freezes_in: _WorkStep,
         pages: tuple[str, str],
         *,
         has_power_cut: bool = False,
@@ -76,7 +89,7 @@ class _Site:
         self.job = self.queue.submit("report", "The job")
         self.has_power_cut = has_power_cut
         self.saved: list[Saved] = []
-        self.versions: list[str] = []  # of each save, for the picture
+        self.versions: list[str] = []  # a label for each save's version, for the picture
         self.crashed: list[str] = []
         self.freeze: Bar | None = None
         self.froze_with_lease = False
@@ -87,6 +100,7 @@ class _Site:
             self.clock.advance(_LEASE_MILLIS)
 
     def play(self, title: str) -> Round:
+        """Run the learner's function as each worker, and return the round's result."""
         self._run(self.zombie)
         if self.freeze is None:
             raise Stop(f"Worker {self.zombie} got the job first, but never called {self.freezes_in}().")
@@ -131,7 +145,7 @@ class _Site:
         except Stop as stop:
             if isinstance(stop.__cause__, IllegalStateError):
                 self.crashed.append(worker)
-            elif str(stop):  # a power cut has no words
+            elif str(stop):  # a power cut's `Stop` has no message
                 raise
 
     def _publish(self, worker: str, page: str, version: float) -> None:
@@ -145,7 +159,11 @@ class _Site:
         if self.has_power_cut and worker == self.successor:
             raise Stop
 
-    def _step(self, worker: str, step: str) -> None:
+    def _step(self, worker: str, step: _WorkStep) -> None:
+        """Advance the clock for a `render` or `save` call, and freeze the zombie if this is the chosen call.
+
+        While the zombie is frozen, its lease expires and the second worker runs.
+        """
         self.clock.advance(_STEP_MILLIS)
         if (worker, step) != (self.zombie, self.freezes_in) or self.freeze:
             return
@@ -202,8 +220,8 @@ class _Site:
         bars = []
         ends = [saved.at for saved in self.saved[1:]] + [self.clock.now() + 4 * _STEP_MILLIS]
         for saved, end in zip(self.saved, ends, strict=False):
-            look, words = ("plain", "new") if saved.page == self.new_page else ("dead", "old")
-            bars.append(Bar(look, saved.at, end, words))
+            look, label = ("plain", "new") if saved.page == self.new_page else ("dead", "old")
+            bars.append(Bar(look, saved.at, end, label))
         site = Lane("server", "The site", "its price", bars, EndLabel("plain"))
         pages = {saved.page for saved in self.saved}
         shows = "showed the old price" if self.old_page in pages else "shows the new price"

@@ -1,4 +1,4 @@
-"""Lesson 04's puzzle: `wait(attempt)` gets payments through a bank's outages, without overloading the bank.
+"""Lesson 04's puzzle, in which `wait(attempt)` chooses retry delays that don't overload a recovering bank.
 
 A wrong answer can cause over 100,000 retries. So this puzzle keeps only each payment's `run_at`, and no queue.
 """
@@ -21,9 +21,9 @@ from lesson.puzzles.rounds import Round, counted, duration
 _CAPACITY = 300
 """With more calls than this in one second, the bank fails them all."""
 _ATTEMPTS = 150
-_LEAST_GROWTH = 1.5  # from the first two waits to the mean of all; more than chance gives to jitter alone
+_LEAST_GROWTH = 1.5  # the mean delay over the early delays; jitter alone gives less
 _LONG_WAIT_MILLIS = 10_000
-"""Waits that are this long on average spare the bank, even if they stop growing after the first."""
+"""With a mean delay of at least this, the delays only have to grow from the first one, not from the second."""
 _ABOUT_XOR = (
     "Your code uses ^, which means XOR in Python, so 2 ^ 3 is 1. To raise 2 to the power of 3, write 2 ** 3."
 )
@@ -32,10 +32,10 @@ _LOOKS = {"bank down": "other", "bank overloaded": "bad", "paid": "good"}
 
 
 class Outage(NamedTuple):
-    """The bank is down until second `back`, and all payments are due `grace` seconds later.
+    """One round's settings, in which the bank is down until second `back`.
 
-    A bar of its chart is `step` seconds wide. With `needs_growth`, the later waits must be longer.
-    `most_calls` limits the calls of all payments together.
+    All payments must succeed within `grace` seconds after that. A bar of the chart is `step` seconds wide. With
+    `needs_growth`, the later delays must be longer. `max_calls` limits the calls of all payments together.
     """
 
     title: str
@@ -44,7 +44,7 @@ class Outage(NamedTuple):
     grace: int = 120
     step: int = 1
     needs_growth: bool = False
-    most_calls: int | None = None
+    max_calls: int | None = None
 
 
 _RUSH = Outage("The rush: 1,000 payments, with the bank down for 3 s", payments=1000, back=3)
@@ -55,7 +55,7 @@ _OUTAGES = (
         payments=50,
         back=300,
         step=10,
-        most_calls=4500,
+        max_calls=4500,
     ),
     Outage("A hiccup: 50 payments, with the bank down for 1 s", payments=50, back=1, grace=5),
     Outage(
@@ -70,7 +70,7 @@ _OUTAGES = (
 
 @dataclass
 class Payment:
-    """One job, with the bank's latest answer to it, and each delay that it got."""
+    """A payment job, with the bank's latest response in `answer` and its retry delays in `waits`."""
 
     run_at: int = 0
     answer: str = ""
@@ -78,24 +78,28 @@ class Payment:
 
 
 class Second(NamedTuple):
-    """How many payments called the bank in one second, and the bank's answer: a key of `_LOOKS`."""
+    """The number of calls to the bank in one second, and the bank's response, which is a key of `_LOOKS`."""
 
     calls: int
     answer: str
 
 
 def play_rush(wait: Callable[..., object]) -> Iterator[Round]:
-    """Play the lesson's first round, which needs only jitter."""
+    """Play the round in which 1,000 payments fail at the same time, which jitter alone can solve."""
     return _play_all(wait, [_RUSH])
 
 
 def play_outages(wait: Callable[..., object]) -> Iterator[Round]:
-    """Play the rush again, and then outages that need a short first wait, growth, and a cap."""
+    """Play the round of `play_rush`, and then outages that need a short first delay, growth, and a cap."""
     return _play_all(wait, _OUTAGES)
 
 
 def _play_all(wait: Callable[..., object], outages: Sequence[Outage]) -> Iterator[Round]:
-    """Play each outage. The verdict names a `^` even after a win, since it can grow enough by accident."""
+    """Yield a round for each outage.
+
+    If the learner's code uses `^`, the verdict points that out even after a win, since XOR can grow enough by
+    accident.
+    """
     for outage in outages:
         played = _play(wait, outage)
         if _uses_xor(wait) and played.faults:
@@ -126,18 +130,18 @@ def _play(wait: Callable[..., object], outage: Outage) -> Round:
 
 
 def _lack_of_rest(outage: Outage, payments: list[Payment], calls: int) -> list[str]:
-    """Return the faults of a run in which all were paid, but the bank wasn't spared while it was down."""
-    if outage.most_calls and calls > outage.most_calls:
+    """Return the faults of a run in which every payment succeeded, but the retries didn't slow down enough."""
+    if outage.max_calls and calls > outage.max_calls:
         return [
             f"Every payment succeeded, but the bank got {calls:,} calls.",
-            f"The goal is at most {outage.most_calls:,} calls.",
+            f"The goal is at most {outage.max_calls:,} calls.",
             _MUST_GROW,
         ]
     if not outage.needs_growth:
         return []
 
     first = round(mean(payment.waits[0] for payment in payments))
-    second = round(mean(payment.waits[:2][-1] for payment in payments))  # one long wait can be the only one
+    second = round(mean(payment.waits[:2][-1] for payment in payments))  # a payment may have only one delay
     usual = round(mean(mean(payment.waits) for payment in payments))
     early = first if usual >= _LONG_WAIT_MILLIS else max(first, second)
     if usual >= _LEAST_GROWTH * early:
@@ -157,7 +161,10 @@ def _uses_xor(wait: Callable[..., object]) -> bool:
 
 
 def _run(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -> list[Second]:
-    """Let each payment call the bank when it's due, at most once a second, until all are paid or time is up."""
+    """Simulate an outage second by second, until all payments have succeeded or the time is up.
+
+    Each payment calls the bank when it's due, but at most once a second.
+    """
     due = defaultdict(list, {0: payments})
     run = []
     for second in range(outage.back + outage.grace):
@@ -182,7 +189,7 @@ def _run(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -
 
 
 def _cause(unpaid: list[Payment], after_outage: list[Second]) -> str:
-    """Return what the unpaid payments' delays were like, and what came of that."""
+    """Explain how the learner's retry delays left some payments unpaid."""
     longest = max(max(payment.waits) for payment in unpaid)
     answers = [payment.answer for payment in unpaid]
     if longest < 1000:  # noqa: PLR2004 - a second
@@ -225,7 +232,10 @@ def _cause_of_overload(unpaid: list[Payment], after_outage: list[Second]) -> str
 
 
 def _chart(run: list[Second], outage: Outage) -> Shown:
-    """Draw the calls that got each answer over time, and the payments that are left. The outage is shaded."""
+    """Chart the calls to the bank by response, and the unpaid payments, over time.
+
+    The outage is shaded.
+    """
     starts = range(0, len(run), outage.step)
     times = [f"{start} s" for start in starts]
     rows = {}

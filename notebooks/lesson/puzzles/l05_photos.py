@@ -1,4 +1,4 @@
-"""Lesson 05's puzzle: `work(queue, lease, resize)` decides which failing photos get another attempt."""
+"""Lesson 05's puzzle, in which `work(queue, lease, resize)` decides which failed photos to retry."""
 
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -17,7 +17,10 @@ _LEASE_MILLIS = 10_000
 
 
 class ServiceError(Exception):
-    """The image service answered with an error. `status` is its HTTP status, such as 404."""
+    """An error response from the image service.
+
+    `status` is its HTTP status, such as 404.
+    """
 
     def __init__(self, status: int) -> None:
         super().__init__(f"{status} {HTTPStatus(status).phrase}")
@@ -25,7 +28,10 @@ class ServiceError(Exception):
 
 
 class Photo(NamedTuple):
-    """The status with which a photo fails, and the attempt from which it works; None if it never does."""
+    """A photo whose resize fails with an HTTP `status` until attempt `works_from`.
+
+    If `works_from` is None, the resize never succeeds.
+    """
 
     status: int
     works_from: int | None = None
@@ -70,7 +76,10 @@ _FAULTS = {
 
 
 def play(work: Callable[..., object]) -> Iterator[Round]:
-    """Call `work` for each delivery of two batches. The second has other names and statuses."""
+    """Yield a round for each of two batches of photos, calling the learner's `work` for each delivery.
+
+    The second batch has other names and statuses.
+    """
     for title, photos in _BATCHES.items():
         yield _Batch(photos).play(work, title)
 
@@ -87,6 +96,7 @@ class _Batch:
         self.resized: set[str] = set()
 
     def play(self, work: Callable[..., object], title: str) -> Round:
+        """Deliver photos to the learner's `work` until every job has ended, and return the result."""
         while unfinished := [job for job in self.queue.list_jobs() if job.status in {"PENDING", "RUNNING"}]:
             if lease := self.queue.poll("A", _LEASE_MILLIS):
                 self._attempt(work, lease)
@@ -99,20 +109,22 @@ class _Batch:
                 )
             self.clock.advance_to(next_at)
 
-        names_by_fate: dict[str, list[str]] = {}
+        names_by_outcome: dict[str, list[str]] = {}
         lanes = []
         for lane in lanes_of(self.queue):
             name = lane.title
-            fate = self._fate(name)
-            names_by_fate.setdefault(fate, []).append(f"{name} ({self.photos[name].status})")
+            outcome = self._fate(name)
+            names_by_outcome.setdefault(outcome, []).append(f"{name} ({self.photos[name].status})")
             labelled = replace(lane, note=str(ServiceError(self.photos[name].status)))
             lanes.append(
-                with_outcome(labelled, fate, counted(self.calls[name], "call"), is_right=fate not in _FAULTS)
+                with_outcome(
+                    labelled, outcome, counted(self.calls[name], "call"), is_right=outcome not in _FAULTS
+                )
             )
         faults = [
-            _FAULTS[fate].format(photos=listed(names))
-            for fate, names in names_by_fate.items()
-            if fate in _FAULTS
+            _FAULTS[outcome].format(photos=listed(names))
+            for outcome, names in names_by_outcome.items()
+            if outcome in _FAULTS
         ]
         success = (
             f"Your worker resized {len(self.resized)} photos. "
@@ -145,8 +157,11 @@ class _Batch:
 
         call(work, self.queue, lease, resize)
 
-    def _fate(self, name: str) -> str:  # noqa: PLR0911 - one for each fate
-        """Return what became of a photo. It depends on no other photo."""
+    def _fate(self, name: str) -> str:  # noqa: PLR0911 - one for each outcome
+        """Return a label for how a photo's job ended, such as "resized" or "dead too soon".
+
+        The label doesn't depend on any other photo.
+        """
         photo = self.photos[name]
         job = self.queue.view(self.jobs[name])
         if any(attempt.outcome == "expired" for attempt in self.queue.history(job.id)):

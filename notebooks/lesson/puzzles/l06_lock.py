@@ -1,4 +1,4 @@
-"""Lesson 06's puzzle: a class whose `poll(worker)` gives no job to two threads."""
+"""Lesson 06's puzzle, in which a class's `poll(worker)` must never give the same job to two threads."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -9,7 +9,10 @@ from lesson.puzzles.rounds import Round
 
 
 def play(kind: Any) -> Iterator[Round]:
-    """Poll without threads, where a typo gets its line. Then search for a race."""
+    """Test the learner's queue class without threads, and then search it for a race condition.
+
+    Without threads, a typo is reported with its line.
+    """
     times_locked = _poll_alone(kind)
     race = Race(kind, "poll", "AB")
     if race.is_undecided:
@@ -24,7 +27,10 @@ def play(kind: Any) -> Iterator[Round]:
 
 
 class _WatchedLock:
-    """Counts how often a lock is taken. With only one thread, a wait for it would never end."""
+    """Wraps a lock, and counts how often it's acquired.
+
+    Acquiring a held lock raises `Stop`, because with only one thread the wait would never end.
+    """
 
     def __init__(self, lock: Any) -> None:
         self._lock = lock
@@ -50,9 +56,9 @@ class _WatchedLock:
         raise Stop("A lock isn't a function, so write “with self.lock:” without parentheses.")
 
 
-def _poll_alone(kind: Any) -> int:
-    """Check four polls in a row, and return how often the first one took a lock of its queue."""
-    queue = call(kind)
+def _poll_alone(queue_class: Any) -> int:
+    """Check four polls in a row, and return how many times the first poll acquired one of the queue's locks."""
+    queue = call(queue_class)
     if not hasattr(queue, "poll"):
         raise Stop(
             "Your class has no poll() method. Check that “def poll” is indented as far as “def __init__”."
@@ -73,7 +79,7 @@ def _poll_alone(kind: Any) -> int:
     return times_locked
 
 
-def _use_of_lock(kind: Any, times_locked: int) -> str:
+def _use_of_lock(queue_class: Any, times_locked: int) -> str:
     if times_locked > 1:
         return (
             f"Your poll() acquires a lock {times_locked} times. "
@@ -84,7 +90,7 @@ def _use_of_lock(kind: Any, times_locked: int) -> str:
             "Your poll() acquires the lock, but the threads still interfere with each other. "
             "Which lines run without the lock?"
         )
-    if {"Lock", "RLock"} & set(kind.poll.__code__.co_names):
+    if {"Lock", "RLock"} & set(queue_class.poll.__code__.co_names):
         return (
             "Your poll() creates a new lock on each call. "
             "A lock only keeps another thread out if both threads use the same lock."

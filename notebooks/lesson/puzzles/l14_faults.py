@@ -1,7 +1,8 @@
 """Reads a run of lesson 14's puzzle, and says what the queue or the worker did wrong.
 
-The server handled each call between its note's `at` and `ended_at`. A sentence about time uses whichever of the
-two favors the learner, so a stall in between can't make it false.
+A run's `Trace` has a *note* for each call and each process event. A *stall* is a pause caused by a busy
+computer. The server handled each call between its note's `at` and `ended_at`. A sentence about time uses
+whichever of the two favors the learner, so a stall in between can't make the sentence false.
 """
 
 from collections.abc import Iterator
@@ -18,7 +19,10 @@ _NEED_A_TOKEN = {"renew", "complete", "fail"}
 
 @dataclass
 class _Lease:
-    """A job's latest lease, as the calls show it. `set_by` is the poll or renewal that set its expiry time."""
+    """A job's latest lease, reconstructed from the recorded calls.
+
+    `set_by` is the poll or renewal that set its expiry time.
+    """
 
     token: object
     until: int
@@ -27,7 +31,7 @@ class _Lease:
 
 
 def _with_leases(trace: Trace) -> Iterator[tuple[Note, _Lease | None]]:
-    """Yield each note, with the latest lease that its job had before it."""
+    """Yield each recorded call or event, together with its job's latest lease at that point."""
     leases: dict[str, _Lease] = {}
     for note in trace.notes:
         lease = leases.get(note.job_id)
@@ -44,7 +48,7 @@ def _with_leases(trace: Trace) -> Iterator[tuple[Note, _Lease | None]]:
 
 
 def queue_faults(trace: Trace) -> Iterator[str]:
-    """Yield a sentence for each response that no correct queue gives."""
+    """Yield a sentence for each response of the learner's queue that a correct queue would never give."""
     done = set()
     for note, lease in _with_leases(trace):
         if lease is None:
@@ -87,7 +91,7 @@ def _wrong_expiries(trace: Trace) -> Iterator[str]:
 
 
 def worker_faults(trace: Trace) -> Iterator[str]:
-    """Yield a sentence for each mistake that the worker's calls prove."""
+    """Yield a sentence for each mistake of the learner's worker that the recorded calls prove."""
     if too_long := long_lease(trace):
         yield too_long
     given = [(note.job_id, note.value["token"]) for note in trace.notes if note.is_delivery]
@@ -117,7 +121,10 @@ def worker_faults(trace: Trace) -> Iterator[str]:
 
 
 def mishandled_broken_job(trace: Trace) -> str:
-    """Return a sentence if the worker has completed a broken job, or has abandoned one without a report."""
+    """Return a sentence if the worker completed a job with an invalid payload, or never reported its error.
+
+    Otherwise, return "".
+    """
     for job_id, name in trace.broken.items():
         if trace.is_done(job_id):
             return (
@@ -136,7 +143,10 @@ def mishandled_broken_job(trace: Trace) -> str:
 
 
 def with_blame(trace: Trace) -> str:
-    """Return why a run ended early. If a call raised an error, say whether its arguments were right."""
+    """Return a message that explains why a run ended early.
+
+    If a call raised an error, the message says whether the queue or the worker's arguments were at fault.
+    """
     for note in trace.find(outcome="error"):
         millis = note.arguments.get("lease_millis", 1)
         are_strings = all(isinstance(note.arguments.get(name, ""), str) for name in ("worker_id", "token"))
@@ -149,7 +159,7 @@ def with_blame(trace: Trace) -> str:
 
 
 def long_lease(trace: Trace) -> str:
-    """Return a sentence if the worker asked for a lease above the limit."""
+    """Return a sentence if the worker asked for a lease longer than `MAX_LEASE_MILLIS`, or else ""."""
     for note in [*trace.find("poll", "ok"), *trace.find("renew", "ok")]:
         if (millis := note.arguments["lease_millis"]) > LONGEST_LEASE:
             return (
@@ -192,17 +202,17 @@ def _why_unpaid(trace: Trace, name: str) -> str:
 
 
 def outlasted_lease(trace: Trace, stalled_millis: int) -> str:
-    """Return a sentence if a worker printed so many pages between two renewals that its lease had to expire.
+    """Return a sentence if the worker lost its lease by working too long without renewing it, or else "".
 
-    Pages are counted, and not seconds, since a busy computer prints fewer. A stall of the run itself delays
-    the renewals, so it's subtracted.
+    Work is measured in printed pages and not in seconds, since a busy computer prints fewer pages. A stall of
+    the run itself delays the renewals, so `stalled_millis` is subtracted.
     """
     if trace.find(outcome="down"):
         return ""
     frozen = {note.who for note in trace.find("freeze")}
     for note, lease in _with_leases(trace):
-        has_lost_it = note.outcome == "rejected" or note.is_delivery
-        if lease is None or lease.is_reported or not has_lost_it or note.who in frozen:
+        has_lost_lease = note.outcome == "rejected" or note.is_delivery
+        if lease is None or lease.is_reported or not has_lost_lease or note.who in frozen:
             continue
         pages = note.pages - lease.set_by.pages
         millis = lease.set_by.arguments["lease_millis"]
@@ -216,7 +226,7 @@ def outlasted_lease(trace: Trace, stalled_millis: int) -> str:
 
 
 def why_waiting(trace: Trace) -> str:
-    """Return what the calls show about a run that has timed out; empty if they show nothing."""
+    """Return the likely cause of a run's timeout, or "" if the recorded calls show none."""
     for worker in dict.fromkeys(note.who for note in trace.find("start") if note.who in {"A", "B"}):
         notes = [note for note in trace.notes if note.who == worker]
         is_stopped = notes[-1].what in {"freeze", "kill"}

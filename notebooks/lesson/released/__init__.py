@@ -1,4 +1,6 @@
-"""What only learners' copies of older lessons use. No reader of today's lessons needs this folder.
+"""Code that only learners' copies of older lessons use.
+
+Readers of the current lessons can skip this folder.
 
     cells.json          the code cells of release 0.10.0's main lessons, which cell_errors.py compares with
     keyed_questions.py  the questions of release 056418b
@@ -85,7 +87,7 @@ def _add_attribute(owner: type, name: str, value: object) -> None:
 
 
 def _new_box(cls: type[Box], *args: object, **kwargs: object) -> Box:
-    """Create the object for a call of `Box` or `Quiz`: an old-style one if the call has an old lesson's form.
+    """Create the instance for a call of `Box` or `Quiz`, using the old-style class for an old-style call.
 
     Python then calls `__init__` of the class that was chosen here, with the same arguments.
     """

@@ -1,4 +1,6 @@
-"""Questions as the lessons of release 056418b ask them. Only learners' copies of those lessons use this.
+"""Questions in the form that the lessons of release 056418b use.
+
+Only learners' copies of those lessons need this module.
 
 A current lesson names its question, and `feedback/` has the answer: `predict("03/lease_end")`. Those lessons
 write the question out in the cell, with a function that computes the answer:
@@ -20,7 +22,9 @@ from lesson.questions import Box, Quiz, current_name, squeezed, written
 
 
 class KeyedBox(Box):
-    """An old-style prediction, whose answer is computed by the function `key`; `compare` shows it.
+    """An old-style prediction, whose answer is computed by the function `key`.
+
+    `compare` shows the answer.
 
     Args:
         question: its text, which also serves as its name.
@@ -45,14 +49,17 @@ class KeyedBox(Box):
         self.why = _explanations_in_feedback(why) if isinstance(why, str) else why or {}
 
     def guess(self, answer: object) -> Shown:
-        """Record an answer; without options, any text is one."""
+        """Record an answer, which can be any text if the question has no options."""
         if self.options:
             return super().guess(answer)
         self._remember(str(answer).strip())
         return self.heard()
 
     def heard(self) -> Shown:
-        """Return what `guess` shows. A current `Box` only confirms a guess; this one judges it at once."""
+        """Return a card that immediately says whether the guess is right.
+
+        A current `Box` only confirms the guess.
+        """
         return self.reply()
 
     def reply(self) -> Shown:
@@ -85,10 +92,10 @@ def compare(*boxes: KeyedBox) -> Shown:
 
 
 def _explanations_in_feedback(name: str) -> Mapping[str, str]:
-    """Return what each wrong answer overlooks, for a question in `feedback/`; nothing if it's gone."""
+    """Return the explanation of each wrong option of a question in `feedback/`, or {} if it was removed."""
     found = current_name(name)
     return written(found)["why"] if found else {}
 
 
-def _reply_card(question: str, words: str, *, right: bool | None = None) -> Shown:
-    return Shown(card([tag("small", question), tag("div", words)], right=right), f"{question}\n{words}")
+def _reply_card(question: str, message: str, *, right: bool | None = None) -> Shown:
+    return Shown(card([tag("small", question), tag("div", message)], right=right), f"{question}\n{message}")

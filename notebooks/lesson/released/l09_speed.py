@@ -1,4 +1,4 @@
-"""What older copies of lesson 09 measure: claims per second, and the pages that a claim reads.
+"""Measures claims per second and the pages that a claim reads, for older copies of lesson 09.
 
 `pages` and `claims_per_second` become methods of `Sessions`, so they use its private parts.
 """
@@ -24,13 +24,16 @@ RETURNING pg_sleep(0.005)::text || number"""
 
 
 def recorded_claims() -> dict[str, dict[int, int]]:
-    """Return the recorded benchmark: for each way to lock, the claims per second by number of workers."""
+    """Return the recorded benchmark's claims per second, by locking method and then by number of workers."""
     benchmark = json.loads(CLAIMS.read_text(encoding="utf-8"))
     return {way: {int(workers): claims for workers, claims in row.items()} for way, row in benchmark.items()}
 
 
 def pages(sessions: Sessions, select: str) -> int:
-    """Vacuum `jobs`, and return how many pages a SELECT then reads."""
+    """Vacuum the table `jobs`, and return how many database pages a SELECT then reads.
+
+    Without a server, return the recorded number.
+    """
     result = (
         str(_pages_read(sessions._server, select)) if sessions._server else sessions._recorded(PAGES, select)
     )
@@ -41,7 +44,7 @@ def pages(sessions: Sessions, select: str) -> int:
 
 
 def _pages_read(server: Server, select: str) -> int:
-    """Vacuum `jobs`, and return how many pages a SELECT then reads."""
+    """Vacuum the table `jobs`, and return how many database pages a SELECT then reads."""
     admin = server._connection(_ADMIN)
     # Autovacuum can hold the table's lock, and takes a second to yield.
     admin.execute("SET lock_timeout = '10s'")
@@ -52,9 +55,9 @@ def _pages_read(server: Server, select: str) -> int:
 
 
 def claims_per_second(sessions: Sessions, workers: int, *, skip_locked: bool) -> int:
-    """Let workers claim rows for a second, each over its own connection; return how many rows they got.
+    """Return how many rows a number of workers can claim in one second.
 
-    Each holds the lock on its row for 5 ms before it commits.
+    Each worker has its own connection, and holds the lock on its row for 5 ms before it commits.
     """
     if sessions._server is None:
         raise LessonError(f"This needs a server. {_INSTALL}")

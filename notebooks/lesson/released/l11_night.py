@@ -1,4 +1,4 @@
-"""Lesson 11's nights: a real queue runs for half an hour, and its numbers are read once a minute.
+"""Runs a real queue for half an hour and reads its metrics once a minute, for older copies of lesson 11.
 
 Six payments arrive each minute, and the workers can make two attempts a second. The trouble begins at minute
 10. An outage of the workers or of the bank ends at minute 20.
@@ -19,7 +19,10 @@ _BURST_JOBS = 400
 
 
 class Minute(NamedTuple):
-    """What a monitor reads at the end of a minute. `attempts` and `successes` count only that minute."""
+    """The queue's metrics at the end of one minute.
+
+    `attempts` and `successes` count only that minute.
+    """
 
     waiting: int
     oldest_minutes: float
@@ -28,14 +31,17 @@ class Minute(NamedTuple):
 
 
 class Night(NamedTuple):
-    """The queue at the end of a run, and its numbers: `minutes[12]` was read 12 minutes after the start."""
+    """The queue at the end of a run, and its metrics for each minute.
+
+    For example, `minutes[12]` was read 12 minutes after the start.
+    """
 
     queue: JobQueue
     minutes: list[Minute]
 
 
 def night(trouble: str, minutes: int = 30) -> Night:
-    """Run a queue through a night with one of the `TROUBLES`, for this many minutes."""
+    """Simulate a payment queue for this many minutes, with one of the problems in `TROUBLES`."""
     if trouble not in TROUBLES:
         raise LessonError(f"There is no night {trouble!r}. Choose from: {', '.join(TROUBLES)}.")
     clock = ManualClock()

@@ -32,7 +32,7 @@ def facts(source: Source) -> list[Fact]:
 
 
 def got(lease: Lease | None) -> str:
-    """Return what a poll got: the job's id, or "nothing"."""
+    """Return the id of the job that a poll returned, or "nothing" if `lease` is None."""
     return "nothing" if lease is None else lease.job_id
 
 
@@ -44,18 +44,18 @@ def done_by(log: Source, job_id: str) -> str:
 
 
 def same(mine: Source, other: Source) -> Shown:
-    """Show whether two runs have the same events: same order, instants, jobs, workers and tokens."""
+    """Show whether two runs have the same events, with the same order, times, jobs, workers and tokens."""
     ours = facts(mine)
     theirs = facts(other)
     if not ours and not theirs:
         return empty_log_card()
     if ours == theirs:
-        words = f"Both logs have the same {len(ours)} events."
-        return Shown(card([words], right=True), words)
+        message = f"Both logs have the same {len(ours)} events."
+        return Shown(card([message], right=True), message)
     where = f"{len(ours)} events here, {len(theirs)} there"
     for number, (our_fact, their_fact) in enumerate(zip(ours, theirs, strict=False), start=1):
         if our_fact != their_fact:
             where = f"they differ from event {number} on"
             break
-    words = f"Not the same: {where}. If a cell ran twice or out of order, {GO_ON}."
-    return Shown(card([rich(words)], right=False), words.replace("*", ""))
+    message = f"Not the same: {where}. If a cell ran twice or out of order, {GO_ON}."
+    return Shown(card([rich(message)], right=False), message.replace("*", ""))

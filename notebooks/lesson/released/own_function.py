@@ -1,4 +1,4 @@
-"""`lesson.own`: checks a function that a learner has written in a cell, against what a real queue does."""
+"""Compares a function that a learner wrote in a cell with a real queue's behavior, for `lesson.own`."""
 
 from collections.abc import Callable, Mapping
 from copy import deepcopy
@@ -20,9 +20,9 @@ def own(answer: Callable[..., Any], key: Callable[..., Any], cases: Mapping[str,
     """Compare a learner's function with the queue, case by case, and show the first one that differs.
 
     Args:
-        answer: what the learner wrote; as long as it returns None for every case it counts as not written.
-        key: asks a queue for what is right, and never returns None.
-        cases: arguments for both, by a few words that say what is special about them.
+        answer: the learner's function. If it returns None for every case, it counts as not written yet.
+        key: gets the correct result from a queue, and never returns None.
+        cases: the arguments for both functions, by a short description of the case.
     """
     results = {name: _call(answer, arguments) for name, arguments in cases.items()}
     if all(result is None for result in results.values()):

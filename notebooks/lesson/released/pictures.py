@@ -18,7 +18,7 @@ _SAVE_MILLIS = 100
 
 
 def two_requests(mail_millis: int, *, work: str = "sends the email", icon: str = "mail") -> Shown:
-    """Draw a request that does slow work itself, and one that leaves it to a worker."""
+    """Draw a web request that does slow work itself, and one that leaves the work to a worker."""
     end = _SAVE_MILLIS + mail_millis
     save = Bar(look="plain", start=0, end=_SAVE_MILLIS, words="save")
     in_request = Bar(look="run", start=_SAVE_MILLIS, end=end, words=f"your site {work}")
