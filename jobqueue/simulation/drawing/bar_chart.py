@@ -24,7 +24,10 @@ STYLE = style_sheet("""
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One bar of a chart: its label, its value, that value as text, and an optional target to mark."""
+    """One bar of a bar chart.
+
+    `words` is the `value` as text. `promised` is an optional target value, which is marked with a line.
+    """
 
     label: str
     value: float
@@ -36,10 +39,10 @@ class BarChart:
     """Horizontal bars on one scale.
 
     Args:
-        title: what is shown.
+        title: names the chart in its summary.
         rows: the bars, top to bottom.
         most: the value of a full bar; by default the largest value there is.
-        standalone: bring a style sheet and a background along, for a file.
+        standalone: include a style sheet and a background, as a separate file needs.
     """
 
     def __init__(
@@ -49,16 +52,16 @@ class BarChart:
         self._standalone = standalone
         self._rows = rows
         largest = max((max(row.value, row.promised or 0) for row in rows), default=0)
-        self._most = most or largest or 1  # never 0, because `_x` divides by it
+        self._most = most or largest or 1  # never 0, because it's a divisor
 
     def svg(self) -> str:
-        """Return the picture."""
+        """Render the chart as SVG."""
         height = _ROW_HEIGHT * max(1, len(self._rows))
         parts = [self._row(row, index) for index, row in enumerate(self._rows)]
         return frame(parts, _WIDTH, height, self.summary(), STYLE if self._standalone else "")
 
     def summary(self) -> str:
-        """Return what the picture shows, in words."""
+        """Describe the chart in one line, with its title and each bar's label and value."""
         values = "; ".join(f"{row.label} {row.words}" for row in self._rows)
         return f"{self._title}: {values or 'nothing yet'}"
 
@@ -82,7 +85,7 @@ class BarChart:
         return tag("g", raw="".join(parts))
 
     def _x(self, value: float) -> float:
-        """Return the pixel at which a bar of this value ends; at most the rail's end."""
+        """Return the x coordinate at which a bar of this value ends, limited to the end of a full bar."""
         return round(_LABEL_WIDTH + _RAIL_WIDTH * min(1.0, value / self._most), 1)
 
 

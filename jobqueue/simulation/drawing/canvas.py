@@ -25,7 +25,7 @@ _TEXT_GAP = 4  # between a text and the thing that it labels
 
 @dataclass(frozen=True, slots=True)
 class Canvas:
-    """A row, and the space that it's drawn in.
+    """A timeline row together with the pixel dimensions in which it's drawn.
 
     Args:
         row: what is drawn.
@@ -41,20 +41,20 @@ class Canvas:
 
     @property
     def left(self) -> int:
-        """The pixel of the picture's left edge."""
+        """The x coordinate of the picture's left edge, in pixels."""
         return -self.gutter
 
     @property
     def right(self) -> int:
-        """The pixel of the picture's right edge."""
+        """The x coordinate of the picture's right edge, in pixels."""
         return self.width + RIGHT_MARGIN
 
     def x(self, at: int) -> float:
-        """Return the pixel of an instant."""
+        """Convert the time `at` to an x coordinate, in pixels from the start of the axis."""
         return self.fraction_of(at) * self.width
 
     def lane_room(self) -> Room:
-        """Return an empty line as wide as a lane."""
+        """Return a new `Room`, which tracks free pixels, for the full width of a lane."""
         return Room(LANE_LEFT, self.right - EDGE_GAP)
 
     def anchored(self, at: int, y: float, shapes: str) -> str:
@@ -62,15 +62,15 @@ class Canvas:
         return tag("svg", raw=shapes, x=percent(self.fraction_of(at)), y=self.row.y(y))
 
     def centred_text(self, text: str, cls: str, x: float, y: float) -> str:
-        """Return one line of text whose middle is at the pixel `x` and the height `y`."""
+        """Render one line of SVG text, centered on the pixel position (`x`, `y`)."""
         return signs.text(text, cls, percent(x / self.width), self.row.y(y))
 
 
 def text_beside(wordings: Words, cls: str, room: Room, *, left: float, right: float, origin: float) -> str:
-    """Return the first wording that fits beside something as SVG, and take its room; "" if none fits.
+    """Render the first of `wordings` that fits beside a shape as SVG, or return "" if none fits.
 
-    That thing covers the pixels from `left` to `right`, and its right side is tried first. The text's position
-    is relative to the pixel `origin`, as `Canvas.anchored` needs it.
+    The shape covers the pixels from `left` to `right`, and its right side is tried first. The text's pixels are
+    reserved in `room`. Its position is relative to the pixel `origin`, as `Canvas.anchored` requires.
     """
     for wording in wordings:
         width = signs.label_width(wording) + (_TEXT_GAP + 1)  # and one pixel on its far side

@@ -1,18 +1,21 @@
-"""A table with a column for each worker, and a row for each step: who did what, in which order."""
+"""An HTML table that shows the steps of several workers in order, with a column for each worker."""
 
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from jobqueue.simulation.drawing.svg import tag
 
-# Translucent colours fit a light and a dark page.
+# Translucent colors work on both light and dark pages.
 _CELL = "text-align:left;vertical-align:top;padding:3px 8px;border-left:2px solid #8886"
 _ACROSS = "text-align:center;font-style:italic;padding:3px 8px;border-block:1px dashed #8886"
 _TABLE = "width:100%;table-layout:fixed;border-collapse:collapse;margin:8px 0;font-size:13px;color:inherit"
 
 
 class Step(NamedTuple):
-    """One row: its worker, or None for a remark across all columns; its HTML; its background."""
+    """One row of the table of workers' steps.
+
+    If `worker` is None, the row is a remark across all columns. `tint` is the background of the worker's cell.
+    """
 
     worker: str | None
     html: str
@@ -20,13 +23,13 @@ class Step(NamedTuple):
 
 
 def worker_columns(workers: Sequence[str], steps: Iterable[Step]) -> str:
-    """Return the table as HTML."""
+    """Render an HTML table with a column for each worker and a row for each step."""
     rows = ["".join(tag("th", f"worker {name}", style=_CELL) for name in workers)]
     for step in steps:
         if step.worker is None:
             rows.append(tag("td", raw=step.html, colspan=len(workers), style=_ACROSS))
         else:
-            own = tag("td", raw=step.html, style=f"{_CELL};background:{step.tint}")
-            empty = tag("td", style=_CELL)
-            rows.append("".join(own if name == step.worker else empty for name in workers))
+            step_cell = tag("td", raw=step.html, style=f"{_CELL};background:{step.tint}")
+            empty_cell = tag("td", style=_CELL)
+            rows.append("".join(step_cell if name == step.worker else empty_cell for name in workers))
     return tag("table", raw="".join(tag("tr", raw=row, style="background:none") for row in rows), style=_TABLE)

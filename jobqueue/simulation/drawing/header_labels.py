@@ -25,21 +25,21 @@ from jobqueue.simulation.drawing.rows import STRIP, Flag, Line, width_of
 # In pixels.
 _STRIP_TEXT_Y = STRIP / 2 + 2  # from a strip's top to the middle of its text
 _BAND_RIGHT_GAP = 8  # from the band's end to the picture's edge
-_BADGE_PADDING = 16  # a badge is so much wider than its text
-_BRACKET_ENDS = 16  # so much of a bracket has to show around a badge that lies on it
+_BADGE_PADDING = 16  # a badge's width minus its text's width
+_BRACKET_ENDS = 16  # how much of a bracket must stay visible around a badge that lies on it
 _BADGE_GAP = 3  # from a bracket to a badge beside it
 _FARTHEST_BADGE_GAP = 4  # any further away, and a badge no longer seems to belong to its flag
 
 
 def header_labels(canvas: Canvas) -> Iterator[str]:
-    """Yield each label above the lanes."""
+    """Yield the SVG of each label above a timeline's lanes."""
     yield from _band_labels(canvas)
     yield from _guess_labels(canvas)
     yield from _outage_labels(canvas)
 
 
 def _band_labels(canvas: Canvas) -> Iterator[str]:
-    """Yield the flags' badges, and then the lines' names in the room that is left."""
+    """Yield the SVG of the flags' badges, and then of the vertical lines' names where they still fit."""
     row = canvas.row
     room = Room(canvas.left + EDGE_GAP, canvas.right - _BAND_RIGHT_GAP)
     for flag in row.flags:
@@ -56,7 +56,10 @@ def _band_labels(canvas: Canvas) -> Iterator[str]:
 
 
 def _flag_badge(canvas: Canvas, flag: Flag, room: Room) -> str:
-    """Return the badge of a flag or a bracket, and take its room; "" if no wording fits."""
+    """Render the text badge of a flag, or return "" if none of its wordings fits.
+
+    The badge's pixels are reserved in `room`.
+    """
     left = canvas.x(flag.start)
     right = canvas.x(flag.end)
     # A badge over an earlier bracket would seem to be that bracket's.
@@ -89,13 +92,19 @@ def _flag_badge(canvas: Canvas, flag: Flag, room: Room) -> str:
 
 
 def _line_name(canvas: Canvas, line: Line, room: Room) -> str:
-    """Return the text beside a vertical line, and take its room; "" if no wording fits."""
+    """Render the text beside a vertical line, or return "" if none of its wordings fits.
+
+    The text's pixels are reserved in `room`.
+    """
     x = canvas.x(line.at)
     return text_beside(line.words, f"tl-{line.look}", room, left=x - 1, right=x + 1, origin=x)
 
 
 def _guess_labels(canvas: Canvas) -> Iterator[str]:
-    """Yield the text of each possible guess. A page shows only one, so each has the whole strip."""
+    """Yield the SVG label of each answer that the reader can guess.
+
+    A page shows only one guess, so each label can use the whole strip.
+    """
     y = canvas.row.guess_top + _STRIP_TEXT_Y
     for line in canvas.row.lines:
         if line.guess is not None:
@@ -104,13 +113,16 @@ def _guess_labels(canvas: Canvas) -> Iterator[str]:
 
 
 def _outage_labels(canvas: Canvas) -> Iterator[str]:
-    """Yield the text above each outage. It can be wider than the outage."""
+    """Yield the SVG label above each outage.
+
+    A label can be wider than its outage.
+    """
     room = Room(canvas.left + EDGE_GAP, canvas.right - EDGE_GAP)
     for outage in canvas.row.outages:
-        centre = (canvas.x(outage.start) + canvas.x(outage.end)) / 2
+        center = (canvas.x(outage.start) + canvas.x(outage.end)) / 2
         for wording in outage.words:
             width = width_of(wording)
-            middle = room.take_nearest(width, near=max(centre, width / 2))  # out of the gutter, if it can
+            middle = room.take_nearest(width, near=max(center, width / 2))  # out of the gutter, if it can
             if middle is not None:
                 yield canvas.centred_text(wording, "tl-down", middle, _STRIP_TEXT_Y)
                 break

@@ -1,6 +1,6 @@
-"""The icons of jobs and the faces of workers: one set for stories, missions, lessons and the live pages.
+"""The icons of jobs and the faces of workers, shared by stories, missions, lessons and the live pages.
 
-Each is SVG shapes without colours, drawn around the point (0, 0) unless `_VIEW_BOXES` says otherwise. To give a
+Each is SVG shapes without colors, drawn around the point (0, 0) unless `_VIEW_BOXES` says otherwise. To give a
 job type an icon of its own, add its shapes to `_ICONS` and a row to `_JOB_KINDS`.
 """
 
@@ -53,7 +53,7 @@ _VIEW_BOXES = {"heart": "-12 -12 24 24", "purse": "-12 -12 24 24", "server": "0 
 
 
 class Symbol(NamedTuple):
-    """An icon or a face: its SVG `viewBox`, and its shapes."""
+    """The SVG `viewBox` and shapes of a job's icon or a worker's face."""
 
     view_box: str
     shapes: str
@@ -70,7 +70,10 @@ SYMBOLS = {
 
 
 class JobKind(NamedTuple):
-    """How pictures show a job type: a key of `_ICONS`, what to call such a job, and what its worker does."""
+    """The icon and the wording that pictures use for a job type.
+
+    `icon` is a key of `_ICONS`, `noun` names such a job, and `action` says what its worker does.
+    """
 
     icon: str
     noun: str
@@ -94,11 +97,17 @@ _JOB_KINDS = {
 
 
 def kind_of(job_type: str) -> JobKind:
-    """Return how to show a job type; an unknown one gets a generic icon."""
+    """Return the icon and the wording for a job type.
+
+    An unknown type gets a generic icon.
+    """
     return _JOB_KINDS.get(job_type, JobKind("job", job_type, "does the work"))
 
 
 def symbol(name: str, cls: str = "", **attributes: object) -> str:
-    """Return a symbol such as "face-frozen" as an element of its own, for a picture outside of a page."""
+    """Render an icon or a face, such as "face-frozen", as a self-contained `<svg>` element.
+
+    This is for pictures that are shown outside of a page.
+    """
     box, shapes = SYMBOLS[name]
     return tag("svg", "", raw=shapes, cls=cls, viewBox=box, **attributes)

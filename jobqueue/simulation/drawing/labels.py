@@ -1,4 +1,4 @@
-"""Draws all texts and markers of one row at one picture width, so that none lies on another.
+"""Draws all texts and markers of one row at one picture width, without overlaps.
 
 `time_axis.py` draws the row's bars and lines, and calls `labels_of` once for each width. `rows.py` shows what
 lanes, spans and pins are. The labels of a lane share one `Room`, and take their pixels from it in the order of
@@ -20,7 +20,7 @@ from jobqueue.simulation.drawing.svg import percent, tag
 NAME_GAP = 14
 """The pixels between a lane's name and the axis."""
 WIDEST_GUTTER = 128
-"""The most pixels that the lanes' names get, left of the axis."""
+"""The maximum width in pixels for the lanes' names, left of the axis."""
 
 _LETTERS_OF_A_CUT_NAME = 10
 # In pixels.
@@ -31,7 +31,7 @@ _PADDING_ON_A_BAR = 3
 
 
 def labels_of(canvas: Canvas) -> Iterator[str]:
-    """Yield each label of the canvas' row as SVG."""
+    """Yield the SVG of every label in the timeline row that `canvas` holds."""
     yield from header_labels(canvas)
     for lane, y in canvas.row.middles():
         if name := _lane_name(canvas, lane, y):
@@ -40,13 +40,16 @@ def labels_of(canvas: Canvas) -> Iterator[str]:
 
 
 def _lane_name(canvas: Canvas, lane: Lane, y: float) -> str:
-    """Return the first of a lane's names that fits the gutter, on one line or two; "" if none does."""
+    """Render the first of a lane's names that fits left of the axis, or return "" if none fits.
+
+    The name can take one line or two.
+    """
     row = canvas.row
     names = [name for name in lane.name if name]
     if names and canvas.gutter == WIDEST_GUTTER:  # as a last resort, the shortest name cut off
         names.append(f"{names[-1][:_LETTERS_OF_A_CUT_NAME]}…")
 
-    # A thin lane's name is that of its whole group, so it has its neighbours' height too.
+    # A thin lane's name is that of its whole group, so it can use its neighbors' height too.
     height = row.height_of(lane)
     can_wrap = row.stretches and (height >= _TWO_LINES_HEIGHT or height < THIN)
 
@@ -62,7 +65,7 @@ def _lane_name(canvas: Canvas, lane: Lane, y: float) -> str:
 
 
 def _lane_labels(canvas: Canvas, lane: Lane, y: float) -> Iterator[str]:
-    """Yield a lane's pins, and then the texts of its spans."""
+    """Yield the SVG of a lane's event markers, and then of the labels on its bars and lines."""
     if canvas.row.height_of(lane) < THIN:
         yield from small_pins(canvas, lane, y)
         return
@@ -84,9 +87,9 @@ def _lane_labels(canvas: Canvas, lane: Lane, y: float) -> Iterator[str]:
 
 
 def _span_label(canvas: Canvas, span: Span, room: Room, y: float) -> str:
-    """Return the first of a span's wordings that fits on it, and take its room; "" if none does.
+    """Render the first wording that fits on a span's bar or line, or return "" if none fits.
 
-    A wording can also be the name of an icon, such as "icon-mail".
+    The label's pixels are reserved in `room`. A wording can also be the name of an icon, such as "icon-mail".
     """
     left = canvas.x(span.start)
     right = canvas.x(span.end)
@@ -108,6 +111,6 @@ def _span_label(canvas: Canvas, span: Span, room: Room, y: float) -> str:
 
 
 def _halo(canvas: Canvas, x: float) -> str:
-    """Return the classes that outline a text in the background's colour, which hides the line behind it."""
+    """Return the CSS classes that outline a text in the background color, to hide the line behind it."""
     is_in_outage = any(canvas.x(outage.start) <= x <= canvas.x(outage.end) for outage in canvas.row.outages)
     return "tl-halo tl-tinted" if is_in_outage else "tl-halo"

@@ -16,20 +16,23 @@ from jobqueue.simulation.timeline import Bar, Cap, Gap, Life, Timeline, outcome_
 from jobqueue.simulation.units import brief_rounded, seconds
 
 _ENDINGS = {"done": ("ok", "✓"), "dead": ("dead", "dead"), "cancelled": ("wait", "cancelled")}
-"""For each way that a job can end, the colour class and the badge text of its pin."""
+"""For each way that a job can end, the color class and the badge text of its pin."""
 
 _BAND_NAMES = {"H": "high", "N": "normal", "L": "low"}
 
 
 class WorkerLane(NamedTuple):
-    """Identifies a lane of a worker. Numbers above 0 are for further jobs that it holds at the same time."""
+    """Identifies one of a worker's lanes in a timeline.
+
+    `number` is above 0 for the extra lanes of a worker that holds several jobs at the same time.
+    """
 
     worker: str
     number: int
 
 
 def job_lanes(timeline: Timeline, jobs: Sequence[Life], *, has_tokens: bool = False) -> dict[str, Lane]:
-    """Return a lane for each of these jobs, by its id."""
+    """Build a timeline lane for each of these jobs, and return the lanes by job id."""
     return {job.job_id: _job_lane(timeline, job, has_tokens=has_tokens) for job in jobs}
 
 
@@ -52,7 +55,7 @@ def _job_lane(timeline: Timeline, job: Life, *, has_tokens: bool) -> Lane:
 
 
 def worker_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[WorkerLane, Lane]:
-    """Return a lane for each worker, and further ones where it holds several jobs at once."""
+    """Build a timeline lane for each worker, plus extra lanes where a worker's jobs overlap."""
     lanes = {WorkerLane(worker, 0): Lane(name=(worker,)) for worker in timeline.workers}
     job_types = {job.job_id: job.type for job in timeline.jobs}
     show_type = _types_tell_tenants_apart(caps, job_types)
@@ -76,7 +79,7 @@ def worker_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[WorkerLane
 
 
 def _types_tell_tenants_apart(caps: Mapping[str, Cap], job_types: Mapping[str, str]) -> bool:
-    """Return whether there are several tenants, and each has a single job type that no other has."""
+    """Return whether there are several tenants, each with a single job type that no other tenant has."""
     pairs = set()
     for job_id, cap in caps.items():
         is_tenant = cap.look not in BANDS
@@ -90,13 +93,13 @@ def _types_tell_tenants_apart(caps: Mapping[str, Cap], job_types: Mapping[str, s
 
 
 def _cap_style(cap: Cap, job_type: str, *, show_type: bool) -> tuple[str, Words]:
-    """Return the colour class and the label of a bar that shows its job's band or tenant."""
+    """Return the color class and the label for a bar that shows its job's priority band or tenant."""
     kind = kind_of(job_type)
     label: Words = (cap.word,)
     if show_type:
         label = (f"{cap.word}: {kind.noun}", cap.word)
 
-    # Tenants that the reader doesn't follow share one colour, so a bar too short for a name gets an icon.
+    # Tenants that the reader doesn't follow share one color, so a bar too short for a name gets an icon.
     if cap.look == "other":
         return "run", (*label, f"icon-{kind.icon}")
     if cap.look == "followed":
@@ -105,9 +108,10 @@ def _cap_style(cap: Cap, job_type: str, *, show_type: bool) -> tuple[str, Words]
 
 
 def cap_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[str, Lane]:
-    """Return a lane for each band or tenant, by its cap's word: its attempts, and a line while it waits.
+    """Build a timeline lane for each priority band or tenant, and return the lanes by name.
 
-    Attempts that overlap would hide each other, so this is for runs with one attempt at a time.
+    `caps` has each job's band or tenant. A lane shows their attempts as bars, and their waiting periods as
+    lines. Overlapping attempts would hide each other, so this is for runs with one attempt at a time.
     """
     job_types = {job.job_id: job.type for job in timeline.jobs}
     lanes = {}
@@ -126,7 +130,11 @@ def cap_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[str, Lane]:
 
 
 def _cap_lane_name(cap: Cap, jobs: Sequence[Life], all_types: set[str]) -> Words:
-    """Return a name such as "high", or "high: mails" if all its jobs are mails and other lanes' aren't."""
+    """Return the alternative names for the lane of a priority band or a tenant.
+
+    An example is "high", or "high: emails" if all of the lane's jobs are emails and other lanes have other
+    types.
+    """
     name = _BAND_NAMES.get(cap.word, cap.word)
     types = {job.type for job in jobs}
     if len(types) != 1 or types == all_types:
@@ -141,7 +149,7 @@ def _high_band_first(cap: Cap) -> int:
 
 
 def _waits(timeline: Timeline, jobs: Sequence[Life]) -> list[Span]:
-    """Return a line for each period in which some of these jobs are ready, and none of them runs."""
+    """Return a span for each period in which some of these jobs are ready and none of them is running."""
     ids = {job.job_id for job in jobs}
     bars = [bar for bar in timeline.bars if bar.job_id in ids]
     ready = [gap for job in jobs for gap in job.gaps if gap.kind == "ready"]
@@ -158,7 +166,10 @@ def _waits(timeline: Timeline, jobs: Sequence[Life]) -> list[Span]:
 
 
 def places_of(timeline: Timeline) -> Iterator[tuple[Bar, WorkerLane]]:
-    """Yield each attempt's bar with its lane; overlapping attempts get separate lanes."""
+    """Yield each attempt's bar together with the worker lane on which to draw it.
+
+    Overlapping attempts of one worker get separate lanes.
+    """
     busy_until: dict[WorkerLane, int] = {}
     for bar in sorted(timeline.bars, key=lambda bar: bar.start):
         place = WorkerLane(bar.worker, 0)
@@ -174,7 +185,7 @@ def places_of(timeline: Timeline) -> Iterator[tuple[Bar, WorkerLane]]:
 
 
 def _gap_span(gap: Gap) -> Span:
-    """Return the labelled `Span` for a period in which no worker holds a job."""
+    """Return the labeled `Span` for a period in which no worker holds a job."""
     duration = brief_rounded(gap.end - gap.start)
     styles = {
         "ready": ("ready", (f"ready, waits {duration}", f"waits {duration}", "ready")),
@@ -187,7 +198,10 @@ def _gap_span(gap: Gap) -> Span:
 
 
 def _split_at_expiry(bar: Bar, job: Life) -> list[Bar]:
-    """Return an attempt's bar in a list, split in two if a flawed queue renewed its expired lease."""
+    """Split an attempt's bar in two if a flawed queue renewed the lease after it had expired.
+
+    Otherwise the returned list has only the original bar.
+    """
     # In a gap nobody holds the job, so a gap before the last renewal means that the lease had expired.
     last_renewal = max(bar.renewed, default=0)
     gaps = [gap for gap in job.gaps if bar.start < gap.start and gap.end <= last_renewal]
@@ -201,7 +215,10 @@ def _split_at_expiry(bar: Bar, job: Life) -> list[Bar]:
 
 
 def _add_attempt(lane: Lane, bar: Bar, now: int, look: str, label: Words) -> None:
-    """Add an attempt's bar. If a flawed queue lets it run past the end of its lease, that part is red."""
+    """Add an attempt's bar to a lane, with markers for its renewals and its failure.
+
+    If a flawed queue lets the attempt run past its lease's expiry time, that part is red.
+    """
     end = now if bar.end is None else bar.end
     tooltip = bar_words(bar)
 
@@ -222,7 +239,7 @@ def _add_attempt(lane: Lane, bar: Bar, now: int, look: str, label: Words) -> Non
 
 
 def _lease_label(bar: Bar, *, has_tokens: bool) -> Words:
-    """Return the label of a bar on a job's lane, which names the worker."""
+    """Return the alternative labels that name the worker on a bar in a job's lane."""
     lease = f"{bar.worker}'s lease"
     if bar.outcome == "failed":
         wordings = [f"{bar.worker} fails"]
@@ -239,7 +256,7 @@ def _lease_label(bar: Bar, *, has_tokens: bool) -> Words:
 
 
 def _job_label(bar: Bar) -> Words:
-    """Return the label of a bar on a worker's lane, which names the job."""
+    """Return the alternative labels that name the job on a bar in a worker's lane."""
     if bar.attempt <= 1:
         return (bar.job_id,)
     return (

@@ -1,4 +1,4 @@
-"""Finds a long time in which nothing happens, so that `time_axis.py` can give its room to the rest."""
+"""Finds a *lull*, a long period in which nothing happens, so that `time_axis.py` can draw it shorter."""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -9,21 +9,24 @@ _LEAST_SHARE = 2 / 3  # of the axis
 
 
 class Lull(NamedTuple):
-    """A stretch of time that is drawn as if it took only `drawn_millis`."""
+    """An idle period that is drawn as if it lasted only `drawn_millis`."""
 
     start: int
     end: int
     drawn_millis: int
 
     def left_out_before(self, at: int) -> int:
-        """Return how many milliseconds the axis leaves out before an instant."""
+        """Return how many milliseconds of this idle period the axis omits before the time `at`."""
         length = self.end - self.start
         passed = min(max(at - self.start, 0), length)
         return passed - passed * self.drawn_millis // length
 
 
 def find_lull(rows: Sequence[Row], begin: int, end: int) -> Lull | None:
-    """Return the lull that would take most of an axis, if there is one. It gets a third instead."""
+    """Return an idle period that covers over two thirds of the time axis, or None if there is none.
+
+    The period is shortened so that it's drawn on one third of the axis.
+    """
     busy_until = begin
     for start, stop in sorted(_busy_times(rows)):
         length = start - busy_until
@@ -34,7 +37,10 @@ def find_lull(rows: Sequence[Row], begin: int, end: int) -> Lull | None:
 
 
 def _busy_times(rows: Sequence[Row]) -> Iterator[tuple[int, int]]:
-    """Yield the start and end of all that must be drawn to scale. That's all but a job's wait for a poll."""
+    """Yield the start and end of each period or event that must be drawn to scale.
+
+    That is everything except the periods in which a job is waiting for a poll.
+    """
     for row in rows:
         yield from ((flag.start, flag.end) for flag in row.flags)
         yield from ((outage.start, outage.end) for outage in row.outages)

@@ -19,11 +19,13 @@ _MARK_STYLES = {
     "believed": ("dead", "face-zombie", "is accepted"),
     "effect": ("plain", "icon-invoice", "sends the invoice"),  # only `jobkit compare` makes this mark
 }
-"""For each kind of mark, the colour class, the symbol and the verb of its pin."""
+"""For each kind of mark, the color class, the symbol and the verb of its pin."""
 
 
 def outside_lanes(timeline: Timeline, jobs: Collection[str] = (), *, has_effects: bool = False) -> list[Lane]:
-    """Return a list with the lane of events that the queue can't see, such as crashes; [] if none happen.
+    """Build the timeline lane for events that the queue can't see, such as crashes.
+
+    The result is a list with that one lane, or an empty list if there are no such events.
 
     Args:
         timeline: the run.
@@ -48,7 +50,7 @@ def _is_shown(job_id: str | None, jobs: Collection[str]) -> bool:
 
 
 def _jobs_with_troubled_reports(timeline: Timeline) -> set[str]:
-    """Return the ids of the jobs with a report that didn't get through, or was accepted from a zombie."""
+    """Return the ids of the jobs for which a worker's report wasn't accepted, or was accepted from a zombie."""
     not_accepted = {effect.job_id for effect in timeline.effects if effect.fate != "accepted"}
     from_zombies = {mark.job_id for mark in timeline.marks if mark.kind == "believed" and mark.job_id}
     return not_accepted | from_zombies
@@ -70,7 +72,7 @@ def _add_freezes(lane: Lane, timeline: Timeline) -> None:
 
 
 def _add_zombies(lane: Lane, timeline: Timeline, jobs: Collection[str]) -> None:
-    """Add each period in which a worker went on with a job that it had already lost."""
+    """Add each period in which a worker kept working on a job after losing its lease."""
     for bar in timeline.bars:
         if bar.end is None or not _is_shown(bar.job_id, jobs):
             continue
@@ -91,7 +93,7 @@ def _add_effects(lane: Lane, timeline: Timeline, effects: Sequence[Effect]) -> N
 
 
 def _add_marks(lane: Lane, timeline: Timeline, jobs: Collection[str], effects: Sequence[Effect]) -> None:
-    """Add every crash, and the other marks that the pins of `effects` don't already show."""
+    """Add a marker to the lane for each crash, and for each other incident that `effects` doesn't cover."""
     already_pinned = {(effect.at, effect.job_id) for effect in effects}
     for mark in timeline.marks:
         if mark.kind == "restarted":
@@ -103,9 +105,9 @@ def _add_marks(lane: Lane, timeline: Timeline, jobs: Collection[str], effects: S
 
 
 def _effect_pins(effect: Effect, icon: str, *, show_job: bool) -> list[Pin]:
-    """Return the timeline's markers for a side effect, labelled with what became of the worker's report.
+    """Return the timeline markers for a side effect, labeled with what happened to the worker's report.
 
-    The label names the report, since a refusal doesn't undo the effect.
+    The label names the report, because rejecting a report doesn't undo the effect.
     """
     pin = Pin(effect.at, "plain", f"icon-{icon}", effect=effect)
     if effect.fate == "crashed":

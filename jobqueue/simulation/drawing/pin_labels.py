@@ -1,4 +1,6 @@
-"""Draws the pins of one lane with their texts, as SVG. `labels.py` picks a form by the lane's height.
+"""Draws the pins of one lane with their texts, as SVG.
+
+`labels.py` picks one of the public functions by the lane's height.
 
 A pin is a marker for an event, such as a frozen face with the text "A is frozen" (see `rows.Pin`).
 `pin_layout.py` places the markers. Their texts get the room that is left, the most important pin's first.
@@ -13,7 +15,7 @@ from jobqueue.simulation.drawing.pin_layout import PlacedPin, at_its_instant, pl
 from jobqueue.simulation.drawing.room import Room
 from jobqueue.simulation.drawing.rows import AFTER, BEFORE, CENTRED, FAILED, ICON_SIZE, Lane, Pin
 
-# On an axis of at least so many pixels, a tall lane's pins are enlarged by this factor.
+# On an axis of at least this many pixels, a tall lane's pins are enlarged by this factor.
 _WIDE_AXIS = 500
 _ENLARGED = 1.5
 # In pixels, for the texts below pins.
@@ -23,14 +25,20 @@ _BELOW_ICON = 10  # from an icon's lower edge to the middle of the first line
 
 
 def small_pins(canvas: Canvas, lane: Lane, y: float) -> Iterator[str]:
-    """Yield the pins of a thin lane: without texts, and only those that show how a job or an attempt ends."""
+    """Yield the SVG of the event markers on a thin lane, without labels.
+
+    Only the markers that show how a job or an attempt ends are drawn.
+    """
     for pin in lane.pins:
         if pin.side == AFTER or pin.sign == FAILED:
             yield canvas.anchored(pin.at, y, signs.small_sign_of(pin))
 
 
 def pins_with_text_beside(canvas: Canvas, lane: Lane, room: Room, y: float) -> Iterator[str]:
-    """Yield the pins of an ordinary lane, and take the room of each pin and its text."""
+    """Yield the SVG of each event marker on a lane of ordinary height, with its label beside it.
+
+    The pixels of the markers and the labels are reserved in `room`.
+    """
     halo = "tl-halo tl-light" if lane.is_outside else "tl-halo"
     pins = [_centred_on_a_short_bar(canvas, pin, lane) for pin in lane.pins]
     for place in place_pins(canvas, pins, room):
@@ -43,7 +51,7 @@ def pins_with_text_beside(canvas: Canvas, lane: Lane, room: Room, y: float) -> I
 
 
 def _centred_on_a_short_bar(canvas: Canvas, pin: Pin, lane: Lane) -> Pin:
-    """If a pin is inside the end of a bar that is too short to hold it, return it centred on that bar."""
+    """Return the pin centered on its bar if it doesn't fit inside the bar's end, and otherwise unchanged."""
     if pin.side != BEFORE:
         return pin
     for span in lane.spans:
@@ -54,7 +62,10 @@ def _centred_on_a_short_bar(canvas: Canvas, pin: Pin, lane: Lane) -> Pin:
 
 
 def pins_with_text_below(canvas: Canvas, lane: Lane, room: Room, y: float) -> Iterator[str]:
-    """Yield the pins of a tall lane, and take their room. The texts have a line of their own below them."""
+    """Yield the SVG of each event marker on a tall lane, with its label below it.
+
+    The markers' pixels are reserved in `room`. The labels have a separate line.
+    """
     scale = _ENLARGED if canvas.width >= _WIDE_AXIS else 1
     placed = place_pins(canvas, [replace(pin, scale=scale) for pin in lane.pins], room)
 
@@ -69,13 +80,14 @@ def pins_with_text_below(canvas: Canvas, lane: Lane, room: Room, y: float) -> It
 
 
 def _text_below(place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequence[PlacedPin]) -> str:
-    """Return the first of a pin's wordings that fits below it, relative to `origin`; "" if none fits.
+    """Render the first of a pin's wordings that fits below the pin, or return "" if none fits.
 
-    It leaves room for the texts of the `unlabelled` pins, which come after it.
+    The position is relative to the pixel `origin`. Space is left for the texts of the `unlabelled` pins, which
+    are labeled later.
     """
     pin = place.pin
     sign_x = _sign_middle(place)
-    neighbour_xs = [_sign_middle(other) for other in unlabelled if other.pin.words]
+    neighbor_xs = [_sign_middle(other) for other in unlabelled if other.pin.words]
     # The icons of side effects matter most, so the room right below them stays free.
     effect_xs = [_sign_middle(other) for other in unlabelled if other.pin.sign.startswith("icon")]
     left_limits = [x + _BETWEEN_TEXTS / 2 for x in effect_xs if x < sign_x]
@@ -87,7 +99,7 @@ def _text_below(place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequ
         reach = width + ICON_SIZE * (pin.scale - 1) / 2
         middle = room.take_nearest(
             width,
-            near=_away_from(neighbour_xs, sign_x, width),
+            near=_away_from(neighbor_xs, sign_x, width),
             left=max([sign_x - reach, *left_limits]),
             right=min([sign_x + reach, *right_limits]),
         )
@@ -98,15 +110,15 @@ def _text_below(place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequ
 
 
 def _sign_middle(place: PlacedPin) -> float:
-    """Return the middle of a pin's sign, which is at the pin's right end, after its number."""
+    """Return the x coordinate of the center of a pin's icon or badge, which is right of the pin's number."""
     return place.right - place.pin.sign_width * place.pin.scale / 2
 
 
-def _away_from(neighbour_xs: Sequence[float], sign_x: float, width: float) -> float:
-    """Return the best middle for a text below a sign: there it reaches at most halfway to a neighbour."""
+def _away_from(neighbor_xs: Sequence[float], sign_x: float, width: float) -> float:
+    """Return where to center a text below an icon, so that it reaches at most halfway to a neighboring icon."""
     middle = sign_x
-    for neighbour_x in neighbour_xs:
-        halfway = (sign_x + neighbour_x) / 2
-        is_on_the_right = neighbour_x > sign_x
+    for neighbor_x in neighbor_xs:
+        halfway = (sign_x + neighbor_x) / 2
+        is_on_the_right = neighbor_x > sign_x
         middle = min(middle, halfway - width / 2) if is_on_the_right else max(middle, halfway + width / 2)
     return middle

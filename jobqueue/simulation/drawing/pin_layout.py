@@ -1,4 +1,6 @@
-"""Decides where the pins of one lane go, so that none covers another. `pin_labels.py` then draws them.
+"""Positions the pins of one lane so that they don't overlap.
+
+`pin_labels.py` then draws them.
 
 A pin is a marker for an event, such as a failure's cross (see `rows.Pin`). It belongs at the event's instant.
 Where ordinary pins would overlap, they are pushed apart. A minor pin never moves: it's left out if its place is
@@ -17,19 +19,21 @@ _PIN_GAP = 1  # the pixels between two pins that were pushed apart
 
 
 class PlacedPin(NamedTuple):
-    """A pin, and the pixel of its left edge."""
+    """An event marker together with the x coordinate of its left edge."""
 
     pin: Pin
     left: float
 
     @property
     def right(self) -> float:
-        """The pixel of its right edge."""
+        """The x coordinate of the pin's right edge."""
         return self.left + self.pin.width
 
 
 def place_pins(canvas: Canvas, pins: Sequence[Pin], room: Room) -> list[PlacedPin]:
-    """Return the pins that fit, and take their room.
+    """Position a lane's event markers without overlaps, and return those that fit.
+
+    Their pixels are reserved in `room`.
 
     The most important come first: numbered pins before the others, and within each group from right to left.
     """
@@ -47,19 +51,22 @@ def place_pins(canvas: Canvas, pins: Sequence[Pin], room: Room) -> list[PlacedPi
 
 
 def at_its_instant(canvas: Canvas, pin: Pin) -> PlacedPin:
-    """Return where a pin goes if no other is in its way."""
+    """Position an event marker at its event's time, ignoring all other markers."""
     x = canvas.x(pin.at)
     if pin.side == AFTER:
         return PlacedPin(pin, x + 2)
     if pin.side == BEFORE:
         return PlacedPin(pin, x - pin.width - 1)
-    if pin.sign:  # the sign is centred on the instant, and its number comes before it
+    if pin.sign:  # the sign is centered on the instant, and its number comes before it
         return PlacedPin(pin, x - (pin.width + pin.disc_width * pin.scale) / 2)
     return PlacedPin(pin, x - pin.width / 2)
 
 
 def _spread(canvas: Canvas, pins: Sequence[Pin]) -> list[PlacedPin]:
-    """Push overlapping pins apart. If the lane is too short for all, the earliest are left out."""
+    """Position the pins so that they don't overlap.
+
+    If the lane is too short for all of them, the earliest pins are left out.
+    """
     placed = [at_its_instant(canvas, pin) for pin in sorted(pins, key=lambda pin: pin.at)]
 
     # Bare numbers move to both sides, so that each stays near what it counts.

@@ -7,7 +7,7 @@ Each function returns a piece of markup, and the caller puts the pieces together
 
 `top` is the number at the plot's upper edge. A `look` names a class of `plot_style.py`, such as "good" for
 `ch-good`. A *share* is a horizontal position from 0 to 1. Positions are written as percentages and the SVG has
-no view box, so a plot fits any width and its words keep their size.
+no view box, so a plot fits any width and its text keeps its size.
 """
 
 import math
@@ -16,17 +16,19 @@ from collections.abc import Callable, Iterable, Sequence
 from jobqueue.simulation.drawing.svg import tag
 
 _WIDTHS = {"ch-narrow": 240, "ch-medium": 420, "ch-wide": 620}
-"""Labels are chosen once for each of these least widths, in pixels. `plot_style.py` has the same numbers."""
+"""Labels are chosen once for each of these minimum widths, in pixels. `plot_style.py` has the same numbers."""
 _LETTER_PIXELS = 8
 _GAP_PIXELS = 6
 _ROUND_TOPS = (2, 4, 10, 16, 20, 30, 40, 60, 80, 100)
 _ROUND_STEPS = (1, 2, 5, 10, 20, 30, 50, 100, 200, 500)
-_BAR_SHARE = 0.8  # of the width that each bar has; the rest is the gap to its neighbours
+_BAR_SHARE = 0.8  # of the width that each bar has; the rest is the gap to its neighbors
 _WIDEST_BAR_PERCENT = 16
 
 
 def round_top(highest: float) -> int:
-    """Return a round, even number that is at least `highest`: a plot labels it and its half.
+    """Round `highest` up to a round number for the top of a plot's scale.
+
+    The number is even, because a plot also labels half of it.
 
     >>> [round_top(highest) for highest in (0, 2, 2.1, 60, 61, 1700)]
     [2, 2, 4, 60, 80, 2000]
@@ -38,12 +40,12 @@ def round_top(highest: float) -> int:
 
 
 def plot(marks: Iterable[str], top: int, words: Callable[[int], str], summary: str) -> str:
-    """Return marks, such as `bars` or `curve`, in front of a scale from 0 to `top`, as HTML.
+    """Render an HTML plot that shows the SVG shapes in `marks` on a vertical scale from 0 to `top`.
 
     Args:
-        marks: from back to front.
+        marks: the results of functions such as `bars` or `curve`, from back to front.
         top: the number at the upper edge.
-        words: how the scale's numbers are written.
+        words: formats a number of the scale.
         summary: what the plot shows, for screen readers.
     """
     scale = []
@@ -56,7 +58,7 @@ def plot(marks: Iterable[str], top: int, words: Callable[[int], str], summary: s
 
 
 def bars(numbers: Sequence[int], top: int, looks: Sequence[str], tooltips: Sequence[str]) -> str:
-    """Return a bar for each number that isn't 0, with its look and its tooltip."""
+    """Render an SVG bar for each number that isn't 0, with its style from `looks` and its tooltip."""
     shapes = []
     for index, number in enumerate(numbers):
         if number:
@@ -75,7 +77,10 @@ def bars(numbers: Sequence[int], top: int, looks: Sequence[str], tooltips: Seque
 
 
 def numbers_on_bars(numbers: Sequence[int], top: int, words: Callable[[int], str]) -> str:
-    """Return each bar's number above it; where they don't all fit, only the first of the highest."""
+    """Render each bar's number above the bar, as SVG text that is formatted by `words`.
+
+    At widths where the numbers don't all fit, only the first occurrence of the highest number is shown.
+    """
     if not any(numbers):
         return tag("text", "none", cls="ch-label", x="50%", y="100%", dy=-6)
     texts = [
@@ -91,7 +96,7 @@ def numbers_on_bars(numbers: Sequence[int], top: int, words: Callable[[int], str
 
 
 def curve(numbers: Sequence[float], top: int, look: str) -> str:
-    """Return a curve from the left edge to the right one, and the area below it."""
+    """Render the numbers as an SVG curve across the whole plot, with the area below it."""
     # A path can't have percentages, so it's drawn in a box of 1000 by 100 that is stretched over the plot.
     step = 1000 / (len(numbers) - 1)
     points = (f"{index * step:.1f},{100 - 100 * number / top:.1f}" for index, number in enumerate(numbers))
@@ -102,21 +107,30 @@ def curve(numbers: Sequence[float], top: int, look: str) -> str:
 
 
 def threshold(name: str, number: int, top: int) -> str:
-    """Return a dashed line across the plot, with its name above the plot, where it hides no bar."""
+    """Render a dashed horizontal line across the plot at the value `number`.
+
+    Its name is placed above the plot, where it hides no bar.
+    """
     y = _y(number, top)
     line = tag("line", cls="ch-threshold", x2="100%", y1=y, y2=y)
     return line + tag("text", f"- - {name}", cls="ch-alarm", x="100%", y=0, dy=-20)
 
 
 def shade(start: float, stop: float) -> str:
-    """Return a shaded stretch between two shares of the width, such as an outage."""
+    """Render a shaded region of the plot, such as an outage.
+
+    `start` and `stop` are fractions of the plot's width.
+    """
     return tag(
         "rect", cls="ch-shade", x=_percent(100 * start), width=_percent(100 * (stop - start)), height="100%"
     )
 
 
 def interval(start: float, stop: float) -> str:
-    """Return a line for `axis` between two shares of the width, with a filled start and a hollow end."""
+    """Render a horizontal line with a filled circle at its start and a hollow circle at its end.
+
+    `start` and `stop` are fractions of the plot's width. Pass the result to `axis`.
+    """
     left, right = _percent(100 * start), _percent(100 * stop)
     line = tag("line", cls="ch-curve ch-plain", x1=left, x2=right, y1=12, y2=12)
     filled = tag("circle", cls="ch-start", cx=left, cy=12, r=6)
@@ -124,22 +138,25 @@ def interval(start: float, stop: float) -> str:
 
 
 def key(look: str) -> str:
-    """Return a sample of a look, to stand beside its name."""
+    """Render a legend's color swatch for the style named `look`."""
     return tag("i", cls=f"ch-key ch-{look}")
 
 
 def axis(labels: Iterable[str]) -> str:
-    """Return the strip below a plot, with labels made by `label`."""
+    """Render the horizontal axis below a plot as HTML, with labels made by `label`."""
     return tag("div", raw=tag("svg", raw="".join(labels)), cls="ch-axis", **{"aria-hidden": "true"})
 
 
 def label(words: str, share: float) -> str:
-    """Return a label for `axis`, centred at a share of the width."""
+    """Render a text label for the horizontal axis, centered at the fraction `share` of its width."""
     return tag("text", words, cls="ch-label", x=_percent(100 * share), y=14)
 
 
 def axis_of_bars(labels: Sequence[str]) -> str:
-    """Return the strip below bars. Where the labels would touch, it has every second one, or fewer."""
+    """Render the horizontal axis of a bar plot, with a label below each bar.
+
+    At widths where the labels would touch, only every second label is shown, or fewer.
+    """
     texts = [label(words, _bar_middle(index, len(labels)) / 100) for index, words in enumerate(labels)]
     choices = []
     for width_class, pixels in _WIDTHS.items():
@@ -149,18 +166,21 @@ def axis_of_bars(labels: Sequence[str]) -> str:
 
 
 def names_of_bars(names: Sequence[str]) -> str:
-    """Return the strip below a few bars that all need their names. A long name wraps."""
+    """Render a name below each bar as HTML, for a plot with only a few bars.
+
+    No name is left out, and a long name wraps.
+    """
     return tag("div", raw="".join(tag("span", name) for name in names), cls="ch-names")
 
 
 def _label_step(labels: Sequence[str], pixels: int) -> int:
-    """Return the smallest round n for which every n-th label fits into this width."""
+    """Return the smallest round number n such that showing every n-th label fits into `pixels`."""
     needed = len(labels) * (_LETTER_PIXELS * max(map(len, labels), default=0) + _GAP_PIXELS)
     return next((step for step in _ROUND_STEPS if needed <= step * pixels), len(labels))
 
 
 def _bar_middle(index: int, count: int) -> float:
-    """Return the middle of one of `count` bars, in percent of the width."""
+    """Return the center of bar number `index` out of `count`, in percent of the plot's width."""
     return 100 * (index + 0.5) / count
 
 

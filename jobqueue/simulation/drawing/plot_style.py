@@ -1,9 +1,9 @@
 """The style sheet of `plot.py`, and of the card around a lesson's chart (`notebooks/lesson/charts.py`).
 
 Its four paragraphs style the card, the layout, the shapes and the looks. A look, such as `ch-good`, sets three
-variables that the shapes use: --ch-c is the colour of lines, --ch-b that of fills, and --ch-w a line's width.
+variables that the shapes use: --ch-c is the color of lines, --ch-b that of fills, and --ch-w a line's width.
 The `@container` rules show one of three sets of labels; their widths must match `_WIDTHS` in `plot.py`.
-`themed` gives each colour such as `var(--ink)` a fallback for notebooks. The CSS ends up in pages, on one line.
+`themed` gives each color such as `var(--ink)` a fallback for notebooks. The CSS ends up in pages, on one line.
 """
 
 from jobqueue.simulation.drawing.svg import themed

@@ -18,7 +18,10 @@ class _Range(NamedTuple):
 
 
 class Room:
-    """The free pixels of one line. At first, all from `left` to `right` are free."""
+    """Tracks which pixels on one line of a picture are still free for labels.
+
+    At first, all pixels from `left` to `right` are free.
+    """
 
     def __init__(self, left: float, right: float) -> None:
         self._free = [_Range(left, right)]
@@ -39,9 +42,9 @@ class Room:
     def take_nearest(
         self, width: float, *, near: float, left: float = -inf, right: float = inf
     ) -> float | None:
-        """Take `width` free pixels in a row, and return their middle; None if there aren't that many.
+        """Reserve `width` adjacent free pixels and return their center, or None if they don't fit.
 
-        They lie between `left` and `right`, with their middle as close to `near` as possible.
+        The pixels lie between `left` and `right`, with their center as close to `near` as possible.
         """
         candidates = []
         for free in self._free:

@@ -1,4 +1,6 @@
-"""The records that describe a picture on a time axis. `lanes.py` builds them, and `time_axis.py` draws them.
+"""The records that describe a picture on a time axis.
+
+`lanes.py` builds them, and `time_axis.py` draws them.
 
 A `Row` is the picture of one run:
 
@@ -20,15 +22,15 @@ from jobqueue.simulation.timeline import Effect
 LANE = 34
 """The usual height of a lane."""
 THIN = 17
-"""The height below which a lane has no room for words."""
+"""The height below which a lane has no room for text."""
 BAND = 24
-"""The height of the strip above the lanes that has the words of flags and lines."""
+"""The height of the strip above the lanes that has the labels of flags and lines."""
 STRIP = 16
-"""The height of a strip with one line of words, such as an outage's."""
+"""The height of a strip with one line of text, such as an outage's."""
 OUTSIDE = 30
 """The height of the lane for events that the queue can't see."""
 TALL_OUTSIDE = 74
-"""That lane's height if its words stand below its pins, where there's more room than between them."""
+"""That lane's height if its labels are below its pins, where there's more room than between them."""
 RIGHT_MARGIN = 48
 """The room right of the axis, for the signs at a run's end."""
 FAILED = "✕"
@@ -40,7 +42,7 @@ PILE_ROWS = 4
 PILE_PITCH = 6
 """The distance from one square of a pile to the next."""
 
-# A pin's `side`: where it's drawn, seen from its instant.
+# A pin's `side`: where it's drawn, relative to its instant.
 BEFORE = -1
 CENTRED = 0
 AFTER = 1
@@ -48,7 +50,7 @@ AFTER = 1
 _THINNEST_LANE = 6
 _THICKEST_LANE = 56
 _LANES_PADDING = 2  # above and below the queue's lanes
-_TALL_LANE_PINS_Y = 23  # a tall lane's pins are in its upper part, above their words
+_TALL_LANE_PINS_Y = 23  # a tall lane's pins are in its upper part, above their labels
 _DISC_SIZE = 19  # a number or a single letter is drawn on a disc
 _LINE_LOOKS = {"ready", "wait", "frozen", "zombie", "marked"}
 _NARROW_LETTERS = " .,:;'!|()ijlftrIJ"
@@ -71,7 +73,10 @@ def _letter_width(letter: str) -> float:
 
 @dataclass(frozen=True, slots=True)
 class Span:
-    """A stretch of time on a lane: a line if the job or worker waits, else a bar. `title` is its tooltip."""
+    """A period on a timeline lane, drawn as a line if the job or worker is waiting and otherwise as a bar.
+
+    `words` has the alternative wordings of its label, and `title` is its tooltip.
+    """
 
     look: str
     start: int
@@ -81,17 +86,17 @@ class Span:
 
     @property
     def is_line(self) -> bool:
-        """Whether it's drawn as a line, and not as a bar."""
+        """Whether the span is drawn as a line instead of a bar."""
         return self.look in _LINE_LOOKS
 
 
 @dataclass(frozen=True, slots=True)
 class Pin:
-    """A marker on a lane for an event at one instant: an icon or a badge, with an optional label.
+    """An icon or a badge that marks an event on a timeline lane, with an optional label.
 
     Args:
         at: the instant.
-        look: its colour.
+        look: its color.
         sign: a symbol such as "face-frozen", or a word for a badge; empty for only the number.
         words: the label beside it, in variants from longest to shortest. A line break makes two lines.
         number: its place among the events that the answer counts; 0 if it isn't counted.
@@ -115,12 +120,15 @@ class Pin:
 
     @property
     def disc_width(self) -> float:
-        """The width of the disc that shows its number; 0 if it has no number."""
+        """The width of the circle that shows the pin's number, or 0 if the pin has no number."""
         return max(_DISC_SIZE, width_of(str(self.number)) + 6) if self.number else 0
 
     @property
     def sign_width(self) -> float:
-        """The width of its icon or badge. A minor pin's sign is bare text."""
+        """The width of the pin's icon or badge, in pixels.
+
+        A minor pin has bare text instead of a badge.
+        """
         if self.pile:
             return ceil(self.pile / PILE_ROWS) * PILE_PITCH
         if self.sign in SYMBOLS:
@@ -131,12 +139,12 @@ class Pin:
 
     @property
     def width(self) -> float:
-        """The width of its number and its sign together, as they are drawn."""
+        """The total drawn width of the pin's number and its icon or badge, in pixels."""
         return (self.disc_width + self.sign_width) * self.scale
 
     @property
     def reach(self) -> int:
-        """The instant that the axis has to reach, so that the sign and the words fit."""
+        """The time up to which the axis must extend so that the pin's icon and label fit."""
         # The axis' scale isn't known yet, so the extra room is a percentage of the instant.
         extra_percent = 0
         if self.side == AFTER and self.sign_width > RIGHT_MARGIN:
@@ -148,7 +156,9 @@ class Pin:
 
 @dataclass(slots=True)
 class Lane:
-    """One horizontal track, for a job or a worker; or, if `is_outside`, for events the queue can't see.
+    """One horizontal track of a timeline, usually for a job or a worker.
+
+    If `is_outside` is true, the lane shows events that the queue can't see.
 
     A narrow picture makes room for the last wording of `name`; end it with "" if the name can go.
     `height` is 0 for the usual height of the row's lanes.
@@ -163,7 +173,10 @@ class Lane:
 
 @dataclass(frozen=True, slots=True)
 class Flag:
-    """A mark above the lanes: a bracket, or a flag if it starts and ends at one instant."""
+    """A labeled marker above a timeline's lanes.
+
+    It's drawn as a bracket over a period, or as a flag if `start` equals `end`.
+    """
 
     start: int
     end: int
@@ -172,7 +185,10 @@ class Flag:
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """A vertical line at an instant. With a `guess`, it's hidden until the reader picks that option."""
+    """A vertical line across a timeline at the time `at`.
+
+    If `guess` is set, the line is hidden until the reader picks that option of a story's question.
+    """
 
     at: int
     words: Words = ()
@@ -182,10 +198,11 @@ class Line:
 
 @dataclass(slots=True)
 class Row:
-    """The picture of one run: its lanes, the flags and vertical lines over them, and its outages.
+    """The timeline picture of one run, with its lanes, flags, vertical lines and outages.
 
-    Above the lanes are up to three strips of words: for outages, for the reader's guess, and the band. If the
-    row `stretches`, its heights are written as percentages, so a page can give it any greater height.
+    Above the lanes are up to three strips of text: one for outages, one for the reader's guess, and the *band*
+    with the labels of flags and lines. If the row `stretches`, its heights are written as percentages, so a
+    page can give it any greater height.
     """
 
     lanes: list[Lane]
@@ -197,40 +214,43 @@ class Row:
 
     @property
     def guess_top(self) -> int:
-        """Where the strip for the reader's guess begins. No line reaches higher, into an outage's words."""
+        """The y coordinate of the top of the strip that labels the reader's guess.
+
+        No vertical line goes higher, where it would cross an outage's label.
+        """
         return STRIP if any(outage.words for outage in self.outages) else 0
 
     @property
     def band_top(self) -> int:
-        """Where the band begins."""
+        """The y coordinate of the top of the strip that has the labels of flags and vertical lines."""
         has_guesses = any(line.guess is not None for line in self.lines)
         return self.guess_top + STRIP if has_guesses else self.guess_top
 
     @property
     def band_middle(self) -> float:
-        """The height at which the band's texts and brackets are drawn."""
+        """The y coordinate at which the labels and brackets just above the lanes are drawn."""
         return self.band_top + BAND / 2 + 1
 
     @property
     def top(self) -> int:
-        """Where the lanes begin."""
+        """The y coordinate of the top of the first lane."""
         has_band = self.flags or any(line.words for line in self.lines if line.guess is None)
         return self.band_top + (BAND if has_band else 0) + _LANES_PADDING
 
     @property
     def bottom(self) -> int:
-        """Where the queue's lanes end, and the lane of outside events begins."""
+        """The y coordinate where the queue's lanes end and the lane of outside events begins."""
         heights = [self.height_of(lane) for lane in self.lanes if not lane.is_outside]
         return self.top + sum(heights) + _LANES_PADDING
 
     @property
     def height(self) -> int:
-        """The whole height."""
+        """The row's total height in pixels."""
         return self.bottom + sum(self.height_of(lane) for lane in self.lanes if lane.is_outside)
 
     @property
     def end(self) -> int:
-        """The instant that the axis has to reach, with room for the words of the last pin."""
+        """The time up to which the axis must extend to show the whole row, including the last pin's label."""
         instants = [flag.end for flag in self.flags]
         instants += [line.at for line in self.lines if line.guess is None]
         for lane in self.lanes:
@@ -239,15 +259,15 @@ class Row:
         return max(instants, default=0)
 
     def height_of(self, lane: Lane) -> int:
-        """Return the height of one of its lanes."""
+        """Return the height of one of the row's lanes, in pixels."""
         return lane.height or (OUTSIDE if lane.is_outside else self.lane_height)
 
     def y(self, pixels: float) -> float | str:
-        """Return a height, or a distance from the top, as an SVG coordinate."""
+        """Convert a vertical distance in pixels to an SVG coordinate, as a percentage if the row stretches."""
         return percent(pixels / self.height) if self.stretches else pixels
 
     def middles(self) -> list[tuple[Lane, float]]:
-        """Return each lane with its centre line's distance from the top."""
+        """Return each lane together with the y coordinate of its center line."""
         middles = []
         y = self.top
         for lane in self.lanes:
@@ -258,7 +278,7 @@ class Row:
         return middles
 
     def fit(self, height: int, thinnest: int = _THINNEST_LANE) -> None:
-        """Make the lanes of the usual height thinner or thicker, so that the row is about this high."""
+        """Adjust the default lane height so that the whole row is about `height` pixels high."""
         lanes = [lane for lane in self.lanes if not lane.is_outside and not lane.height]
         change = (height - self.height) // max(1, len(lanes))
         self.lane_height = max(thinnest, min(_THICKEST_LANE, self.lane_height + change))

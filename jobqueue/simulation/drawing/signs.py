@@ -1,9 +1,9 @@
 """The small pieces of a picture on a time axis, as SVG: texts, badges, icons, and the signs of pins.
 
-Positions are in pixels. The height 0 is a lane's centre line, because the callers wrap each piece in an `<svg>`
+Positions are in pixels. The height 0 is a lane's center line, because the callers wrap each piece in an `<svg>`
 whose origin is there (`Canvas.anchored`). The `tl-` classes are in `time_axis_style.py`.
 
-A *lane* is one horizontal track of the picture, and a *look* names a colour: "dead" gives the class `tl-dead`.
+A *lane* is one horizontal track of the picture, and a *look* names a color: "dead" gives the class `tl-dead`.
 A `Pin` marks one instant on a lane. From left to right it shows a disc with its `number`, unless that is 0, and
 its `sign`, which is an icon's name or a word. The word is on a badge, or bare if the pin `is_minor`. A pin with
 a `pile` shows that many small squares instead, one for each attempt that is too short to draw.
@@ -27,25 +27,28 @@ from jobqueue.simulation.drawing.svg import tag
 UPPER_LINE_Y = -7
 """The height of the first line of a text that has two."""
 _LINE_HEIGHT = 13
-_BASELINE = 4  # SVG places a text by its baseline, which is so far below its middle
+_BASELINE = 4  # SVG places a text by its baseline, which is this far below its middle
 _BADGE_HEIGHT = 18
 
 
 def text(words: str, cls: str, x: float | str, y: float | str, anchor: str = "middle") -> str:
-    """Return one line of text, centred on the height `y`: in pixels, or as a percentage."""
+    """Render one line of SVG text, vertically centered on `y`.
+
+    `y` is a number of pixels, or a string with a percentage.
+    """
     if isinstance(y, str):  # pixels can't be added to a percentage
         return tag("text", words, cls=cls, x=x, y=y, dy=_BASELINE, **{"text-anchor": anchor})
     return tag("text", words, cls=cls, x=x, y=y + _BASELINE, **{"text-anchor": anchor})
 
 
 def stacked(words: str, cls: str, x: float, top: float, anchor: str = "middle") -> str:
-    """Return the lines of a label below each other, the first centred on the height `top`."""
+    """Render a multi-line label as SVG, with its first line vertically centered on `top`."""
     lines = enumerate(words.split("\n"))
     return "".join(text(line, cls, round(x), top + _LINE_HEIGHT * number, anchor) for number, line in lines)
 
 
 def label(words: str, cls: str, x: int, anchor: str) -> str:
-    """Return a text of one or two lines, centred on the height of its lane."""
+    """Render a label of one or two lines as SVG, vertically centered on its lane."""
     upper, _, lower = words.partition("\n")
     if not lower:
         return text(words, cls, x, 0, anchor)
@@ -65,19 +68,19 @@ def label_width(words: str) -> float:
 
 
 def upright(x: str, top: float | str, bottom: float | str, cls: str) -> str:
-    """Return a vertical line."""
+    """Render a vertical SVG line."""
     return tag("line", cls=cls, x1=x, x2=x, y1=top, y2=bottom)
 
 
 def icon(name: str, cls: str, middle: float) -> str:
-    """Return a symbol such as "face-frozen", centred on the pixel `middle`."""
+    """Render an icon or a face, such as "face-frozen", as SVG that is centered on the pixel `middle`."""
     family, _, _ = name.partition("-")
     half = ICON_SIZE // 2
     return symbol(name, f"tl-{family} {cls}", x=middle - half, y=-half, width=ICON_SIZE, height=ICON_SIZE)
 
 
 def badge(words: str, look: str, middle: float, width: float) -> str:
-    """Return words on a coloured pill."""
+    """Render a text on a colored, rounded rectangle as SVG, centered on the pixel `middle`."""
     left = round(middle - width / 2)
     radius = _BADGE_HEIGHT // 2
     pill = tag(
@@ -93,10 +96,10 @@ def badge(words: str, look: str, middle: float, width: float) -> str:
 
 
 def sign_of(pin: Pin, left: float) -> str:
-    """Return a pin's numbered disc and its icon or badge, starting at the pixel `left`."""
+    """Render an event marker's circled number and its icon or badge as SVG, starting at the pixel `left`."""
     if pin.scale != 1:
-        usual = sign_of(replace(pin, scale=1), 0)
-        return tag("g", raw=usual, transform=f"translate({round(left)}) scale({pin.scale})")
+        unscaled = sign_of(replace(pin, scale=1), 0)
+        return tag("g", raw=unscaled, transform=f"translate({round(left)}) scale({pin.scale})")
 
     if pin.pile:
         return _pile(pin, left)
@@ -115,7 +118,7 @@ def sign_of(pin: Pin, left: float) -> str:
 
 
 def _framed_icon(name: str, cls: str, middle: int) -> str:
-    """Return a worker's face in a circle, or a job's icon in a rounded square."""
+    """Render a worker's face in a circle, or a job's icon in a rounded square."""
     size = ICON_SIZE - 1
     radius = ICON_SIZE // 2 if name.startswith("face") else 6
     frame = tag(
@@ -125,7 +128,7 @@ def _framed_icon(name: str, cls: str, middle: int) -> str:
 
 
 def _pile(pin: Pin, left: float) -> str:
-    """Return a pin's squares, column by column."""
+    """Render a grid of small squares, one for each of the pin's attempts that is too short to draw as a bar."""
     top = -min(pin.pile, PILE_ROWS) * PILE_PITCH // 2
     side = PILE_PITCH - 1
     squares = []
@@ -142,7 +145,7 @@ def _pile(pin: Pin, left: float) -> str:
 
 
 def small_sign_of(pin: Pin) -> str:
-    """Return a pin's sign for a thin lane: a cross for a failure, and otherwise a dot."""
+    """Render an event marker for a thin lane, as a cross for a failure and otherwise as a dot."""
     if pin.sign == FAILED:
         left = -3 if pin.side == CENTRED else 2
         return tag("path", cls=f"tl-rule tl-{pin.look}", d=f"M{left} -3l6 6m0 -6l-6 6")
@@ -150,7 +153,7 @@ def small_sign_of(pin: Pin) -> str:
 
 
 def for_guess(line: Line, shapes: str) -> str:
-    """Return a line's shapes, hidden if the line is a possible guess.
+    """Wrap a vertical line's SVG in a hidden group if the line shows an answer that the reader can guess.
 
     A story asks its reader to guess the answer, and `line.guess` says which option this vertical line shows.
     `webui/static/js/stage/page.js` finds the reader's own guess by `data-guessed`, and shows it.

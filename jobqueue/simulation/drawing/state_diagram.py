@@ -2,7 +2,7 @@
 
     LifeDiagram(path_of(world.chronicle.entries, "J1"), "J1").svg()
 
-The arrows come from `transitions.TRANSITIONS`, so the picture can't forget one that the queue has. A *verb* is
+The arrows come from `transitions.TRANSITIONS`, so the picture has every transition of the queue. A *verb* is
 a key of that table, such as "poll". `state_layout.py` has the positions of the boxes and the arrows.
 """
 
@@ -27,9 +27,9 @@ from jobqueue.transitions import TRANSITIONS
 WIDTH, HEIGHT = 920, 406
 
 _MOST_TIMES = 2
-"""The most instants that an arrow's label lists."""
+"""The maximum number of times that an arrow's label lists."""
 _LONGEST_TIMES = 18
-"""The most characters that this list can have."""
+"""The maximum length of that list."""
 _STEEP = 0.35
 """If an arrow's normal has at least this horizontal part, its label goes beside it, not above or below."""
 _LABEL_GAP = 10
@@ -46,7 +46,7 @@ VERBS = {
     EventKind.CANCELLED: "cancel",
     EventKind.REDRIVEN: "retry_dead",
 }
-"""The state transition for each kind of event. A refused call changes nothing, so it has none."""
+"""The state transition for each kind of event. A rejected call changes nothing, so it has none."""
 
 MISS = "miss"
 """The transition of a job that became a dead letter while no worker held it."""
@@ -69,7 +69,7 @@ _STYLE = style_sheet("""
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One state transition that a job made, and its instant."""
+    """One state transition of a job, and the time at which it happened."""
 
     verb: str
     at: int
@@ -91,12 +91,12 @@ def path_of(entries: Iterable[Entry], job_id: str) -> tuple[Step, ...]:
 
 
 class LifeDiagram:
-    """Draws the state machine.
+    """Draws the state machine of a job, optionally with one job's path highlighted.
 
     Args:
         path: the transitions of one job, which are highlighted; empty for the bare machine.
         job_id: that job's id.
-        standalone: bring a style sheet and a background along, for a notebook or a file.
+        standalone: include a style sheet and a background, for a notebook or a file.
         words: what to write for a verb or a status, in place of its name in the code.
     """
 
@@ -116,10 +116,10 @@ class LifeDiagram:
         self._current = TRANSITIONS[self._path[-1].verb].target if self._path else None
 
     def svg(self) -> str:
-        """Return the picture."""
+        """Render the state diagram as SVG."""
         shapes = arrow_shapes()
         taken = {step.verb for step in self._path}
-        # The arrows that the job took come last, so that no grey arrow covers them.
+        # The arrows that the job took come last, so that no gray arrow covers them.
         verbs = sorted(shapes, key=lambda verb: verb in taken)
         parts = [self._arrow(verb, shapes[verb]) for verb in verbs]
 
@@ -129,11 +129,11 @@ class LifeDiagram:
         return frame(parts, WIDTH, HEIGHT, self.summary(), _STYLE if self._standalone else "")
 
     def _repr_html_(self) -> str:
-        """Return the picture for a notebook."""
+        """Return the diagram's SVG for Jupyter to display."""
         return self.svg()
 
     def summary(self) -> str:
-        """Return what the picture shows, in words."""
+        """Describe the job's path through the states, or all transitions if there is no path."""
         if not self._path:
             return "State machine of a job: " + "; ".join(self._arrow_words(verb) for verb in TRANSITIONS)
         steps = []
@@ -154,11 +154,11 @@ class LifeDiagram:
 
     def _state(self, status: JobStatus) -> str:
         x, y = PLACES[status]
-        is_now = status is self._current
+        is_current = status is self._current
         looks = ["sm-state", f"sm-{status.lower()}"]
         if status in self._visited:
             looks.append("sm-been")
-        if is_now:
+        if is_current:
             looks.append("sm-now")
 
         box = tag(
@@ -170,10 +170,10 @@ class LifeDiagram:
             height=2 * BOX_HALF_HEIGHT,
             rx=9,
         )
-        words = [_text(self._word(status), x, y - 2 if is_now else y + 5, "middle", "sm-name")]
-        if is_now:
-            words.append(_text(f"{self._job_id} is here", x, y + 16, "middle", "sm-small"))
-        return tag("g", raw=box + "".join(words), cls=" ".join(looks))
+        texts = [_text(self._word(status), x, y - 2 if is_current else y + 5, "middle", "sm-name")]
+        if is_current:
+            texts.append(_text(f"{self._job_id} is here", x, y + 16, "middle", "sm-small"))
+        return tag("g", raw=box + "".join(texts), cls=" ".join(looks))
 
     def _arrow(self, verb: str, shape: ArrowShape) -> str:
         times = [seconds(step.at) for step in self._path if step.verb == verb]
@@ -188,7 +188,7 @@ class LifeDiagram:
 
 
 def _label(lines: list[str], shape: ArrowShape) -> str:
-    """Return an arrow's label of one or two lines, on the arrow's outer side so that no arrow crosses it."""
+    """Render an arrow's label of one or two lines on the arrow's outer side, where no arrow crosses it."""
     side = shape.label_side
     x, y = shape.label_at.moved(side, _LABEL_GAP)
     extra_height = _LINE_HEIGHT * (len(lines) - 1)
@@ -208,8 +208,8 @@ def _label(lines: list[str], shape: ArrowShape) -> str:
     return "".join(_text(line, x, y + _LINE_HEIGHT * row, anchor, looks[row]) for row, line in enumerate(lines))
 
 
-def _text(words: str, x: float, y: float, anchor: str, look: str) -> str:
-    return tag("text", words, cls=f"sm-text {look}", x=f"{x:.1f}", y=f"{y:.1f}", **{"text-anchor": anchor})
+def _text(text: str, x: float, y: float, anchor: str, look: str) -> str:
+    return tag("text", text, cls=f"sm-text {look}", x=f"{x:.1f}", y=f"{y:.1f}", **{"text-anchor": anchor})
 
 
 def _in_short(times: list[str]) -> str:
@@ -218,9 +218,9 @@ def _in_short(times: list[str]) -> str:
     >>> _in_short(["0.0 s", "31.0 s", "33.0 s"]), _in_short(["1234.567 s", "1241.567 s"])
     ('0.0 s, 31.0 s +1', '1234.567 s +1')
     """
-    for most in range(_MOST_TIMES, 0, -1):
-        more = len(times) - most
-        short = ", ".join(times[:most]) + (f" +{more}" if more > 0 else "")
+    for count in range(_MOST_TIMES, 0, -1):
+        more = len(times) - count
+        short = ", ".join(times[:count]) + (f" +{more}" if more > 0 else "")
         if len(short) <= _LONGEST_TIMES:
             break
     return short

@@ -1,4 +1,4 @@
-"""The geometry of the state diagram: where each status has its box, and how each arrow runs.
+"""The positions of the boxes and the shapes of the arrows in the state diagram.
 
 `state_diagram.py` draws it. All numbers are pixels, with y growing downwards. An arrow has one of three forms:
 a loop if the status stays the same, an arc if a straight one has no room, and otherwise straight.
@@ -19,15 +19,18 @@ class Point(NamedTuple):
     y: float
 
     def moved(self, direction: "Point", distance: float) -> "Point":
-        """Return the position that is `distance` away in a direction; backwards if it's negative."""
+        """Return the position that is `distance` away in the given direction.
+
+        A negative distance moves backward.
+        """
         return Point(self.x + direction.x * distance, self.y + direction.y * distance)
 
     def turned_left(self) -> "Point":
-        """Return the direction after a quarter turn to the left."""
+        """Return this direction rotated 90 degrees to the left."""
         return Point(self.y, -self.x)
 
     def __str__(self) -> str:
-        """Return the position as an SVG path has it."""
+        """Format the position as "x y" for an SVG path."""
         return f"{self.x:.1f} {self.y:.1f}"
 
 
@@ -48,13 +51,16 @@ DOT_RADIUS = 8
 _UP = Point(0, -1)
 _HEAD_LENGTH = 11
 _HEAD_HALF_WIDTH = 5
-_TWO_WAY_SHIFT = 13  # two opposite arrows each keep so far to their left
+_TWO_WAY_SHIFT = 13  # two opposite arrows are each shifted this far to their left
 _PARALLEL_GAP = 24  # between two arrows with the same source and target
 _LABEL_AT = 0.42  # along a straight arrow, from 0 to 1: before the middle, so opposite arrows' labels fit
 
 
 class ArrowShape(NamedTuple):
-    """An arrow's two SVG paths, the point on it that its label belongs to, and the direction to that label."""
+    """The SVG paths of an arrow's shaft and head, and the position of its label.
+
+    `label_at` is a point on the arrow, and `label_side` is the direction from that point to the label.
+    """
 
     shaft: str
     head: str
@@ -73,7 +79,10 @@ def arrow_shapes() -> dict[str, ArrowShape]:
 
 
 def _shape(arrow: Arrow, parallels: int) -> ArrowShape:
-    """Choose an arrow's form. `parallels` counts the earlier arrows with the same source and target."""
+    """Build a loop, an arc or a straight arrow for a state transition.
+
+    `parallels` is the number of earlier arrows with the same source and target.
+    """
     source = PLACES[arrow.source]
     target = PLACES[arrow.target]
     if arrow.source is arrow.target:
@@ -110,7 +119,7 @@ def _straight(arrow: Arrow, parallels: int) -> ArrowShape:
 
 
 def _distance_to_edge(offset: Point, direction: Point) -> float:
-    """Return how far it is in a direction to a box's edge, from the point at `offset` from its middle."""
+    """Return the distance to a box's edge in a direction, starting at `offset` from the box's center."""
     distances = []
     if direction.x:
         edge_x = BOX_HALF_WIDTH if direction.x > 0 else -BOX_HALF_WIDTH
@@ -125,7 +134,7 @@ def _distance_to_edge(offset: Point, direction: Point) -> float:
 
 
 def _loop(box: Point, parallels: int) -> ArrowShape:
-    """Return a loop above a box."""
+    """Return an arrow that leaves the top of a state's box and returns to it."""
     x = box.x + parallels * 3 * _PARALLEL_GAP
     top = box.y - BOX_HALF_HEIGHT - 2
     shaft = f"M{x - 24} {top}C{x - 34} {top - 52} {x + 34} {top - 52} {x + 24.5} {top - 7}"

@@ -1,4 +1,4 @@
-"""Writing SVG: one element, the frame around a picture, and the colours that all pictures share."""
+"""Helpers for writing SVG elements, and the frame and colors that all pictures share."""
 
 import re
 from collections.abc import Iterable
@@ -30,7 +30,7 @@ PALETTE = {
     "cap-n": "#8cc7cf",
     "edge": "#a9a597",
 }
-"""The light colours of the board's `tokens.css`, by their names there. Only pictures have "edge"."""
+"""The light colors of the board's `tokens.css`, by their names there. Only pictures have "edge"."""
 
 _CAPS = """
 .cap-followed{fill:var(--cap-follow)}.cap-other{fill:var(--cap-other)}.cap-H{fill:var(--cap-h)}
@@ -38,21 +38,27 @@ _CAPS = """
 text.on-other,text.on-N{fill:var(--ink)}text.on-followed,text.on-H{fill:var(--surface)}
 text.on-L{fill:var(--cap-h)}
 """
-"""CSS for the colours of bands and tenants: `cap-H` for a shape, `on-cap on-H` for the text on it."""
+"""CSS for the colors of bands and tenants: `cap-H` for a shape, `on-cap on-H` for the text on it."""
 
 _AT_NIGHT = """
 [data-jp-theme-light="false"] svg[role=img],.vscode-dark svg[role=img]{filter:invert(.9) hue-rotate(180deg)}
 """
-"""CSS that inverts a picture's colours when Jupyter or VS Code uses a dark theme."""
+"""CSS that inverts a picture's colors when Jupyter or VS Code uses a dark theme."""
 
 
 def style_sheet(rules: str) -> str:
-    """Return a picture's own style sheet. A notebook has no `tokens.css`, so each `var` becomes its colour."""
+    """Return the style sheet for a standalone picture, with each CSS variable replaced by its color.
+
+    A notebook doesn't have the board's `tokens.css`, which defines those variables.
+    """
     return re.sub(r"var\(--([\w-]+)\)", lambda found: PALETTE[found[1]], rules + _CAPS) + _AT_NIGHT
 
 
 def themed(rules: str) -> str:
-    """Return CSS on one line that takes the board's colours, or the light ones in a notebook or a file."""
+    """Return the CSS rules on one line, with a fallback color added to each variable of the palette.
+
+    The board's own colors then apply on the board, and the light colors in a notebook or a file.
+    """
 
     def with_fallback(found: re.Match[str]) -> str:
         return f"var(--{found[1]},{PALETTE[found[1]]})" if found[1] in PALETTE else found[0]
@@ -81,7 +87,7 @@ def frame(shapes: Iterable[str], width: float, height: float, title: str, style:
 
 
 def percent(part: float) -> str:
-    """Return a part of a picture's width or height as a coordinate."""
+    """Format a fraction of a picture's width or height as a percentage, such as "25%"."""
     return f"{round(part * 100, 2):g}%"
 
 

@@ -1,4 +1,4 @@
-"""Draws a timeline as a tiny picture without words: a lane for each worker, and a bar for each attempt.
+"""Draws a timeline as a thumbnail without text, with a lane for each worker and a bar for each attempt.
 
 `webui/site/preview.py` reads the `<rect>` elements back to make a PNG, so draw nothing but those.
 """
@@ -13,7 +13,7 @@ _LANE_GAP = 3
 _BAR_GAP = 1
 _THINNEST_BAR = 1.5
 
-# Mid-tone colours, which are visible on both light and dark backgrounds.
+# Mid-tone colors, which are visible on both light and dark backgrounds.
 _GREY = "#98938a"
 _RUNNING = "#c08a3a"
 _ZOMBIE = "#9a78cf"
@@ -35,14 +35,14 @@ def strip_of(timeline: Timeline) -> str:
         if bar.worker not in timeline.workers:
             continue
         end = timeline.now if bar.end is None else bar.end
-        colour = _COLOUR_BY_OUTCOME.get(bar.outcome, _RUNNING)
-        rects.append(_rect(timeline, bar.worker, bar.start, end, colour))
+        color = _COLOUR_BY_OUTCOME.get(bar.outcome, _RUNNING)
+        rects.append(_rect(timeline, bar.worker, bar.start, end, color))
         if bar.ghost_until is not None:
             rects.append(_rect(timeline, bar.worker, end, bar.ghost_until, _ZOMBIE))
     return tag("svg", raw="".join(rects), xmlns="http://www.w3.org/2000/svg", viewBox=f"0 0 {WIDTH} {HEIGHT}")
 
 
-def _rect(timeline: Timeline, worker: str, start: int, end: int, colour: str, *, opacity: float = 1) -> str:
+def _rect(timeline: Timeline, worker: str, start: int, end: int, color: str, *, opacity: float = 1) -> str:
     """Return a rectangle on a worker's lane, from one instant to another."""
     duration = max(1, timeline.end - timeline.begin)
     x = (start - timeline.begin) / duration * WIDTH
@@ -57,6 +57,6 @@ def _rect(timeline: Timeline, worker: str, start: int, end: int, colour: str, *,
         width=round(width, 1),
         height=round(height, 1),
         rx=2,
-        fill=colour,
+        fill=color,
         opacity=opacity,
     )

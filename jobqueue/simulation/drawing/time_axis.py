@@ -1,4 +1,4 @@
-"""Draws rows of lanes on a time axis. Stories, lessons and downloads all use this one renderer.
+"""Draws rows of lanes on a time axis, for stories, lessons and downloads alike.
 
     axis = TimeAxis([row])
     html = axis.axis_html() + axis.row_html(row)
@@ -34,19 +34,19 @@ _SHORT_GUTTER = 48
 _WORD_GUTTER = 96
 
 _AXIS_HEIGHT = 22
-_TICK_DISTANCE = 58  # the fewest pixels from one tick to the next
+_TICK_DISTANCE = 58  # in pixels
 _THINNEST_RECT = 0.001  # as a fraction of the axis, so that even an instant can be seen
 
 
 class TimeAxis:
-    """One axis, and the rows that are drawn on it.
+    """Renders a time axis and the timeline rows that share it.
 
     Args:
-        rows: all of them, so that the axis reaches the end of each.
-        end: an instant that it has to reach anyway.
+        rows: all rows that will be drawn, so that the axis reaches the end of each.
+        end: an instant that the axis must reach, even if the rows end earlier.
         begin: the instant at its left end.
         ticks: the instants to label, most important first; by default round ones.
-        shortens_lull: draw a long time in which nothing happens shorter, and say so on the axis.
+        shortens_lull: whether to compress a long idle period, with a note on the axis.
     """
 
     def __init__(
@@ -70,11 +70,14 @@ class TimeAxis:
         self._narrow_gutter = _narrow_gutter(lanes, keeps_words=any(row.stretches for row in rows))
 
     def axis_html(self) -> str:
-        """Return the axis for a page that has `STYLE`."""
+        """Render the axis with its ticks as HTML, for a page that includes the CSS in `STYLE`."""
         return tag("div", raw=self._plot_html(_for_all_widths(self._tick_labels), _AXIS_HEIGHT), cls="tl")
 
     def row_html(self, row: Row, description: str = "") -> str:
-        """Return a row for a page that has `STYLE`; `description` is for screen readers."""
+        """Render a row of lanes as HTML, for a page that includes the CSS in `STYLE`.
+
+        `description` is for screen readers.
+        """
         labels = _for_all_widths(lambda width: self._labels(row, width))
         plot = self._plot_html(self._shapes(row) + labels, row.height)
         if not description:
@@ -82,7 +85,10 @@ class TimeAxis:
         return tag("div", raw=plot, cls="tl", role="img", **{"aria-label": description})
 
     def svg(self, row: Row, description: str, width: int, *, standalone: bool) -> str:
-        """Return the axis and a row as one SVG of a fixed width; a `standalone` one brings its style sheet."""
+        """Render the axis and one row as a single SVG of a fixed width.
+
+        If `standalone` is true, the SVG includes its style sheet.
+        """
         gutter, plot = self._layout(width)
         ticks = "".join(self._tick_labels(width))
         lanes = self._shapes(row) + "".join(self._labels(row, width))
@@ -92,46 +98,46 @@ class TimeAxis:
         return frame([whole], width, _AXIS_HEIGHT + row.height, description, STYLE if standalone else "")
 
     def _plot_html(self, shapes: str, height: int) -> str:
-        """Wrap shapes in an `<svg>` that fills the width right of the gutter."""
+        """Wrap shapes in an `<svg>` that fills the width to the right of the lanes' names."""
         namespace = "http://www.w3.org/2000/svg"
         plot = tag("svg", raw=shapes, cls="tl-plot", xmlns=namespace, width="100%", height=height)
         gutters = f"tl-wide-{self._wide_gutter} tl-narrow-{self._narrow_gutter}"
         return tag("div", raw=plot, cls=gutters, **{"aria-hidden": "true"})
 
     def _layout(self, width: int) -> tuple[int, int]:
-        """Return the widths in pixels of the left gutter and of the plot, for a picture of this width."""
+        """Return the widths in pixels of the margin for the lanes' names and of the plot area."""
         gutter = self._narrow_gutter if width < _NARROW_BELOW else self._wide_gutter
         return gutter, width - gutter - RIGHT_MARGIN
 
     def _fraction_of(self, at: int) -> float:
-        """Return where an instant is, from 0 to 1; one outside of the axis is at its edge."""
+        """Return the position of the time `at` on the axis, clamped to the range from 0 to 1."""
         return min(max(self._length_until(at) / self._length_until(self._end), 0), 1)
 
     def _length_until(self, at: int) -> int:
-        """Return how many milliseconds are drawn left of an instant."""
+        """Return the milliseconds from the start of the axis to `at`, minus any idle time that is left out."""
         return at - self._begin - (self._lull.left_out_before(at) if self._lull else 0)
 
     def _x(self, at: int) -> str:
         return percent(self._fraction_of(at))
 
-    # -- words, laid out for one width -------------------------------------------------------------------
+    # -- labels, laid out for one width ------------------------------------------------------------------
 
     def _labels(self, row: Row, width: int) -> Iterator[str]:
         gutter, plot = self._layout(width)
         return labels_of(Canvas(row, self._fraction_of, gutter, plot))
 
     def _tick_labels(self, width: int) -> Iterator[str]:
-        """Yield the text and the stroke of each tick that has room."""
+        """Yield the SVG label and line of each tick whose label fits."""
         gutter, plot = self._layout(width)
         room = Room(-gutter, plot + RIGHT_MARGIN)
         for tick in self._ticks or self._round_ticks(plot):
-            words = tick.words[0]
+            text = tick.words[0]
             x = self._fraction_of(tick.at) * plot
-            needed = width_of(words) + 2
-            reach = needed * 0.8  # a label can be off centre, but stays over its tick
+            needed = width_of(text) + 2
+            reach = needed * 0.8  # a label can be off center, but stays over its tick
             middle = room.take_nearest(needed, near=x, left=x - reach, right=x + reach)
             if middle is not None:
-                yield signs.text(words, f"tl-{tick.look}", percent(middle / plot), 10)
+                yield signs.text(text, f"tl-{tick.look}", percent(middle / plot), 10)
                 yield signs.upright(self._x(tick.at), _AXIS_HEIGHT - 4, _AXIS_HEIGHT, "tl-tick")
 
     def _round_ticks(self, plot: int) -> list[Line]:
@@ -162,7 +168,7 @@ class TimeAxis:
         return "".join(parts)
 
     def _vertical_line(self, row: Row, line: Line) -> str:
-        """Return a vertical line, from the strip that has its words down through the queue's lanes."""
+        """Render a vertical line from the height of its label down through the queue's lanes."""
         top = row.top
         if line.guess is not None:
             top = row.guess_top + 4
@@ -172,7 +178,10 @@ class TimeAxis:
         return signs.for_guess(line, rule)
 
     def _bracket(self, row: Row, flag: Flag) -> str:
-        """Return a flag's two sides and the line between them. For one instant, the sides coincide."""
+        """Render the bracket that marks a flag's period, as two vertical lines joined by a horizontal one.
+
+        If the flag marks a single instant, the vertical lines coincide.
+        """
         left, right = self._x(flag.start), self._x(flag.end)
         middle = row.band_middle
         # Its sides end at the wait that it measures, if a lane has that marked.
@@ -199,7 +208,7 @@ class TimeAxis:
 
 
 def _for_all_widths(labels_at: Callable[[int], Iterable[str]]) -> str:
-    """Return the labels for each of `WIDTHS`, in groups whose classes say which widths show them.
+    """Render the labels for each of `WIDTHS`, in SVG groups whose CSS classes select the widths.
 
     A label that is the same at the first two widths is written once, in `<g class="tl-some tl-0 tl-1">`.
     """
@@ -228,19 +237,19 @@ def _is_short(name: str) -> bool:
     return width_of(name) <= _SHORT_GUTTER - NAME_GAP
 
 
-def _wide_gutter(named: Sequence[Lane]) -> int:
-    """Return the room for the lanes' names in a wide picture, which shows their longest wordings."""
-    if not named:
+def _wide_gutter(named_lanes: Sequence[Lane]) -> int:
+    """Return the width in pixels for the lanes' names in a wide picture, which shows their longest forms."""
+    if not named_lanes:
         return _NO_GUTTER
-    return _SHORT_GUTTER if all(_is_short(lane.name[0]) for lane in named) else WIDEST_GUTTER
+    return _SHORT_GUTTER if all(_is_short(lane.name[0]) for lane in named_lanes) else WIDEST_GUTTER
 
 
-def _narrow_gutter(named: Sequence[Lane], *, keeps_words: bool) -> int:
-    """Return the room for the lanes' names in a narrow picture, which shows their shortest wordings.
+def _narrow_gutter(named_lanes: Sequence[Lane], *, keeps_words: bool) -> int:
+    """Return the width in pixels for the lanes' names in a narrow picture, which shows their shortest forms.
 
     There is room only for a name as short as "J1", unless the picture `keeps_words`, as a story's does.
     """
-    shortest = [lane.name[-1] for lane in named if not lane.is_outside and lane.name[-1]]
+    shortest = [lane.name[-1] for lane in named_lanes if not lane.is_outside and lane.name[-1]]
     if keeps_words and not all(_is_short(name) for name in shortest):
         return _WORD_GUTTER
     return _SHORT_GUTTER if any(_is_short(name) for name in shortest) else _NO_GUTTER

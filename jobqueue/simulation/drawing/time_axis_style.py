@@ -1,6 +1,6 @@
 """The style sheet of `time_axis.py`. Its three paragraphs have the layout, the looks and the shapes.
 
-A look, such as `tl-run`, sets two variables that the shapes use: --tl-c is the colour of lines and text, and
+A look, such as `tl-run`, sets two variables that the shapes use: --tl-c is the color of lines and text, and
 --tl-b that of fills.
 
 The layout repeats numbers of the Python code, and must change with them. `tl-0` to `tl-5` show the labels for
@@ -70,4 +70,4 @@ div.tl .tl-plot { display: block; max-width: none; }
 """
 
 STYLE = themed(_RULES)
-"""The time axis's CSS. It uses the board's theme colours, or the light palette in a notebook or a file."""
+"""The time axis's CSS. It uses the board's theme colors, or the light palette in a notebook or a file."""

@@ -4,9 +4,9 @@
 
 `lanes.py` and `outside_lane.py` turn the timeline into lanes, and `time_axis.py` draws them.
 
-A `Timeline` has a *bar* for each attempt at a job, and *marks* for single events, such as a refused report. A
+A `Timeline` has a *bar* for each attempt at a job, and *marks* for single events, such as a rejected report. A
 *lane* is one horizontal track of the picture. An *outside* lane shows what the queue can't see, such as the
-mails that really went out. A *cap* is a coloured label on a job's bars, and a *flag* is a label above the
+emails that really went out. A *cap* is a colored label on a job's bars, and a *flag* is a label above the
 lanes.
 """
 
@@ -27,13 +27,15 @@ _MOST_JOB_LANES = 6
 
 
 class TimelinePicture:
-    """Draws one timeline: a lane for each job, or for each worker if there are caps or many jobs.
+    """Draws one timeline as SVG or HTML.
+
+    Each job gets a lane. If there are `caps` or many jobs, each worker gets a lane instead.
 
     Args:
         timeline: what to draw.
-        standalone: bring a style sheet and a background along, for a file.
+        standalone: include a style sheet and a background, as a separate file needs.
         width: the width of `svg`; `html` fills any width.
-        caps: each job's band or tenant label and its colour, by job id.
+        caps: each job's band or tenant label and its color, by job id.
         waits: periods in which jobs waited; the longest gets a bracket.
         flags: further marks.
     """
@@ -56,12 +58,12 @@ class TimelinePicture:
         self._flags = flags
 
     def svg(self) -> str:
-        """Return the picture as one SVG."""
+        """Render the timeline as a single SVG of a fixed width."""
         axis, row = self._axis_and_row()
         return axis.svg(row, self.summary(), self._width, standalone=self._standalone)
 
     def html(self) -> str:
-        """Return the picture for a notebook."""
+        """Render the timeline as HTML with its own style sheet, for a notebook."""
         axis, row = self._axis_and_row()
         inside = tag("style", raw=STYLE) + axis.axis_html() + axis.row_html(row, self.summary())
         return tag("div", raw=inside, cls="tl-alone")
@@ -69,7 +71,7 @@ class TimelinePicture:
     _repr_html_ = html  # what Jupyter calls to show an object
 
     def summary(self) -> str:
-        """Return what the picture shows, in words."""
+        """Describe the timeline's attempts, zombies' reports and waiting periods for screen readers."""
         timeline = self._timeline
         parts = [bar_words(bar) for bar in timeline.bars] or ["no job has been delivered yet"]
         reports = [mark for mark in timeline.marks if mark.kind in _REPORT_VERBS]

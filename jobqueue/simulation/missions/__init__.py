@@ -1,9 +1,9 @@
-"""Missions: the learner is the adversary, and has to make a flawed queue break a promise.
+"""Missions, in which the learner has to make a flawed queue break a guarantee.
 
 mission.py   `Mission` and `Move`: what a mission is made of. Read it first
 leases.py, retries.py, fairness.py   the built-in missions, a chapter each
 own.py       missions that learners make in the free lab
-play.py      `Play`: makes moves on the real queue, and sees when the promise breaks
+play.py      `Play`: makes moves on the real queue, and detects when the guarantee breaks
 words.py     the texts about a play: jobs, workers, and what each move did
 staged.py    a play as an animation for the board
 rules.py     the flawed rule as the listing beside a play, from rules.toml
@@ -57,7 +57,7 @@ def find_mission(name: str) -> Mission:
     """Return a built-in mission by its name, or build a learner's own from the settings in its name.
 
     Raises:
-        LookupError: there is none; the message says which one was probably meant, or what lists them.
+        LookupError: no mission has this name. The message suggests a similar name, or how to list them.
     """
     if name in MISSIONS:
         return MISSIONS[name]

@@ -22,7 +22,9 @@ from jobqueue.simulation.scenario import ScenarioOptions
 
 
 def fingerprint(play: Play) -> Hashable:
-    """Return a key that is equal for two plays that will behave alike, so the search can skip one.
+    """Return a key for a mission's current state, so that the search can skip equivalent states.
+
+    Two plays that will behave alike have equal keys.
 
     Details that no longer matter are left out, such as absolute instants. Too fine a key only costs time. Too
     coarse a key would make the search wrong, so tests/missions/test_search.py compares it with a plain search.
@@ -47,7 +49,7 @@ def _tokens(leases: Sequence[Lease]) -> Hashable:
 
 
 def _state_in_ledger(job: JobRecord, now: int) -> Hashable:
-    """Return a job's state according to the event ledger; times are relative to `now`."""
+    """Return a job's state according to the recorded events, with times relative to `now`."""
     until = job.lease_until - now if job.has_open_attempt else None
     return (
         job.status,
@@ -61,7 +63,7 @@ def _state_in_ledger(job: JobRecord, now: int) -> Hashable:
 
 
 def _state_in_queue(job: JobView, now: int) -> Hashable:
-    """Return a job's state according to the queue's view; times are relative to `now`."""
+    """Return a job's state according to the queue, with times relative to `now`."""
     until = None if job.lease_until is None else job.lease_until - now
     due = max(0, job.next_run_at - now) if job.status is JobStatus.PENDING else None
     return job.status, job.attempts, job.generation, job.worker_id, until, due
@@ -71,7 +73,7 @@ def _relevant_history(play: Play) -> Hashable:
     """Return the part of a play's event history that can still affect its future.
 
     With fair scheduling or restarts, that's all events. Otherwise it's how each job's last attempt ended, and
-    the events of the current instant: the flawed queue that looks first and acts later hasn't seen those yet.
+    the events of the current instant: the flawed queue that claims a job after a delay hasn't seen those yet.
     """
     events = play.chronicle.events
     has_options_beside_limits = replace(play.mission.options, limits=None) != ScenarioOptions()
@@ -83,5 +85,5 @@ def _relevant_history(play: Play) -> Hashable:
         )
 
     last_endings = {event.job_id: event.kind for event in events if event.kind in ENDINGS}
-    just_now = tuple((event.kind, event.job_id) for event in events if event.at == play.now())
-    return tuple(last_endings.items()), just_now
+    current_events = tuple((event.kind, event.job_id) for event in events if event.at == play.now())
+    return tuple(last_endings.items()), current_events

@@ -4,7 +4,7 @@ The arguments are the mission's name, the codes of the moves made so far, how ma
 time limit in seconds. It prints a JSON object. `way` has the codes of a shortest win, or null if none was
 found. `is_complete` is false if the search gave up early.
 
-`webui/missions/hints.py` starts it, can go on meanwhile, and can end it.
+`webui/missions/hints.py` starts the process, keeps running in the meantime, and can stop the process.
 """
 
 import json
@@ -21,22 +21,28 @@ MOST_BYTES = 1_000_000_000
 
 
 def main(name: str, move_codes: str, bound: str, seconds: str) -> None:
-    """Search for a win at low process priority, so that pages stay fast; print the result as JSON."""
+    """Search for the moves that win a mission, and print the result as JSON.
+
+    The process lowers its own priority, so that the board's pages stay fast.
+    """
     if hasattr(os, "nice"):  # Windows has none
         os.nice(10)
     mission = find_mission(name)
-    made = moves_of(mission, move_codes)
+    moves_made = moves_of(mission, move_codes)
 
     clock = SystemClock()
     ends_at = clock.now() + int(seconds) * 1000
-    found = search(mission, int(bound), made=made, is_over=lambda: clock.now() > ends_at)
+    found = search(mission, int(bound), made=moves_made, is_over=lambda: clock.now() > ends_at)
 
     way = None if found.way is None else [move.code for move in found.way]
     sys.stdout.write(json.dumps({"way": way, "is_complete": found.is_complete}))
 
 
 def _limit_memory() -> None:
-    """Let a search that needs too much memory fail, where the system can do that (not on Windows and macOS)."""
+    """Limit this process's memory, so that a search that needs too much fails.
+
+    This has no effect on Windows and macOS.
+    """
     with suppress(ImportError, ValueError, OSError):
         import resource  # noqa: PLC0415
 

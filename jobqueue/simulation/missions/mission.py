@@ -1,4 +1,4 @@
-"""What a mission is made of. In a mission, the learner picks moves until a flawed queue breaks a guarantee.
+"""The records that define a mission, in which the learner picks moves until a flawed queue breaks a guarantee.
 
 `leases.py`, `retries.py` and `fairness.py` have the built-in missions, and `play.py` carries out the moves. A
 *lamp* is a guarantee, named after its indicator on the board. The *receiver* is where a job's work takes
@@ -9,6 +9,7 @@ import json
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import Literal
 
 from jobqueue.retry import RetryPolicy
 from jobqueue.simulation.guarantees.invariants import INVARIANTS, Invariant
@@ -22,13 +23,13 @@ ONE_EFFECT = Invariant(
 
 
 class Receiver:
-    """An idempotent receiver: it lets each job id take effect only once."""
+    """A simulated outside system that lets each job id take effect only once."""
 
     def __init__(self) -> None:
         self.accepted: list[str] = []
 
     def accept(self, job_id: str) -> bool:
-        """Let a job take effect, unless it has done so already; return whether it did."""
+        """Record a job's effect unless it's a duplicate, and return whether it was recorded."""
         if job_id in self.accepted:
             return False
         self.accepted.append(job_id)
@@ -36,10 +37,10 @@ class Receiver:
 
 
 class ForgetfulReceiver(Receiver):
-    """A receiver that doesn't check for duplicates: every delivery takes effect."""
+    """A receiver that doesn't check for duplicates, so that every delivery takes effect."""
 
     def accept(self, job_id: str) -> bool:
-        """Let a job take effect, whatever came before."""
+        """Record a job's effect even if it's a duplicate, and return True."""
         self.accepted.append(job_id)
         return True
 
@@ -72,6 +73,22 @@ _TEXTS = {
 }
 
 
+MoveVerb = Literal[
+    "polls",
+    "polls_for_two",
+    "works",
+    "succeeds",
+    "fails",
+    "renews",
+    "loses",
+    "crashes",
+    "redrives",
+    "restarts",
+    "passes",
+    "submits",
+]
+
+
 @dataclass(frozen=True, slots=True)
 class Move:
     """One action that the learner can take in a mission, such as "A polls" or "10 s pass".
@@ -83,7 +100,7 @@ class Move:
         task: what is submitted.
     """
 
-    verb: str
+    verb: MoveVerb
     who: str = ""
     millis: int = 0
     task: Task | None = None
@@ -123,7 +140,7 @@ class Mission:
         goal: what the learner has to bring about, in one sentence.
         story: the situation at the start, in one or two sentences.
         flaw: the rule that is wrong, and the guarantee that must break.
-        nudge: the first hint: what has to become true; the next one is a move.
+        nudge: the first hint, which says what has to become true. The next hint is a move.
         moves: all possible moves; at each moment only those that make sense are offered.
         jobs: what is submitted before the first move.
         missing: the rule that the queue lacked, in one sentence.
@@ -131,7 +148,7 @@ class Mission:
         lesson: the notebook about the same idea.
         exercise: the exercise about the same idea.
         policy: the queue's retry policy.
-        options: what else the queue is asked to do.
+        options: the queue's other settings, such as its scheduler and limits.
         bound: how many moves the search looks ahead.
         part: what has the flaw, in one word.
     """
@@ -155,7 +172,7 @@ class Mission:
 
     @property
     def invariant(self) -> Invariant:
-        """The guarantee that must break."""
+        """The guarantee that the learner must break to win."""
         return LAMPS[self.flaw.lamp]
 
     @property
@@ -185,15 +202,18 @@ def moves_of(mission: Mission, codes: str) -> tuple[Move, ...]:
     Raises:
         LookupError: the mission has no such move.
     """
-    known = {move.code: move for move in mission.moves}
+    moves_by_code = {move.code: move for move in mission.moves}
     try:
-        return tuple(known[code] for code in codes.split(".") if code)
-    except KeyError as unknown:
-        raise LookupError(f"this mission has no move {str(unknown)[:60]}") from None
+        return tuple(moves_by_code[code] for code in codes.split(".") if code)
+    except KeyError as error:
+        raise LookupError(f"this mission has no move {str(error)[:60]}") from None
 
 
 def codes_of(moves: Iterable[Move]) -> str:
-    """Return the moves' codes joined by dots, for a URL; `moves_of` parses that text."""
+    """Join the moves' codes with dots, for a URL.
+
+    `moves_of` parses the result.
+    """
     return ".".join(move.code for move in moves)
 
 
@@ -228,7 +248,7 @@ def test_{function}(right: bool) -> None:
 def short_name(mission: Mission) -> str:
     """Return a mission's name as a Python identifier.
 
-    Of a learner's own, "own.by_id.one_worker.5.1-..." (see `own.py`), it keeps "own_by_id_one_worker".
+    A learner's own mission "own.by_id.one_worker.5.1-..." (see `own.py`) becomes "own_by_id_one_worker".
     """
     return "_".join(mission.name.split(".")[:3])
 

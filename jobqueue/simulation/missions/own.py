@@ -1,7 +1,8 @@
-"""Missions that learners make in the free lab: its jobs and rules, one of them wrong, and a promise to break.
+"""Missions that learners build in the free lab, from its jobs and settings, a flaw, and a guarantee to break.
 
-All of such a mission is in its name, such as `own.by_id.one_worker.5.1-...`, so a link can share it.
-The parts are "own", the flaw, the promise, the search's bound, and the free lab as `link.encode` writes it.
+Such a mission is encoded entirely in its name, such as `own.by_id.one_worker.5.1-...`, so a link can share it.
+The parts are "own", the flaw, the guarantee (`promise`), the search's bound, and the free lab as `link.encode`
+writes it.
 """
 
 from collections.abc import Iterable
@@ -66,7 +67,7 @@ MISSION_PARTS = (
 
 
 def example_of(flaw: str) -> str:
-    """Return the encoded name of an example custom mission for this flaw: a small one that can be won."""
+    """Return the encoded name of a small example mission that has this flaw and can be won."""
     wrong = FLAWS[flaw].flaw
     promise = "" if wrong is None else wrong.lamp
     tasks = [Task(0, "mail")]
@@ -89,7 +90,7 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
     """Validate the parts of a learner's own mission, and return the name that encodes them.
 
     Raises:
-        ValueError: they don't go together; the message begins with the part that is to blame.
+        ValueError: a part is invalid or conflicts with another. The message begins with that part's name.
     """
     chosen = {"flaw": flaw, "promise": promise, "bound": bound}
     for part in MISSION_PARTS:
@@ -119,14 +120,14 @@ def parts_of(name: str) -> tuple[Recipe, dict[str, str]]:
     Raises:
         LookupError: a part is missing or invalid.
     """
-    # A missing part stays "", so that the checks below refuse it with their own message.
+    # A missing part stays "", so that the checks below reject it with their own message.
     given = dict(zip(("own", "flaw", "promise", "bound", "code"), name.split("."), strict=False))
     parts = {part.name: given.get(part.name, "") for part in MISSION_PARTS}
     try:
         recipe = decode(given.get("code", ""))[0]
         own_name(recipe, **parts)  # only for its checks
-    except ValueError as wrong:
-        raise LookupError(f"{name[:60]!a} isn't a mission: {wrong}") from wrong
+    except ValueError as error:
+        raise LookupError(f"{name[:60]!a} isn't a mission: {error}") from error
     return recipe, parts
 
 
@@ -138,28 +139,28 @@ def own_mission(name: str) -> Mission:
     """
     recipe, parts = parts_of(name)
     scenario = recipe.scenario()
-    source = FLAWS[parts["flaw"]]
+    flawed_story = FLAWS[parts["flaw"]]
     promise = parts["promise"]
-    wrong = source.flaw
-    assert wrong is not None, "FLAWS has no others"  # noqa: S101 - for the type checker
+    flaw = flawed_story.flaw
+    assert flaw is not None, "FLAWS has no others"  # noqa: S101 - for the type checker
     # A link names a move by its text, so two moves with the same text count as one.
     moves_by_text = {move.text: move for move in _moves(scenario, promise, parts["flaw"])}
     return Mission(
         name=name,
-        title=f"Your own: {source.title}",
+        title=f"Your own: {flawed_story.title}",
         goal=f"Break this promise: {LAMPS[promise].title}.",
         story=(
             "This mission uses your jobs and settings from the free lab, with one wrong rule: "
-            f"“{source.title}”."
+            f"“{flawed_story.title}”."
         ),
         nudge="",
-        flaw=replace(wrong, lamp=promise, breaks=f"{wrong.breaks}."),
+        flaw=replace(flaw, lamp=promise, breaks=f"{flaw.breaks}."),
         moves=tuple(moves_by_text.values()),
         jobs=tuple(sorted(_single_tasks(scenario.tasks), key=lambda task: task.at)),
         missing="",
         elsewhere="",
-        lesson=source.lesson,
-        exercise=source.exercise,
+        lesson=flawed_story.lesson,
+        exercise=flawed_story.exercise,
         policy=scenario.policy,
         options=scenario.options,
         bound=int(parts["bound"]),
@@ -195,6 +196,6 @@ def _moves(scenario: Scenario, promise: str, flaw: str) -> list[Move]:
 
 
 def _submit_move(task: Task) -> Move:
-    """Return the move that submits one more job like a task's."""
+    """Return a move that submits one more job with the same settings as `task`."""
     who = "The producer" if task.tenant == "default" else task.tenant
     return Move("submits", who, task=replace(task, at=0, times=1, every_millis=0))

@@ -1,7 +1,7 @@
-"""One play of a mission: the real queue, workers that the learner controls, and the outcome.
+"""Runs a *play*, which is one game of a mission on the real queue, with workers that the learner controls.
 
-A play is its list of moves and nothing else: the same moves lead to the same state, so going back, sharing and
-searching are all a matter of playing a list again.
+A play is determined entirely by its list of moves. The same moves lead to the same state, so undoing, sharing
+and searching all work by replaying a list.
 
 `make` carries out one move. A new verb needs a method here with a row in `_carry_out`, a case in
 `_is_possible`, and a text in `mission.py`.
@@ -47,14 +47,14 @@ class Step:
 
 
 class Play:
-    """A mission being played.
+    """The state of a mission in progress, with its queue and the moves made so far.
 
     Args:
-        mission: what is played.
-        right: play against the right queue instead of the flawed one.
+        mission: the mission to play.
+        right: play against the correct queue instead of the flawed one.
 
     Attributes:
-        hands: what each worker believes that it holds, oldest first.
+        hands: the leases that each worker believes it holds, oldest first.
         steps: the moves so far.
         watch: checks the queue's guarantees.
         receiver: where the jobs' work takes effect.
@@ -70,9 +70,9 @@ class Play:
         self.hands: dict[str, tuple[Lease, ...]] = dict.fromkeys(mission.workers, ())
         self.steps: list[Step] = []
         self.receiver = self._flawed_or_right(Receiver)()
-        self._survived: tuple[Event, ...] = ()  # what the queue had written down before its last crash
-        self._last_hand_out: dict[str, Lease] = {}  # each job's latest lease
-        self._own_violation: Violation | None = None  # one that the events don't show, so `watch` misses it
+        self._survived: tuple[Event, ...] = ()  # the events logged before the last crash
+        self._last_hand_out: dict[str, Lease] = {}  # by job id
+        self._own_violation: Violation | None = None  # not visible in events, so `watch` misses it
         self._listen_to(self._new_queue(self.clock))
         for task in mission.jobs:
             self.clock.advance_to(task.at)
@@ -83,7 +83,7 @@ class Play:
     # -- state -------------------------------------------------------------------------------------------
 
     def now(self) -> int:
-        """Return the present instant."""
+        """Return the current time of the mission's clock, in milliseconds."""
         return self.clock.now()
 
     def jobs(self) -> list[JobView]:
@@ -92,7 +92,7 @@ class Play:
 
     @property
     def violation(self) -> Violation | None:
-        """The violation of the mission's guarantee; None while the guarantee holds."""
+        """The violation of the mission's guarantee, or None while the guarantee holds."""
         if self._own_violation is not None:
             return self._own_violation
         for violation in self.watch.violations:
@@ -106,11 +106,14 @@ class Play:
         return self.violation is not None
 
     def moves(self) -> list[Move]:
-        """Return the moves that are possible now; an empty list after a win."""
+        """Return the moves that the learner can make next.
+
+        After a win, the list is empty.
+        """
         return [] if self.is_won else [move for move in self.mission.moves if self._is_possible(move)]
 
     def timeline(self) -> Timeline:
-        """Return the play's `Timeline`: which worker held which job, and when."""
+        """Return a `Timeline` that shows which worker held which job, and when."""
         held = [lease.token for lease in chain.from_iterable(self.hands.values())]
         return timeline(self.chronicle.entries, self.hands, self.now(), held)
 
@@ -120,7 +123,7 @@ class Play:
         """Make a move, and return the `Step` with its effects.
 
         Raises:
-            ValueError: it makes no sense now, such as a report from a worker that holds nothing.
+            ValueError: the move isn't possible, such as a report from a worker that holds nothing.
         """
         if move not in self.moves():
             raise ValueError(f"{move.text!a} is not possible now")
@@ -146,7 +149,7 @@ class Play:
         return True
 
     def _carry_out(self, move: Move) -> str | None:
-        """Call the method for a move's verb. Some return a remark for the `Step`."""
+        """Call the method that implements a move's verb, and return its explanatory remark, if any."""
         methods: dict[str, Callable[[Move], str | None]] = {
             "passes": self._pass_time,
             "submits": self._submit_task,
@@ -179,7 +182,7 @@ class Play:
         self.queue.redrive(move.who, actor="operator", note="try it again")
 
     def _restart_queue(self, _: Move) -> str:
-        """Let the queue forget everything but its log, and rebuild itself from that."""
+        """Simulate a crash by rebuilding the queue from its log, and describe what changed."""
         self._survived = (*self._survived, *self.log.since(0))
         before = self._statuses()
         self._listen_to(rebuilt(self._new_queue, 0, self._survived, self.now()))
@@ -214,7 +217,7 @@ class Play:
         remark = self._deliver(move.who, lease.job_id)
         try:
             self.queue.complete(lease.job_id, lease.token)
-        except JobQueueError:  # here and below: the refusal is in the chronicle, as an event
+        except JobQueueError:  # here and below: the rejection is in the chronicle, as an event
             return remark
         return self._check_accepted(lease) or remark
 
@@ -247,7 +250,10 @@ class Play:
         self.hands[move.who] = ()
 
     def _take(self, worker: str, leases: Sequence[Lease], asked_for: int) -> str | None:
-        """Give a worker the leases from its poll. Return a remark if it got fewer than it asked for."""
+        """Give a worker the leases from its poll.
+
+        If the worker got fewer leases than it asked for, return a remark that explains why.
+        """
         self.hands[worker] = tuple(leases)
         self._last_hand_out |= {lease.job_id: lease for lease in leases}
         if len(leases) == asked_for:
@@ -256,13 +262,16 @@ class Play:
         return f"{worker} gets {got}: {why_nothing(self.queue, self.jobs(), self.now())}."
 
     def _drop_oldest(self, worker: str) -> Lease:
-        """Take a worker's oldest lease out of its hands, and return it."""
+        """Remove and return the oldest lease that a worker holds."""
         oldest, *rest = self.hands[worker]
         self.hands[worker] = tuple(rest)
         return oldest
 
     def _deliver(self, worker: str, job_id: str) -> str | None:
-        """Let a job's work reach the receiver. Return a remark if the receiver ignores it."""
+        """Send a job's side effect to the simulated outside system.
+
+        If that system ignores the effect as a duplicate, return a remark that says so.
+        """
         if not self.receiver.accept(job_id):
             return f"The receiver has already handled {job_id}, so it ignores the second delivery."
         times = self.receiver.accepted.count(job_id)
@@ -290,7 +299,7 @@ class Play:
     # -- records and set-up ------------------------------------------------------------------------------
 
     def _record_violation(self, guarantee: str, sentence: str) -> None:
-        """Keep the first violation that the play finds itself, if it's of the mission's guarantee."""
+        """Record the first violation that the play detects itself, if it breaks the mission's guarantee."""
         if guarantee == self.mission.flaw.lamp and self._own_violation is None:
             seq = max((event.seq for event in self.chronicle.events), default=0)
             self._own_violation = Violation(LAMPS[guarantee], seq, self.now(), sentence)
@@ -304,19 +313,25 @@ class Play:
     def _check_guarantees(self) -> None:
         self.watch.look(self.now(), self._statuses())
 
-    def _flawed_or_right(self, kind: type[T]) -> type[T]:
-        """Return the mission's flawed subclass of `kind`, a receiver or a log, if it has one; else `kind`."""
+    def _flawed_or_right(self, base: type[T]) -> type[T]:
+        """Return the mission's flawed subclass of `base`, which is the receiver's or the log's class.
+
+        Return `base` itself if the flaw is elsewhere, or if the play is against the correct queue.
+        """
         changed = self.mission.flaw.changed
-        return changed if issubclass(changed, kind) and not self.right else kind
+        return changed if issubclass(changed, base) and not self.right else base
 
     def _new_queue(self, clock: ManualClock) -> JobQueue:
-        """Return an empty queue on this clock, which becomes the play's: a rebuilt queue brings its own."""
+        """Return an empty queue that uses `clock`, and make that clock the play's clock.
+
+        A rebuilt queue comes with a new clock.
+        """
         self.clock = clock
-        kind = JobQueue if self.right else self.mission.flaw.queue
-        return kind(clock, self.mission.policy, **self.mission.options.as_keywords())
+        queue_class = JobQueue if self.right else self.mission.flaw.queue
+        return queue_class(clock, self.mission.policy, **self.mission.options.as_keywords())
 
     def _listen_to(self, queue: JobQueue) -> None:
-        """Make a queue, new or rebuilt, the play's own, and record its events in a new log."""
+        """Make a new or rebuilt queue the play's current queue, and record its events in a new log."""
         self.queue = queue
         self.log = self._flawed_or_right(EventLog)()
         for listen in (self.log.append, self.chronicle.add, self.watch.see):
@@ -324,10 +339,10 @@ class Play:
 
 
 def played(mission: Mission, moves: Iterable[Move], *, right: bool = False) -> Play:
-    """Return a play after these moves.
+    """Start a mission, make these moves in order, and return the resulting `Play`.
 
     Raises:
-        ValueError: one of them is not possible when its turn comes.
+        ValueError: a move is not possible when its turn comes.
     """
     play = Play(mission, right=right)
     for move in moves:

@@ -24,7 +24,7 @@ _HEAD = """\
 
 
 class NotProvenError(Exception):
-    """A mission isn't what it claims to be; the message says why."""
+    """Raised if the search can't prove that a mission can be won, and only against its flawed queue."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,15 +41,15 @@ class Proof:
 
     @property
     def fewest(self) -> int:
-        """The fewest moves that win."""
+        """The minimum number of moves that win the mission."""
         return len(self.way)
 
 
 def prove(mission: Mission) -> Proof:
-    """Search the flawed queue for a shortest way to win, and the right one for any way.
+    """Verify by search that a mission can be won against its flawed queue, but not against the correct one.
 
     Raises:
-        NotProvenError: the flawed queue can't be broken within the bound, or the right one can.
+        NotProvenError: the flawed queue can't be broken within the bound, or the correct one can.
     """
     flawed = search(mission, mission.bound)
     if flawed.way is None:
@@ -72,7 +72,7 @@ def proofs() -> Mapping[str, Proof]:
 
 
 def won_words(mission: Mission, moves: int | None) -> str:
-    """Say in how many moves a mission was won, and what the search has proven to be possible.
+    """Return a message with the number of moves in which a mission was won, and the proven minimum.
 
     >>> from jobqueue.simulation.missions import MISSIONS
     >>> won_words(MISSIONS["zombie"], None)
@@ -93,10 +93,10 @@ def won_words(mission: Mission, moves: int | None) -> str:
 
 
 def as_toml(proven: Mapping[str, tuple[Proof, float]]) -> str:
-    """Return the file's text: each mission's proof, and how many seconds it took."""
+    """Format the contents of `proofs.toml` from each mission's proof and the seconds that it took."""
     parts = [
         f"[{name}]\nfewest = {proof.fewest}\nway = {json.dumps(proof.way)}\n"
-        f"bound = {proof.bound}\nstates = {proof.states}\nseconds = {taken:.1f}\n"
-        for name, (proof, taken) in proven.items()
+        f"bound = {proof.bound}\nstates = {proof.states}\nseconds = {seconds:.1f}\n"
+        for name, (proof, seconds) in proven.items()
     ]
     return "\n".join([_HEAD, *parts])

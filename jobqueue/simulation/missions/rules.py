@@ -1,4 +1,6 @@
-"""Shows a mission's flawed rule beside the play, as a simplified listing; the real code is in `flawed/`.
+"""Builds the simplified listing of a mission's flawed rule that is shown beside the play.
+
+The real code is in `flawed/`.
 
 `rules.toml` has each listing as a diff between the flawed rule and the right one:
 
@@ -25,7 +27,7 @@ _CHANGES = {"-": "wrong", "+": "missing"}
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """One line of a rule.
+    """One line of the code listing that is shown beside a mission.
 
     Args:
         text: the line, indented.
@@ -45,7 +47,10 @@ def rules() -> dict[str, str]:
 
 
 class _ListedLine(NamedTuple):
-    """A line of `rules.toml`. It runs if all triggers of any one of its `causes` occur."""
+    """A parsed line of a listing in `rules.toml`.
+
+    The line counts as executed if all triggers in any one of its `causes` occur.
+    """
 
     text: str
     change: str
@@ -53,7 +58,7 @@ class _ListedLine(NamedTuple):
 
 
 def _listing(mission: Mission) -> list[_ListedLine]:
-    """Return the listed lines of the built-in mission that has the same flaw; [] if there is none."""
+    """Return the code listing of the built-in mission that has the same flaw, or [] if there is none."""
     for name, built_in in MISSIONS.items():
         if built_in.flaw.changed is mission.flaw.changed:
             return [_parse(line) for line in rules()[name].splitlines()]
@@ -69,9 +74,10 @@ def _parse(line: str) -> _ListedLine:
 
 
 def is_about_tokens(mission: Mission) -> bool:
-    """Return whether a mission's flaw concerns tokens: whether its wrong or missing lines mention one.
+    """Return whether a mission's flaw concerns lease tokens.
 
-    If the mission has no listing, the flawed method's whole source is searched.
+    It does if a wrong or missing line of its listing mentions a token. If the mission has no listing, the
+    flawed method's whole source is searched.
     """
     changed = [line.text for line in _listing(mission) if line.change]
     if not changed:
@@ -80,7 +86,7 @@ def is_about_tokens(mission: Mission) -> bool:
 
 
 def rule_of(staged_play: StagedPlay) -> list[Line]:
-    """Return the lines of the rule to show beside a play, marking those that the last move ran.
+    """Return the code listing to show beside a mission, with the lines that the last move executed marked.
 
     If no built-in mission has the same flaw, the lines are the real source code.
     """
@@ -92,10 +98,10 @@ def rule_of(staged_play: StagedPlay) -> list[Line]:
         return [Line(text) for text in code_of(method).text.splitlines()]
 
     triggers = _triggers_of_last_move(staged_play)
-    of_the_other_queue = "wrong" if play.right else "missing"
+    other_queue_change = "wrong" if play.right else "missing"
     lines = []
     for text, change, causes in listing:
-        is_in_this_queue = change != of_the_other_queue
+        is_in_this_queue = change != other_queue_change
         has_run = is_in_this_queue and any(cause <= triggers for cause in causes)
         if play.is_won:
             lines.append(Line(text, change, has_run))
@@ -105,10 +111,13 @@ def rule_of(staged_play: StagedPlay) -> list[Line]:
 
 
 def _triggers_of_last_move(staged_play: StagedPlay) -> set[str]:
-    """Return the verb of the learner's last move, and the kinds of the stage's moves that it caused."""
+    """Return the names that select which lines of the listing to highlight after the learner's last move.
+
+    They are the move's verb, and the kinds of the animation's motions that the move caused.
+    """
     if not staged_play.play.steps:
         return set()
-    triggers = {staged_play.play.steps[-1].move.verb}
+    triggers: set[str] = {staged_play.play.steps[-1].move.verb}
     for beat in staged_play.beats_of_last_move():
         triggers |= beat.kinds
     return triggers

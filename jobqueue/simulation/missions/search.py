@@ -1,4 +1,4 @@
-"""The search for the fewest winning moves: breadth-first over lists of moves, played on the real queue.
+"""A breadth-first search for the fewest moves that win a mission, played on the real queue.
 
 It tries every sequence of moves up to a given length, shortest first. So the first sequence that wins is a
 shortest one, and if none is found, none of that length exists. A sequence that leads to a state already seen
@@ -19,7 +19,7 @@ Moves = tuple[Move, ...]
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """What a search has found.
+    """The result of a search for the moves that win a mission.
 
     Args:
         way: a shortest list of moves that wins; None if there is none within the bound.
@@ -51,13 +51,13 @@ def search(
     is_over: Callable[[], bool] = lambda: False,
     tell_apart: Callable[[Play], Hashable] = fingerprint,
 ) -> Found:
-    """Look for a shortest list of moves that wins.
+    """Search for a shortest list of moves that wins a mission.
 
     Args:
-        mission: what is played.
+        mission: the mission to solve.
         bound: how many moves to look ahead.
         made: the moves that were made already.
-        right: search the right queue instead of the flawed one.
+        right: search the correct queue instead of the flawed one.
         most_states: give up after this many states.
         is_over: called before each state; the search gives up when it returns True.
         tell_apart: returns a play's key; plays with equal keys count as one state.

@@ -1,4 +1,4 @@
-"""Turns a play of a mission into an animation for the stage: each move becomes one or more beats.
+"""Turns a play of a mission into an animation for the stage, with one or more beats for each move.
 
 The stage is the board's animated picture, and a beat is one moment on it, with a caption.
 """
@@ -20,7 +20,7 @@ from jobqueue.simulation.missions.words import as_sentence
 from jobqueue.simulation.narration import Sentence, narrate
 
 Motion = motions.Move
-"""What the picture does in a beat. In this file, a `Move` is only ever what the learner chooses."""
+"""One change of the picture within a beat. In this file, a `Move` is only ever what the learner chooses."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,7 +30,7 @@ class StagedPlay:
     Args:
         play: the mission's state after all moves.
         animation: what the stage shows.
-        beats_before_last_move: how much of the animation the learner has seen already.
+        beats_before_last_move: the number of beats that the learner has already seen.
     """
 
     play: Play
@@ -38,15 +38,17 @@ class StagedPlay:
     beats_before_last_move: int
 
     def beats_of_last_move(self) -> list[Beat]:
-        """Return the beats that the learner's last move has added."""
+        """Return the animation steps (beats) that the learner's last move added."""
         return self.animation.beats()[self.beats_before_last_move :]
 
 
 def staged(mission: Mission, moves: Iterable[Move], *, on_right_queue: bool = False) -> StagedPlay:
-    """Play the learner's moves, by default on the mission's flawed queue, and return what the stage shows.
+    """Play the learner's moves, and return the resulting play together with its animation.
+
+    By default, the moves are played on the mission's flawed queue.
 
     Raises:
-        ValueError: one of them isn't possible when its turn comes.
+        ValueError: a move isn't possible when its turn comes.
     """
     play = Play(mission, right=on_right_queue)
     writer = BeatWriter(_PlaySource(play))
@@ -68,7 +70,7 @@ def staged(mission: Mission, moves: Iterable[Move], *, on_right_queue: bool = Fa
 
 
 def _make_and_show(move: Move, play: Play, writer: BeatWriter) -> None:
-    """Make a move, and write at least one beat for it."""
+    """Make a move, and add at least one animation step (beat) for it to `writer`."""
     remark = play.make(move).remark
     moves_made = len(play.steps)
 
@@ -82,21 +84,21 @@ def _make_and_show(move: Move, play: Play, writer: BeatWriter) -> None:
 
     new_beats = writer.update(user_actions=moves_made)
     if not new_beats:
-        shown = motions.one_empty_poll(move.who, play.now()) if move.verb in POLLING_VERBS else []
+        beat_motions = motions.one_empty_poll(move.who, play.now()) if move.verb in POLLING_VERBS else []
         text = remark or f"{as_sentence(move.text)} Nothing else happens."
-        writer.add_extra(_extra_beat(play, shown, text))
+        writer.add_extra(_extra_beat(play, beat_motions, text))
     elif remark:
         writer.extend_last_text(remark)
 
 
-def _extra_beat(play: Play, shown: Iterable[Motion], text: str) -> Beat:
-    """Return a beat at the play's current instant, for a move that caused no queue event."""
+def _extra_beat(play: Play, beat_motions: Iterable[Motion], text: str) -> Beat:
+    """Return an animation step (beat) at the current time, for a move that caused no queue event."""
     ready_jobs = tuple(play.queue.next_up(MOST_IN_LINE))
-    return Beat(play.now(), user_actions=len(play.steps), moves=tuple(shown), text=text, line=ready_jobs)
+    return Beat(play.now(), user_actions=len(play.steps), moves=tuple(beat_motions), text=text, line=ready_jobs)
 
 
 def _forgotten_since(scene: Scene, play: Play) -> list[Motion]:
-    """Return the motions that remove those jobs and leases of a scene that the queue no longer knows."""
+    """Return the motions that remove from the picture each job and lease that the queue lost in a restart."""
     statuses = {job.id: job.status for job in play.jobs()}
     forgotten = []
     for job in scene.jobs.values():
@@ -108,7 +110,10 @@ def _forgotten_since(scene: Scene, play: Play) -> list[Motion]:
 
 
 def _up_to_the_violation(beats: Sequence[Beat]) -> list[Beat]:
-    """End the beats with the one that breaks the guarantee, if any does. Its text then says what is broken."""
+    """Return the animation steps up to and including the first one that breaks the guarantee.
+
+    That step's text is replaced by a description of the violation. Without a violation, all steps are returned.
+    """
     for index, beat in enumerate(beats):
         if beat.broken:
             (broken,) = beat.broken  # `_PlaySource` reports one violation at most
@@ -118,7 +123,7 @@ def _up_to_the_violation(beats: Sequence[Beat]) -> list[Beat]:
 
 @dataclass(frozen=True, slots=True)
 class _PlaySource(Source):
-    """Lets a `BeatWriter` read a mission in play."""
+    """An adapter through which a `BeatWriter` reads the state and the events of a `Play`."""
 
     play: Play
 
@@ -129,7 +134,10 @@ class _PlaySource(Source):
         return self.play.chronicle.since(count)
 
     def violations(self) -> Sequence[Violation]:
-        """Return the violation of the mission's own guarantee, if any; other guarantees don't count."""
+        """Return the violation of the mission's own guarantee, if any.
+
+        Violations of other guarantees are ignored.
+        """
         return () if self.play.violation is None else (self.play.violation,)
 
     def sentence(self, entry: Entry) -> Sentence:

@@ -2,8 +2,8 @@
 
 happened                  what a move did
 job_words, worker_words   the state of a job and of a worker
-code_of                   the source of the wrong and the right method
-refusal                   the move at which the right queue would have acted differently
+code_of                   the source of the flawed and the correct method
+refusal                   the move at which the correct queue would have acted differently
 terms_of                  the glossary's terms that a mission needs
 """
 
@@ -25,7 +25,7 @@ from jobqueue.simulation.units import seconds
 
 
 def happened(play: Play, step: Step) -> list[str]:
-    """Return the sentences that describe a move's effects; there is always at least one."""
+    """Describe a move's effects in one or more sentences."""
     sentences = [due(step.due)] if step.due else []
     sentences += [narrate(entry, play.mission.policy.max_attempts).spoken for entry in step.entries]
     if step.remark:
@@ -33,12 +33,14 @@ def happened(play: Play, step: Step) -> list[str]:
     if sentences:
         return sentences
     if play.violation is not None and step is play.steps[-1]:
-        return [as_sentence(play.violation.sentence)]  # that nothing happened is what breaks the promise
+        return [as_sentence(play.violation.sentence)]  # the lack of any event is the violation
     return ["Nothing else happens."]
 
 
 def as_sentence(phrase: str) -> str:
-    """Return a phrase with a capital and a full stop. Unlike `str.capitalize`, it leaves the rest alone.
+    """Capitalize a phrase's first letter, and append a period.
+
+    Unlike `str.capitalize`, this leaves the other letters unchanged.
 
     >>> as_sentence("acme submits J1")
     'Acme submits J1.'
@@ -68,19 +70,19 @@ def job_words(play: Play, job: JobView) -> str:
 
 
 def worker_words(play: Play, worker: str) -> str:
-    """Return a phrase on which jobs a worker holds, or wrongly thinks it still holds; or "idle"."""
+    """Describe which jobs a worker holds or wrongly believes that it holds, or return "idle"."""
     held = play.hands[worker]
     if not held:
         return "idle"
     jobs = {job.id: job for job in play.jobs()}
-    words = []
+    phrases = []
     for lease in held:
         job = jobs.get(lease.job_id)
         if job and (job.worker_id, job.generation) == (worker, lease.generation):
-            words.append(f"has {lease.job_id} (token {lease.token})")
+            phrases.append(f"has {lease.job_id} (token {lease.token})")
         else:
-            words.append(f"still thinks it has {lease.job_id} (token {lease.token})")
-    return ", ".join(words)
+            phrases.append(f"still thinks it has {lease.job_id} (token {lease.token})")
+    return ", ".join(phrases)
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,24 +126,29 @@ class Refusal:
 
 
 def refusal(mission: Mission, moves: Sequence[Move]) -> Refusal | None:
-    """Play the moves on the flawed and the correct queue; return their first difference, or None."""
+    """Play the moves on both the flawed and the correct queue, and return the first difference or None."""
     flawed = Play(mission)
     right = Play(mission, right=True)
     for number, move in enumerate(moves, 1):
         if move not in flawed.moves():
             return None
-        here = happened(flawed, flawed.make(move))
+        flawed_sentences = happened(flawed, flawed.make(move))
         if move not in right.moves():
-            return Refusal(number, move, tuple(here), (_why_impossible(move),))
-        there = happened(right, right.make(move))
-        if here != there:
-            return Refusal(number, move, _sentences_not_in(here, there), _sentences_not_in(there, here))
+            return Refusal(number, move, tuple(flawed_sentences), (_why_impossible(move),))
+        correct_sentences = happened(right, right.make(move))
+        if flawed_sentences != correct_sentences:
+            return Refusal(
+                number,
+                move,
+                _sentences_not_in(flawed_sentences, correct_sentences),
+                _sentences_not_in(correct_sentences, flawed_sentences),
+            )
     return None
 
 
-def _sentences_not_in(these: Sequence[str], others: Sequence[str]) -> tuple[str, ...]:
-    """Return the sentences of `these` that aren't in `others`; all of `these` if that leaves none."""
-    return tuple(sentence for sentence in these if sentence not in others) or tuple(these)
+def _sentences_not_in(sentences: Sequence[str], others: Sequence[str]) -> tuple[str, ...]:
+    """Return the `sentences` that aren't in `others`, or all `sentences` if none would remain."""
+    return tuple(sentence for sentence in sentences if sentence not in others) or tuple(sentences)
 
 
 def _why_impossible(move: Move) -> str:

@@ -6,7 +6,7 @@
     fairness.py   who is next
     flawed_leases.py, flawed_tokens.py, flawed_turns.py   a queue with one mistake, beside the correct one
     story.py      `story`, which each block calls
-    knobs.py      what a story's knob can turn, and the scenarios that its stops make
+    knobs.py      the settings that a reader can vary in a story, and the resulting scenarios
 
 Each file ends with `STORIES`: its stories, in the best order to watch them.
 """

@@ -6,16 +6,16 @@ shift the ids in the captions.
 
     Habits      a simulated worker; its `mishap` is what goes wrong for it
     Poke        what an operator does at an instant
-    On          selects events, such as "lease" (a hand-out), "effect" (the work is done) or "done" (a success)
+    On          selects events, such as "lease" (a delivery), "effect" (the work is done) or "done" (a success)
     measure     computes a value from the events: `Count` counts the ones that match
     Caption     a bold claim and a sentence, shown at an event
-    about       what stays lit meanwhile: "J1 A outside" is job J1, worker A, and the guide's `outside`
+    about       what is highlighted: "J1 A outside" is job J1, worker A, and the guide's `outside`
     Option      a guess; it's right if its value is the `Answer`'s `decided_by`, by default its first measure
     mark, lead  the answer's label in the last picture ("[s]" is a plural), and its first words, shown large
     Knob        the one setting that a reader can vary afterwards; `turn` puts a value into the story
     Stop        one value of a knob, with its own texts; the story's own value needs none
     watch       what to look out for, one line each
-    under       the story below which the catalogue lists this one; any other has a card with a `teaser`
+    under       the story below which the catalog lists this one; any other has a card with a `teaser`
 
 tests/simulation/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
 the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.

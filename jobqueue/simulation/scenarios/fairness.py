@@ -649,7 +649,10 @@ _LONG_WORKERS = (Habits("A", lease_millis=60_000, poll_millis=1000),)
 
 
 def _with_films(scenario: Scenario, millis: int) -> Scenario:
-    """Return a scenario with films of another length. A film costs 1 for each second."""
+    """Return a copy of the scenario in which each "film" job takes `millis` to run.
+
+    A film job's cost is 1 for each second.
+    """
     return replace(of_task(0, "cost")(scenario, millis // 1000), work_millis=_LONG_WORK | {"film": millis})
 
 

@@ -7,10 +7,10 @@ shift the ids in the captions.
     Habits      a simulated worker; its `mishap` is what goes wrong for it
     Flaw        the flawed queue, the class with its wrong method, and the guarantee (`lamp`) that breaks
     like        the story whose workers, jobs and settings this one takes over
-    On          selects events, such as "lease" (a hand-out), "effect" (the work is done) or "done" (a success)
+    On          selects events, such as "lease" (a delivery), "effect" (the work is done) or "done" (a success)
     measure     computes a value from the events: `When`, `Between`, `Count`, `Which` and the like
     Caption     a bold claim and a sentence, shown at an event
-    about       what stays lit meanwhile: "J1 A outside" is job J1, worker A, and the guide's `outside`
+    about       what is highlighted: "J1 A outside" is job J1, worker A, and the guide's `outside`
     Option      a guess; it's right if its value is the `Answer`'s `decided_by`, by default its first measure
     mark, lead  the answer's label in the last picture ("[s]" is a plural), and its first words, shown large
     Knob        the one setting that a reader can vary afterwards; `turn` puts a value into the story

@@ -12,11 +12,14 @@ from jobqueue.simulation.captions.model import Answer, Guide, Knob, Stop
 from jobqueue.simulation.scenario import Scenario
 
 Turn = Callable[[Scenario, Any], Scenario]
-"""What turning a knob does: it takes a scenario and a stop's value, and returns the changed scenario."""
+"""A function that takes a scenario and a knob's value, and returns the scenario with that value set."""
 
 
 def of_workers(field: str, only: str = "") -> Turn:
-    """Return a function that sets a `Habits` field in a scenario, for all workers or `only` that one."""
+    """Return a function that takes a scenario and a value, and sets this field of the workers' `Habits`.
+
+    If `only` is given, only the worker with that name is changed.
+    """
 
     def turn(scenario: Scenario, value: Any) -> Scenario:
         workers = list(scenario.workers)
@@ -54,9 +57,10 @@ def of_options(field: str, make: Callable[[Any], Any]) -> Turn:
 
 
 def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenario]:
-    """Yield a variant of a story for each of its knob's other values.
+    """Yield a variant of a story for each alternative value of its adjustable setting (its knob).
 
-    If the story is compared with a scenario in `known`, a matching variant of that one follows each.
+    If the story is compared with a scenario in `known`, each variant is followed by a matching variant of that
+    scenario.
     """
     guide = story.guide
     if guide is None or (knob := guide.knob) is None:
@@ -64,10 +68,10 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
     for stop in knob.stops:
         if stop.answer is None:  # the story's own value
             continue
-        turned = knob.turn(story, stop.value)
-        stop_guide = _guide_at(stop, stop.answer, knob, guide, turned)
+        variant = knob.turn(story, stop.value)
+        stop_guide = _guide_at(stop, stop.answer, knob, guide, variant)
         yield replace(
-            turned,
+            variant,
             name=knob.name_at(story.name, stop),
             question=knob.question,
             story=stop_guide.setup,
@@ -78,12 +82,15 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
             yield replace(knob.turn(known[guide.beside], stop.value), name=stop_guide.beside, guide=None)
 
 
-def _guide_at(stop: Stop, answer: Answer, knob: Knob, guide: Guide, turned: Scenario) -> Guide:
-    """Return the story's guide with a stop's captions and answer. It asks for no guess, and has no card."""
+def _guide_at(stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Scenario) -> Guide:
+    """Return a copy of a story's guide with the captions and the answer for another value of its knob.
+
+    The copy doesn't ask the reader to guess, and has no card in the catalog.
+    """
     return replace(
         guide,
         # The stop follows the same tenant, whose jobs can have other ids now.
-        follow=_jobs_of(turned, guide.follow_as) or guide.follow,
+        follow=_jobs_of(variant, guide.follow_as) or guide.follow,
         setup=f"{knob.setting.format(knob.label(stop.value))}.",
         question=knob.question,
         numbers=(),

@@ -1,4 +1,4 @@
-"""`story`: makes a scenario from one block, which has its workers, its tasks and its guide."""
+"""Defines `story`, which builds a story's scenario from its workers, its tasks and its guide."""
 
 from dataclasses import replace
 from typing import Any
@@ -25,10 +25,10 @@ def story(
     flaw: Flaw | None = None,
     **fields: Any,
 ) -> Scenario:
-    """Return a story's scenario. Its `question` and `story` are the guide's question and setup.
+    """Build the scenario for a story, taking its `question` and `story` from the guide's question and setup.
 
     Args:
-        name: its name in addresses and on the command line.
+        name: its name in URLs and on the command line.
         title: its name for people.
         guide: its question, captions and answer.
         watch: what to look at, one line each.
