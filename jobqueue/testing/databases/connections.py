@@ -1,4 +1,6 @@
-"""The connections from `trial.connect`: statements and commits are steps, and a dead worker commits nothing.
+"""The database connections that `trial.connect` returns.
+
+Statements and commits are *steps*, at which the crash test can inject a fault. A dead worker commits nothing.
 
 When a job calls `db.execute(...)`, the call passes through three layers:
 
@@ -34,7 +36,7 @@ _EXECUTE_METHODS = {"execute", "executemany", "executescript"}
 def open_connection(
     world: World, connect: Callable[[], Any], name: str, watcher: Watcher, tests_cleanup: ExitStack
 ) -> "Connection":
-    """Open a connection with the user's `connect`, and return its proxy. Reports call it `name`.
+    """Open a connection with the user's `connect`, and return a proxy that reports refer to as `name`.
 
     A job's connection is closed when its attempt ends, and the test's when `tests_cleanup` does.
     """
@@ -69,7 +71,7 @@ def _database_of(engine: Engine, connect: Callable[[], Any]) -> Database:
 
 
 class Session:
-    """Runs the statements of one connection as steps of the attempt that opened it."""
+    """Runs one connection's statements as crash-test steps of the attempt that opened the connection."""
 
     def __init__(self, engine: Engine, name: str, watcher: Watcher, *, tries_variants: bool = False) -> None:
         self.engine = engine
@@ -79,13 +81,16 @@ class Session:
         self._opened_by = stepping_attempt.get()
 
     def _watcher_for(self, *, is_commit: bool) -> Watcher:
-        """Return the watcher with the errors that a statement or a commit can raise now."""
+        """Return the `Watcher` for the next statement or commit, with the errors that it can inject."""
         if not self._tries_variants:
             return self.watcher
         return replace(self.watcher, errors=self.engine.errors(is_commit=is_commit))
 
     def run_statement(self, target: Any, method: str, /, *args: Any, **kwargs: Any) -> Any:
-        """Call `execute`, `executemany` or `executescript` on a connection or cursor, as a step in a job."""
+        """Call `execute`, `executemany` or `executescript` on a connection or a cursor.
+
+        Inside a job, the call is a step at which the crash test can inject a fault.
+        """
         if method == "executemany":  # an iterator would be used up when the statement is tried again
             args = tuple(list(arg) if isinstance(arg, Iterator) else arg for arg in args)
         if self.engine.rewrite_sql and args and isinstance(args[0], str):
@@ -96,9 +101,9 @@ class Session:
 
         name = f"{self.name}.{method}"
         sql = str(args[0]) if args else ""
-        words = call_words(name, (" ".join(sql.split()), *args[1:]), kwargs)
+        call_text = call_words(name, (" ".join(sql.split()), *args[1:]), kwargs)
         try:
-            with self._watcher_for(is_commit=False).step(attempt, name, words) as line:
+            with self._watcher_for(is_commit=False).step(attempt, name, call_text) as line:
                 cursor = self._run(attempt, line, sql, partial(self.engine.without_waiting, sql, run))
                 watched = self.watched_cursor(cursor)
                 self._record_writes(line, first_word(sql), cursor or target)  # some drivers return no cursor
@@ -108,7 +113,10 @@ class Session:
         return watched
 
     def _run(self, attempt: Attempt, line: Line, sql: str, run: Callable[[], Any]) -> Any:
-        """Run a step's statement. Provoke its error if it has one, and otherwise wait for any lock."""
+        """Run a statement, and retry it while the other worker holds a lock that it needs.
+
+        If the step's fault is an error, try to make the database itself raise that error instead.
+        """
         if line.fault != ERROR:
             return retry_while_locked(self.watcher.delivery, attempt, run)
         try:
@@ -120,7 +128,10 @@ class Session:
             raise
 
     def _record_writes(self, line: Line, verb: str, cursor: object) -> None:
-        """Record how many rows a statement has written. They count as a change once they are committed."""
+        """Record how many rows a statement has written.
+
+        The rows count as a change only after they are committed.
+        """
         if verb == "ROLLBACK":
             self.engine.uncommitted_steps.clear()
         elif verb != "SELECT":
@@ -133,7 +144,10 @@ class Session:
             self._mark_committed()
 
     def commit(self) -> None:
-        """Commit the transaction. If a job does it, the crash test can inject a fault here."""
+        """Commit the transaction.
+
+        Inside a job, the crash test can inject a fault here.
+        """
         if (attempt := self._checked_attempt()) is None:
             self.engine.connection.commit()
             return
@@ -147,7 +161,7 @@ class Session:
 
     @contextmanager
     def transaction(self, *args: object, **kwargs: object) -> Iterator[object]:
-        """Run psycopg's `transaction()` block; its end is a step."""
+        """Run psycopg's `transaction()` block, and let the crash test inject a fault when the block ends."""
         attempt = self._checked_attempt()
         earlier_writes = len(self.engine.uncommitted_steps)
         with ExitStack() as block:
@@ -165,7 +179,7 @@ class Session:
                 raise
 
     def watched_cursor(self, cursor: object) -> Any:
-        """Return a cursor whose statements are steps too."""
+        """Wrap a cursor in a proxy, so that the crash test can inject faults at its statements too."""
         if cursor is None:
             return None
         with suppress(TypeError):  # not every driver's cursor takes a weak reference
@@ -173,24 +187,27 @@ class Session:
         return Cursor(cursor, self)
 
     def _checked_attempt(self) -> Attempt | None:
-        """Return the attempt that is making a step, or None outside a job. Refuse any but the opener."""
+        """Return the running job attempt, or None outside a job.
+
+        If that attempt didn't open this connection, stop it with a `CrashTestError`.
+        """
         attempt = stepping_attempt.get()
         if attempt is not None and attempt is not self._opened_by:
-            why = (
+            message = (
                 "the job uses a connection that it didn't open. Workers can't share a connection, so connect "
                 "inside the job."
             )
-            self.watcher.delivery.stop(attempt, CrashTestError(why))
+            self.watcher.delivery.stop(attempt, CrashTestError(message))
         return attempt
 
     def _mark_committed(self) -> None:
-        """Mark the transaction's writes as changes, now that they are final."""
+        """Mark the steps that wrote in the committed transaction as having changed the database."""
         while self.engine.uncommitted_steps:
             self.engine.uncommitted_steps.pop().changed = True
 
 
 class _SessionProxy(Proxy):
-    """The base of the connection and cursor proxies: it turns the `execute` methods into steps."""
+    """The base of the connection and cursor proxies, which routes the `execute` methods through a `Session`."""
 
     _proxy_session: Session
     _proxy_unwraps_as_argument = True  # a driver's C code takes no proxy
@@ -211,11 +228,11 @@ class _SessionProxy(Proxy):
 
 
 class Cursor(_SessionProxy):
-    """A proxy for a cursor: executing a statement is a step, and fetching rows isn't."""
+    """A cursor proxy that lets the crash test inject faults at statements, but not when rows are fetched."""
 
     @property
     def connection(self) -> "Connection":
-        """The watched connection, so that a commit through it is a step."""
+        """A proxy for the cursor's connection, so that the crash test also sees commits made through it."""
         return Connection(self._proxy_target.connection, self._proxy_session)
 
     def __iter__(self) -> Any:
@@ -229,22 +246,25 @@ class Cursor(_SessionProxy):
 
 
 class Connection(_SessionProxy):
-    """A proxy for a connection: statements and commits are steps; a rollback or a close isn't."""
+    """A connection proxy that lets the crash test inject faults at statements and commits.
+
+    No fault is injected at a rollback or a close.
+    """
 
     def cursor(self, *args: object, **kwargs: object) -> Any:
-        """Return a watched cursor."""
+        """Return a cursor proxy whose statements the crash test records."""
         return self._proxy_session.watched_cursor(self._proxy_target.cursor(*args, **kwargs))
 
     def commit(self) -> None:
-        """Commit."""
+        """Commit the transaction."""
         self._proxy_session.commit()
 
     def rollback(self) -> None:
-        """Roll back."""
+        """Roll back the transaction."""
         self._proxy_session.engine.rollback()
 
     def close(self) -> None:
-        """Close without a commit."""
+        """Close the connection without committing."""
         self._proxy_session.engine.close()
 
     def transaction(self, *args: object, **kwargs: object) -> Any:

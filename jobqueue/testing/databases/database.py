@@ -1,4 +1,4 @@
-"""Checks that a database is a test's, and arranges that each run's rows are compared and restored.
+"""Checks that a database is meant for tests, and arranges for each run's rows to be compared and restored.
 
 The ORMs' hooks and `trial.connect` describe their database as a `Database`, and pass it to `watch_tables`.
 """
@@ -42,7 +42,10 @@ class Database:
 
 
 def scratch_problem(vendor: str, name: str) -> str:
-    """Return a message if runs must not write to this database; "" if it's a test's or a temporary file."""
+    """Return an error message if a database isn't safe for the crash test to write to, or else "".
+
+    A database is safe if its name marks it as a test database, or if it's a temporary SQLite file.
+    """
     if vendor == SQLITE and not name:
         return ONE_CONNECTION_PROBLEM
     temporary = Path(tempfile.gettempdir()).resolve()
@@ -55,7 +58,7 @@ def scratch_problem(vendor: str, name: str) -> str:
 
 
 def watch_tables(world: World, database: Database) -> Tables:
-    """Have a database's rows compared and restored in this run, and return its `Tables`."""
+    """Register a database so that this run compares and restores its rows, and return its `Tables`."""
     return world.per_run(("tables", database.address), partial(_watch, world, database))
 
 
@@ -74,7 +77,7 @@ def _watch(world: World, database: Database) -> Tables:
     except CrashTestError as error:
         world.abort_search(error)
 
-    # Undo functions run in reverse order, so this one runs before `_open`'s closes the connection.
+    # Undo functions run in reverse order, so this one runs before the connection is closed.
     world.undo_later(partial(tables.restore, effects.original))
     world.before_first_jobs.append(effects.read_before_jobs)
     world.effect_collectors.append(effects.add_to)
@@ -82,7 +85,11 @@ def _watch(world: World, database: Database) -> Tables:
 
 
 def _open(world: World, database: Database) -> Tables:
-    """Connect to PostgreSQL once per search, and to SQLite once per run: each run can have a new file."""
+    """Return the `Tables` object that reads and restores a database, connecting if necessary.
+
+    PostgreSQL is connected once for all runs. SQLite is connected once per run, because each run can have a new
+    file.
+    """
     if database.vendor == SQLITE:
         connection = database.connect()
         world.undo_later(connection.close)

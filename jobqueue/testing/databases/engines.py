@@ -30,11 +30,13 @@ class DatabaseName(NamedTuple):
 
 
 class Engine:
-    """Wraps one open connection of any DB-API driver. This base class can't prevent waits for locks.
+    """Wraps one open connection of any DB-API driver.
+
+    This base class can't prevent waits for locks.
 
     Attributes:
         cursors: the connection's cursors, which `close` closes too.
-        uncommitted_steps: those that have written since the last commit.
+        uncommitted_steps: the steps that have written since the last commit.
         rewrite_sql: if set, it's given each statement's text, and returns the text to run.
     """
 
@@ -45,18 +47,24 @@ class Engine:
         self.rewrite_sql: Callable[[str], str] | None = None
 
     def errors(self, *, is_commit: bool) -> FaultErrors:  # noqa: ARG002 - subclasses use it
-        """Return what a statement's faults raise: the built-in errors, and as a variant the driver's own."""
+        """Return the exceptions that an injected fault can raise from a statement or a commit.
+
+        The base class has only the built-in errors. Subclasses add the driver's own errors as variants.
+        """
         return FaultErrors()
 
     def provoking_error(self, sql: str) -> AbstractContextManager[None]:  # noqa: ARG002 - subclasses use it
-        """Return a block in which a statement raises the `provoked` one of `errors`, if it can."""
+        """Return a context manager in which the database itself makes a statement fail, if that is possible.
+
+        The statement then raises the exception that `errors` lists as `provoked`.
+        """
         return nullcontext()
 
     def after_error(self, error: Exception) -> None:
-        """If a statement has raised our variant, do to the transaction what the real error does."""
+        """After an injected driver error, leave the transaction in the state that the real error would."""
 
     def database_name(self) -> DatabaseName:
-        """Return which database the connection leads to."""
+        """Return the vendor and the name of the connected database."""
         return DatabaseName(vendor=type(self.connection).__module__, name="")
 
     def in_transaction(self) -> bool:
@@ -67,7 +75,10 @@ class Engine:
         """Make statements fail instead of waiting for a lock."""
 
     def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:  # noqa: ARG002 - subclasses use it
-        """Run a statement. If it finds a lock taken, undo what it has started, and raise."""
+        """Run a statement without waiting for locks.
+
+        If the statement needs a lock that is taken, undo what it has started, and raise the error.
+        """
         was_idle = not self.in_transaction()
         try:
             return run()
@@ -77,12 +88,15 @@ class Engine:
             raise
 
     def rollback(self) -> None:
-        """Roll back."""
+        """Roll back the transaction, and forget its uncommitted steps."""
         self.uncommitted_steps.clear()
         self.connection.rollback()
 
     def close(self) -> None:
-        """Close without a commit. The locks are free when this returns."""
+        """Close the connection without committing.
+
+        Its locks are free when this returns.
+        """
         for end in (*(cursor.close for cursor in self.cursors), self.rollback, self._unlock):
             with suppress(Exception):  # the job may have closed it already
                 end()
@@ -93,10 +107,13 @@ class Engine:
 
 
 class Sqlite(Engine):
-    """A connection of `sqlite3`."""
+    """The `Engine` for a `sqlite3` connection."""
 
     def errors(self, *, is_commit: bool) -> FaultErrors:  # noqa: ARG002 - the base class has it
-        """Return what faults raise. A file loses no reply, so a job can repeat a call that found it locked."""
+        """Return the exceptions that an injected fault can raise, including "database is locked".
+
+        A local file can't lose a response, so a job can repeat a call that found the file locked.
+        """
         return FaultErrors(provoked=(self.connection.OperationalError,))
 
     @contextmanager
@@ -125,7 +142,7 @@ class Sqlite(Engine):
             return [file for _number, _name, file in cursor.execute("PRAGMA database_list") if file]
 
     def database_name(self) -> DatabaseName:
-        """Return the main database's file, which is "" in memory."""
+        """Return the vendor and the main database's file path, which is "" for an in-memory database."""
         main = self.connection.execute("PRAGMA database_list").fetchone()
         return DatabaseName(SQLITE, main[2])  # the columns are a number, a name and the file
 
@@ -151,7 +168,7 @@ def _take_strongest_lock(connection: Any) -> None:
 
 
 class Postgres(Engine):
-    """A connection of psycopg."""
+    """The `Engine` for a psycopg connection."""
 
     def __init__(self, connection: Any) -> None:
         super().__init__(connection)
@@ -162,7 +179,10 @@ class Postgres(Engine):
         self._shut_down.sqlstate = "57P01"
 
     def errors(self, *, is_commit: bool) -> FaultErrors:
-        """Return what faults raise. Without a transaction, a commit sends nothing to the server."""
+        """Return the exceptions that an injected fault can raise from a statement or a commit.
+
+        A commit outside a transaction sends nothing to the server, so it gets no psycopg error.
+        """
         if is_commit and not self.in_transaction():
             return FaultErrors(
                 dropped=("error:psycopg.OperationalError", "lost_reply:psycopg.OperationalError")
@@ -170,7 +190,10 @@ class Postgres(Engine):
         return FaultErrors(before=(self._cancelled,), after=(self._shut_down,))
 
     def after_error(self, error: Exception) -> None:
-        """Abort the transaction, as any real error does. So a job that carries on can't commit a part of it."""
+        """Abort the transaction after an injected psycopg error, as any real error does.
+
+        A job that continues then can't commit a part of the transaction.
+        """
         if error is self._cancelled or error is self._shut_down:
             with hooks_off(), suppress(self.connection.Error):
                 self.connection.execute("SELECT 1 / 0")
@@ -191,8 +214,11 @@ class Postgres(Engine):
             self.connection.commit()  # or the job's first rollback would undo the setting
 
     def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:
-        """Run a statement; inside a transaction, use a savepoint so that a lock timeout can be undone."""
-        # SET takes no lock, and SET TRANSACTION is refused after a savepoint.
+        """Run a statement without waiting for locks.
+
+        Inside a transaction, use a savepoint so that a lock timeout can be undone.
+        """
+        # SET takes no lock, and SET TRANSACTION is rejected after a savepoint.
         if self.connection.info.transaction_status.name != "INTRANS" or first_word(sql) == "SET":
             return super().without_waiting(sql, run)
         return in_savepoint(self.connection.execute, run)
@@ -203,8 +229,8 @@ class Postgres(Engine):
 
 
 def engine_of(connection: object) -> Engine:
-    """Return the engine for a connection, by its driver's name."""
-    drivers = {kind.__module__.partition(".")[0] for kind in type(connection).__mro__}
+    """Wrap a connection in the `Engine` class that matches its driver."""
+    drivers = {cls.__module__.partition(".")[0] for cls in type(connection).__mro__}
     if "sqlite3" in drivers:
         return Sqlite(connection)
     if "psycopg" in drivers:

@@ -20,7 +20,9 @@ NO_WAIT = {SQLITE: "PRAGMA busy_timeout = 0", POSTGRES: "SET lock_timeout = '5ms
 def retry_while_locked(
     delivery: Delivery, attempt: Attempt, run: Callable[[], Any], on_lock: Callable[[], object] = lambda: None
 ) -> Any:
-    """Call `run`. Whenever it finds a lock taken, call `on_lock`, let the other worker run, and try again.
+    """Call `run`, and retry it for as long as it fails because the other worker holds a database lock.
+
+    Before each retry, call `on_lock` and let the other worker run.
 
     If the other worker can't run either, that is a deadlock, and the job gets the database's error.
 
@@ -42,7 +44,7 @@ def retry_while_locked(
 
 
 def in_savepoint(execute: Callable[[str], object], run: Callable[[], Any]) -> Any:
-    """Run a statement of a PostgreSQL transaction. Without a savepoint, a lock timeout would abort it all."""
+    """Run a statement inside a PostgreSQL savepoint, so that a lock timeout doesn't abort the transaction."""
     execute("SAVEPOINT crash_test")
     execute(NO_WAIT[POSTGRES].replace("SET", "SET LOCAL"))
     try:
@@ -71,6 +73,9 @@ def is_lock_error(error: BaseException | None) -> bool:
 
 
 def _server_function(error: BaseException) -> str | None:
-    """Return the name of the function in PostgreSQL that raised an error, if psycopg or asyncpg tells it."""
+    """Return the name of the PostgreSQL server function that raised an error, if the driver reports it.
+
+    psycopg and asyncpg do.
+    """
     diagnostics = getattr(error, "diag", None)
     return getattr(diagnostics, "source_function", None) or getattr(error, "server_source_function", None)

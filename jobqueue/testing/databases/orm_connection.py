@@ -34,7 +34,9 @@ class Transaction:
 
 @dataclass(eq=False)
 class OrmConnection:
-    """One connection of an ORM. Creating it adds it to `orm_connections`.
+    """The crash test's record of one database connection of Django or SQLAlchemy.
+
+    Creating the record adds it to `orm_connections`.
 
     Attributes:
         world: the state of the present run of the crash test.
@@ -65,20 +67,20 @@ class OrmConnection:
         return self.world.auto and self.attempt is not None and self.database.vendor == SQLITE
 
     def execute(self, sql: str) -> Any:
-        """Run a statement of our own, which the ORM doesn't see. Return its first row, if it has any."""
+        """Run one of the crash test's own statements, bypassing the ORM, and return its first row or None."""
         with closing(self.dbapi.cursor()) as cursor:
             cursor.execute(sql)
             return cursor.fetchone() if cursor.description else None
 
     def end_transaction(self, *, is_committed: bool) -> None:
-        """Forget the transaction. Its writes count as changes only if it was committed."""
+        """Reset the record of the open transaction, and mark its writes as changes if it was committed."""
         for step in self.transaction.writes:
             step.changed = is_committed
         self.transaction = Transaction()
 
 
 def driver_error(driver: Any, vendor: str) -> Exception:
-    """Return an `OperationalError` that any statement can get from a driver, which is a DB-API module."""
+    """Build an `OperationalError` that any statement could raise, using the DB-API module `driver`."""
     if vendor != SQLITE:
         return cast("Exception", driver.OperationalError("the connection is lost"))
     error = driver.OperationalError("disk I/O error")
@@ -88,18 +90,18 @@ def driver_error(driver: Any, vendor: str) -> Exception:
 
 
 def orm_connections(world: World) -> list[OrmConnection]:
-    """Return this run's own list of its connections, which starts empty and which callers add to."""
+    """Return the current run's list of ORM connections, which starts empty and which callers append to."""
     return world.per_run("ORM connections", list[OrmConnection])
 
 
 def connections_of(world: World, attempt: Attempt | None) -> list[OrmConnection]:
-    """Return the connections of one attempt, or with None the test's own."""
+    """Return the ORM connections of one attempt, or the test's own connections if `attempt` is None."""
     return [connection for connection in orm_connections(world) if connection.attempt is attempt]
 
 
 def early_sub_tasks(world: World) -> dict[int, Attempt]:
-    """Return the numbers of the jobs that were submitted inside a transaction, with the attempt that did it.
+    """Map the number of each job that was submitted inside a transaction to the attempt that submitted it.
 
-    They are early because they can start before that commits. libraries/sub_tasks.py adds to this dict.
+    Such a job can start before the transaction commits. libraries/sub_tasks.py adds to this dict.
     """
     return world.per_run("early sub-tasks", dict[int, Attempt])

@@ -18,11 +18,11 @@ _ON_SQLITE = (
 
 
 class TooEarlyError(AssertionError):
-    """A sub-task ran ahead of its parent's commit."""
+    """Raised if a sub-task runs before the job that submitted it has committed."""
 
 
 def run_when_unlocked(connection: OrmConnection, run: Callable[[], Any], table: str = "") -> Any:
-    """Run a statement on `table`. While the other worker holds a lock that it needs, let that worker run."""
+    """Run a statement, and let the other worker proceed whenever it holds a lock that the statement needs."""
     attempt = connection.attempt
     vendor = connection.database.vendor
     if attempt is None or vendor not in NO_WAIT:
@@ -62,7 +62,7 @@ def _run_without_waiting(connection: OrmConnection, run: Callable[[], Any]) -> A
 
 
 def _on_lock(connection: OrmConnection, attempt: Attempt, table: str) -> None:
-    """Handle a wait for SQLite's write lock: note it in the report, and check for an early sub-task.
+    """Note a wait for SQLite's write lock in the report, and check for a sub-task that started too early.
 
     The run fails if a sub-task waits for a table in which its parent job has uncommitted rows. PostgreSQL
     wouldn't wait, and would show the table without those rows.
@@ -75,9 +75,9 @@ def _on_lock(connection: OrmConnection, attempt: Attempt, table: str) -> None:
         return
     for parents_connection in connections_of(world, parent):
         if any(step.subject == table for step in parents_connection.transaction.writes):
-            why = (
+            message = (
                 f"A sub-task uses {table} before the job that submitted it has committed its rows to that "
                 "table. SQLite makes the sub-task wait, but on PostgreSQL the sub-task would see the table "
                 "without those rows."
             )
-            world.delivery.stop(attempt, TooEarlyError(why))
+            world.delivery.stop(attempt, TooEarlyError(message))

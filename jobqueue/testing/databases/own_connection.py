@@ -17,7 +17,7 @@ T = TypeVar("T")
 
 
 class OwnConnection:
-    """A DB-API connection, and the thread that uses it.
+    """The crash test's own DB-API connection for reading and restoring rows, which runs in its own thread.
 
     Args:
         connect: opens the connection.
@@ -62,13 +62,19 @@ class OwnConnection:
         return self._in_own_thread(run)
 
     def execute(self, sql: str, *parameters: Any) -> list[Any]:
-        """Run a statement, and return its rows if it has any. Call it only inside `transaction`."""
+        """Run a statement, and return its rows if it has any.
+
+        Call this only inside `transaction`.
+        """
         with closing(self._connection.cursor()) as cursor:
             cursor.execute(sql, *parameters)
             return list(cursor.fetchall()) if cursor.description else []
 
     def rollback(self) -> None:
-        """Roll back. Call it only inside `transaction`."""
+        """Roll back the transaction.
+
+        Call this only inside `transaction`.
+        """
         self._connection.rollback()
 
     def close(self) -> None:
@@ -78,7 +84,10 @@ class OwnConnection:
             self._thread.submit(self._after_close).result()
 
     def _in_own_thread(self, work: Callable[[], T]) -> T:
-        """Do some work in the connection's thread, with the hooks off, and wait for its result."""
+        """Call `work` in the connection's thread, and return its result.
+
+        The crash test's hooks are disabled during the call.
+        """
 
         def quietly() -> T:
             with hooks_off():

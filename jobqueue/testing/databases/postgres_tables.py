@@ -8,7 +8,7 @@ A `Change` is a table with two dicts of rows by their keys: `old` has the rows t
 present ones. `table.sql` is the table's quoted name, and `table.key` lists the columns of its primary key.
 """
 
-# ruff: noqa: S608 - the names come from the database's own catalogue, and are quoted
+# ruff: noqa: S608 - the names come from the database's own catalog, and are quoted
 
 import json
 from collections.abc import Iterator
@@ -20,14 +20,17 @@ from jobqueue.testing.outside.flattening import flat
 
 
 class _Value(NamedTuple):
-    """A row's value in two forms: as text, which PostgreSQL reads back exactly, and as JSON, which we read."""
+    """A row's contents, both as text that PostgreSQL reads back exactly and as JSON for Python to parse."""
 
     text: str
     as_json: str
 
 
 class PostgresTables(Tables):
-    """Reads and restores PostgreSQL's tables. A row's value is a `_Value`, and its address is its ctid."""
+    """Reads and restores PostgreSQL's tables.
+
+    In each `Row`, the value is a `_RowValue`, and the address is the ctid.
+    """
 
     # For each ordinary table that we can read and that no extension owns: its name for reports, its quoted
     # name, its writable columns, its primary key's columns, and whether it has enabled triggers of the user's.
@@ -68,7 +71,7 @@ class PostgresTables(Tables):
             yield KeyedRow(table, tuple(key.values()), row)
 
     def fields_of(self, table: Table, row: Row) -> Fields:  # noqa: ARG002 - SQLite needs it
-        """Return a row's values by their columns."""
+        """Return a row's values by column name."""
         fields: Fields = json.loads(row.value.as_json)
         return fields
 
@@ -110,7 +113,7 @@ class PostgresTables(Tables):
 
 
 def _delete_new_rows(change: Change) -> str | None:
-    """Return a DELETE of the rows that `old` lacks; None if there are none."""
+    """Return a DELETE statement for the rows that were inserted, or None if there are none."""
     table, old, now = change
     addresses = [_literal(row.address) for key, row in now.items() if key not in old]
     if not addresses:
@@ -119,7 +122,7 @@ def _delete_new_rows(change: Change) -> str | None:
 
 
 def _update_changed_rows(change: Change) -> str | None:
-    """Return an UPDATE that gives the changed rows their old values; None if there are none.
+    """Return an UPDATE statement that gives the changed rows their old values, or None if there are none.
 
     `was` is a list of values with one entry for each row: `at` is its present ctid, and `r` is the whole old
     row, written as in '(17,paid)'::orders.
@@ -141,7 +144,7 @@ def _update_changed_rows(change: Change) -> str | None:
 
 
 def _insert_deleted_rows(change: Change) -> str | None:
-    """Return an INSERT of the rows that are gone, with their old ids; None if there are none."""
+    """Return an INSERT that restores the deleted rows with their old ids, or None if there are none."""
     table, old, now = change
     values = [f"({_literal(row.value.text)}::{table.sql})" for key, row in old.items() if key not in now]
     if not values:

@@ -36,11 +36,13 @@ class RowEffects:
         self._before_jobs = self.original
 
     def read_before_jobs(self) -> None:
-        """Read the rows again, because what the test's body has written so far is no effect of the jobs."""
+        """Read the rows before the jobs start, so that the test's own writes don't count as effects."""
         self._before_jobs = self._tables.read()
 
     def add_to(self, outcome: Outcome) -> None:
-        """Add the jobs' effects to the run's `outcome`, and the ids of all new rows, the test's own included.
+        """Add the jobs' changes to rows, and the ids of all new rows, to the run's `outcome`.
+
+        The ids include those of rows that the test itself inserted.
 
         An id is the first column of a primary key. `outcome.ids` counts how many tables have each.
         """
@@ -67,7 +69,10 @@ class RowEffects:
             yield Effect(table.name, _label(table, key), {"deleted": True, **fields})
 
     def _inserted_fields(self, table: Table, row: Row, inserted: _KeysByTable) -> Fields:
-        """Return a new row without the ids that the database chose: they depend on the order of inserts."""
+        """Return a new row's fields, with placeholders for the ids that the database generated.
+
+        Those ids depend on the order of inserts.
+        """
         fields = self._tables.fields_of(table, row)
         for column, parent in table.references:  # each foreign key's column, and the table it points to
             parent_id = fields.get(column)
@@ -93,7 +98,7 @@ class RowEffects:
 
 
 def _label(table: Table, key: object) -> str:
-    """Return a row's primary key as in "id=17"; "" if it has none."""
+    """Format a row's primary key as in "id=17", or return "" if the row has none."""
     if not isinstance(key, tuple):
         return ""
     return " ".join(f"{column}={value}" for column, value in zip(table.key, key, strict=False))

@@ -1,7 +1,7 @@
-"""Parses SQL text for its verb and table, and shortens it for reports. Changes are read from the tables.
+"""Parses SQL text for its verb and table, and shortens it for reports.
 
-These are regular expressions and no parser, so an unusual statement can get the wrong table. They name
-and tag steps, and tell a read from a write.
+This uses regular expressions instead of a full parser, so an unusual statement can get the wrong table. The
+results only name and tag steps, and tell a read from a write. The actual changes are read from the tables.
 """
 
 import re
@@ -43,7 +43,7 @@ _LONGEST_WORDS = 120
 
 
 class Statement(NamedTuple):
-    """What a statement does: its first word, its first table or "", and whether it writes."""
+    """An SQL statement's first word, its first table or "", and whether it writes."""
 
     verb: str
     table: str
@@ -52,7 +52,7 @@ class Statement(NamedTuple):
 
 @lru_cache(maxsize=1000)
 def parsed(sql: str) -> Statement:
-    """Return what a statement does."""
+    """Parse an SQL statement for its verb, its table, and whether it writes."""
     sql = _COMMENT.sub("", sql)
     letters = re.search(r"[A-Za-z]+", sql)
     verb = letters[0].upper() if letters else ""
@@ -64,13 +64,18 @@ def parsed(sql: str) -> Statement:
 
 
 def first_word(sql: str) -> str:
-    """Return a statement's first word in capitals. Unlike `parsed`, it doesn't skip comments."""
+    """Return an SQL statement's first word in uppercase.
+
+    Unlike `parsed`, this doesn't skip comments.
+    """
     match = re.search(r"\w+", sql)
     return match[0].upper() if match else ""
 
 
 def update_tags(sql: str) -> Iterator[str]:
-    """Yield tags for an UPDATE: "many columns" if it sets several, "relative" if it computes a value.
+    """Yield the tags that say whether an UPDATE sets several columns, and whether it computes a value.
+
+    They are `Tag.MANY_COLUMNS` and `Tag.RELATIVE`.
 
     "SET stock = stock - 1" is relative. verdict/difference_cures.py reads these tags.
     """
@@ -84,7 +89,7 @@ def update_tags(sql: str) -> Iterator[str]:
 
 
 def words(sql: str, parameters: Any) -> str:
-    """Format a statement for a report: fill in its parameters, and drop clutter such as quotes and casts.
+    """Format an SQL statement for a report, with its parameters filled in and without quotes or casts.
 
     With [17], 'SELECT "t"."a" FROM "t" WHERE "t"."id" = %s' becomes "SELECT FROM t WHERE id = 17".
     """
@@ -101,7 +106,10 @@ def words(sql: str, parameters: Any) -> str:
 
 
 def _shown(value: Any) -> str:
-    """Return a parameter's value for a report. A timestamp is hidden, because it differs in each run."""
+    """Format a parameter's value for a report.
+
+    A timestamp is replaced by "<time>", because it differs in each run.
+    """
     if re.match(r"\d{4}-\d\d-\d\d \d\d:", str(value)):
         return "<time>"
     if type(value).__module__.startswith(("psycopg", "decimal", "uuid")):

@@ -31,7 +31,7 @@ _NUMBER = re.compile(r"(?<![^\W_])\d+(?![^\W_])")
 
 
 def postpone(connection: OrmConnection, verb: str, sql: str) -> bool:
-    """Keep a BEGIN or a savepoint's statement until the first write. Return whether it was kept.
+    """Hold back a BEGIN or a savepoint statement until the first write, and return whether it was held back.
 
     `verb` is the kind of the statement `sql`, such as "SELECT" or "SAVEPOINT".
     """

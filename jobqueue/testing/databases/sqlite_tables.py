@@ -1,13 +1,13 @@
 """Reads and restores the tables of a SQLite database, so that each run of a test starts with the same rows.
 
 tables.py finds the changed rows and opens the transactions; this file has the SQL. SQLite gives each row a
-hidden number, its rowid, unless the table is declared WITHOUT ROWID. An INTEGER PRIMARY KEY is its other name.
+hidden number, its rowid, unless the table is declared WITHOUT ROWID. An INTEGER PRIMARY KEY is an alias for it.
 
 In a `Table`, `sql` is the quoted name, and `key` has the primary key's columns. A `Change` has one table's
 `old` rows and those of `now`, each by key. `self.connection.execute` returns a list of all rows, not a cursor.
 """
 
-# ruff: noqa: S608 - the names come from the database's own catalogue, and are quoted
+# ruff: noqa: S608 - the names come from the database's own catalog, and are quoted
 
 import math
 import re
@@ -34,10 +34,15 @@ _ID_GAP = 1000 + 3 * _GAP_PER_TABLE
 
 
 class SqliteTables(Tables):
-    """Reads and restores SQLite's tables. A row's value is a tuple, and its address is its rowid."""
+    """Reads and restores SQLite's tables.
+
+    In each `Row`, the value is a tuple, and the address is the rowid.
+    """
 
     def with_unusual_id(self, sql: str) -> str:
-        """Return an INSERT of one row with an id far above the last one; any other statement as it is.
+        """Rewrite a single-row INSERT so that the new row gets an id far above the highest one.
+
+        Any other statement is returned unchanged.
 
         "INSERT INTO t (a) VALUES (?)" becomes "INSERT INTO t (rowid, a) VALUES (<highest rowid + gap>, ?)".
         verdict/judge.py asks for one run like that: the values that change in it are ids.
@@ -94,11 +99,11 @@ class SqliteTables(Tables):
                 yield KeyedRow(table, key, Row(tuple(values), address))
 
     def fields_of(self, table: Table, row: Row) -> Fields:
-        """Return a row's values by their columns."""
+        """Return a row's values by column name."""
         return dict(zip(table.columns, row.value, strict=False))
 
     def _restore(self, changes: list[Change]) -> None:
-        """Give these tables their old rows again, in a transaction that `Tables` commits or rolls back."""
+        """Restore the old rows of the changed tables, in a transaction that `Tables` commits or rolls back."""
         # The pragmas come first, because they can't be changed inside a transaction.
         self.connection.execute("PRAGMA foreign_keys = OFF")  # or deleting a row could cascade to others
         self.connection.execute("PRAGMA synchronous = OFF")  # a test's data needn't wait for the disk

@@ -1,4 +1,4 @@
-"""Makes steps of an ORM's statements and commits. Django's and SQLAlchemy's hooks both call these functions.
+"""Turns an ORM's statements and commits into crash-test steps, for the hooks of Django and SQLAlchemy.
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply.
 
@@ -59,7 +59,9 @@ _UNKNOWN_ROWS = -1  # as in the DB-API's `rowcount`
 def run_statement(
     connection: OrmConnection, sql: str, parameters: object, run: Callable[[], Any], cursor: Any, *, locks: bool
 ) -> Any:
-    """Run a statement and return its result. If a job runs it, it's a step.
+    """Run an ORM's SQL statement, and return its result.
+
+    Inside a job, the statement is a step at which the crash test can inject a fault.
 
     Args:
         connection: the connection that it runs on.
@@ -97,7 +99,10 @@ def run_statement(
 
 
 def commit(connection: OrmConnection, run: Callable[[], Any]) -> None:
-    """Commit, as a step if a job does it."""
+    """Commit an ORM's transaction by calling `run`.
+
+    Inside a job, the commit is a step at which the crash test can inject a fault.
+    """
     world = connection.world
     try:
         with world.step(name="COMMIT", words="COMMIT", errors=connection.errors, tags={connection.library}):
@@ -118,7 +123,10 @@ def commit(connection: OrmConnection, run: Callable[[], Any]) -> None:
 
 
 def after_rollback(connection: OrmConnection) -> None:
-    """Forget the transaction; for a dead worker, also release PostgreSQL's advisory locks."""
+    """Discard the record of a transaction that was rolled back.
+
+    If the worker has crashed, also release its PostgreSQL advisory locks.
+    """
     connection.end_transaction(is_committed=False)
     if connection.attempt and connection.attempt.is_dead and connection.database.vendor == POSTGRES:
         with hooks_off(), suppress(Exception):
@@ -127,7 +135,10 @@ def after_rollback(connection: OrmConnection) -> None:
 
 
 def _run_control(connection: OrmConnection, verb: str, sql: str, run: Callable[[], Any]) -> Any:
-    """Run a statement such as BEGIN or SAVEPOINT. It touches no rows, so it isn't a step."""
+    """Run a control statement such as BEGIN or SAVEPOINT.
+
+    Such a statement touches no rows, so it isn't a step.
+    """
     attempt = connection.attempt
     if attempt and attempt.is_dead and connection.world.auto:
         attempt.die()  # a crashed worker can't send anything, even from a `finally` block
@@ -145,17 +156,20 @@ def _run_control(connection: OrmConnection, verb: str, sql: str, run: Callable[[
 
 
 def _refuse_beyond_rows(connection: OrmConnection, verb: str, sql: str) -> None:
-    """Report a job's statement that changes more than rows. With `auto` that raises, and ends the test."""
+    """Report a job's statement as unsupported if it changes more than rows, as CREATE TABLE does.
+
+    With `auto`, that raises an error and ends the test.
+    """
     notifies = "pg_notify" in sql
     if connection.attempt and (notifies or (verb and verb not in _ROW_STATEMENTS)):
-        what = "pg_notify" if notifies else verb
-        connection.world.report_unsupported(f"the job runs {what}, which the test can't compare or undo,")
+        operation = "pg_notify" if notifies else verb
+        connection.world.report_unsupported(f"the job runs {operation}, which the test can't compare or undo,")
 
 
 def _step(
     connection: OrmConnection, sql: str, parameters: object, *, locks: bool, in_transaction: bool
 ) -> AbstractContextManager[Line]:
-    """Return the step for a statement, which is named as in "UPDATE orders"."""
+    """Return a context manager that runs a statement as a crash-test step with a name like "UPDATE orders"."""
     verb, table, writes = parsed(sql)
     tags = {connection.library, verb if writes else Tag.READ, *update_tags(sql)}
     text = words(sql, parameters) if connection.attempt else ""  # no report shows the test's own statements
@@ -175,7 +189,10 @@ def _step(
 def _record_write(
     connection: OrmConnection, line: Line, sql: str, cursor: Any, *, in_transaction: bool
 ) -> None:
-    """Record what a statement has written. An unknown number of rows counts as a change."""
+    """Record how many rows a statement has written.
+
+    An unknown number of rows counts as a change.
+    """
     # With RETURNING, SQLite knows the count only when the rows have been fetched.
     rows = _UNKNOWN_ROWS if "RETURNING" in sql else cursor.rowcount
     if rows >= 0:

@@ -18,7 +18,7 @@ from jobqueue.testing.outside.effects import Fields
 
 @dataclass(frozen=True, slots=True)
 class Table:
-    """One table.
+    """The name and the structure of one database table.
 
     Attributes:
         name: as `ignore` and reports name it.
@@ -40,7 +40,10 @@ class Table:
 
 
 class Row(NamedTuple):
-    """A row: its exact value, and where the database finds it. Each subclass of `Tables` has its own forms."""
+    """A database row's exact contents, and the address by which the database finds it.
+
+    Each subclass of `Tables` has its own types for both.
+    """
 
     value: Any
     address: Any
@@ -51,7 +54,7 @@ Rows = dict[str, dict[object, Row]]
 
 
 class Change(NamedTuple):
-    """A table that differs, with its old rows and its present ones by their keys."""
+    """A table together with its old and its current rows, each by key."""
 
     table: Table
     old: dict[object, Row]
@@ -67,7 +70,7 @@ class KeyedRow(NamedTuple):
 
 
 class Tables(ABC):
-    """The tables of one database.
+    """Reads and restores all tables of one database.
 
     Attributes:
         tables: the tables at the last read, by name.
@@ -82,7 +85,7 @@ class Tables(ABC):
         self.changes_unseen = False
 
     def read(self) -> Rows:
-        """Return all rows."""
+        """Return all rows of the database, by table name and key."""
         return self.connection.transaction(self._all_rows)
 
     def restore(self, old: Rows) -> None:
@@ -95,10 +98,10 @@ class Tables(ABC):
         self.connection.transaction(partial(self._restore, changes))
 
     def with_unusual_id(self, sql: str) -> str:
-        """Return a statement that gives its new row another id than usual.
+        """Rewrite an INSERT so that its new row gets a different id than in other runs.
 
-        Only SQLite needs a change. PostgreSQL's sequences aren't restored, so its ids differ in each run
-        anyway.
+        This base class returns the statement unchanged, because only SQLite needs a rewrite. PostgreSQL's
+        sequences aren't restored, so its ids differ in each run anyway.
         """
         return sql
 
@@ -120,7 +123,7 @@ class Tables(ABC):
 
     @abstractmethod
     def _tables(self) -> Iterator[Table]:
-        """Yield the tables in the database's catalogue."""
+        """Yield the tables in the database's catalog."""
 
     @abstractmethod
     def _rows(self) -> Iterator[KeyedRow]:
@@ -128,11 +131,11 @@ class Tables(ABC):
 
     @abstractmethod
     def fields_of(self, table: Table, row: Row) -> Fields:
-        """Return a row's values by their columns."""
+        """Return a row's values by column name."""
 
     @abstractmethod
     def _restore(self, changes: list[Change]) -> None:
-        """Give each of these tables its old rows again."""
+        """Restore the old rows of each changed table."""
 
 
 def _values(rows: dict[object, Row]) -> dict[object, object]:
@@ -146,5 +149,5 @@ def _values_by_table(rows: Rows) -> dict[str, dict[object, object]]:
 
 
 def quoted(name: str) -> str:
-    """Return the name of a table or a column as SQL writes it."""
+    """Quote a table or column name for use in SQL."""
     return '"' + name.replace('"', '""') + '"'

@@ -14,7 +14,10 @@ from jobqueue.testing.verdict.repeats import repeats
 
 
 def advice(story: Story, plain: Story) -> list[str]:
-    """Return advice for a failing run: a sentence or two for each known failure pattern that it shows."""
+    """Return a sentence or two of advice for the known failure pattern that a failing run shows.
+
+    `story` is the failing run, and `plain` is the run without faults.
+    """
     # The first rule that has advice wins.
     return (
         _duplicates(story, plain)
@@ -26,32 +29,32 @@ def advice(story: Story, plain: Story) -> list[str]:
 
 
 def _duplicates(story: Story, plain: Story) -> list[str]:
-    """Return advice if an effect happened again; otherwise []."""
+    """Return advice if a side effect was repeated, or else an empty list."""
     repeated = repeats(story, plain)
     identical = [line for line, first in repeated.items() if line.words == first.words]
     with_other_arguments = [line for line in repeated if line not in identical]
     after_a_check = [line for line in identical if _both_checked_first(story, repeated[line], line)]
 
-    found = []
+    messages = []
     if after_a_check:
-        found.append(
+        messages.append(
             f"Both workers checked before either called {named(*after_a_check)}. A check can't stop a zombie, "
             "because a worker can freeze right after the check. Make the receiving service detect the "
             "duplicate: send it an idempotency key, or use a unique constraint."
         )
     elif identical:
-        found.append(
+        messages.append(
             f"{named(*identical)} took effect again. A retry can't know how far the previous attempt got. "
             "Make the receiving service detect the duplicate: send it an idempotency key, or use a unique "
             "constraint. An email server doesn't accept idempotency keys, so you must risk either a duplicate "
             "or a lost email. To allow duplicates, assert that at least one email was sent."
         )
     if with_other_arguments:
-        found.append(
+        messages.append(
             f"{named(*with_other_arguments)} took effect again, with a different argument. If that argument "
             "is an idempotency key, derive it from the job, so that every attempt sends the same key."
         )
-    return found
+    return messages
 
 
 def completed_after(story: Story, step: Line) -> bool:
@@ -60,7 +63,7 @@ def completed_after(story: Story, step: Line) -> bool:
 
 
 def caught(story: Story) -> list[str]:
-    """Return advice if an attempt completed although one of its calls raised; otherwise an empty list."""
+    """Return advice if a job caught an injected error and still completed, or else an empty list."""
     for line in story.steps:
         if line.fault in {ERROR, LOST_REPLY} and completed_after(story, line):
             cause = f"The job caught the error from {named(line)} and completed, so the job wasn't retried."
@@ -69,7 +72,7 @@ def caught(story: Story) -> list[str]:
 
 
 def if_intended(story: Story) -> str:
-    """Return a sentence on how to accept a run in which the job fell back on another result."""
+    """Return a sentence that explains how to make the test accept a job's intended fallback result."""
     patterns: list[str] = []
     for difference in story.differences:
         patterns += difference.patterns
@@ -80,7 +83,7 @@ def if_intended(story: Story) -> str:
 
 
 def given_up(story: Story) -> list[str]:
-    """Return advice if Celery or its retry limit ended a task as failed; otherwise an empty list."""
+    """Return advice if Celery stopped retrying a failed task, or else an empty list."""
     if story.harm or not any(f"Celery {NO_RETRY}" in line.words for line in story.lines):
         return []
     # Each fault explains one more attempt. Any others have failed by themselves.
@@ -100,16 +103,16 @@ def given_up(story: Story) -> list[str]:
 
 
 def _both_checked_first(story: Story, first: Line, second: Line) -> bool:
-    """Return whether two overlapping attempts both read something before either had the effect."""
+    """Return whether two steps are from different attempts that both read something before `first`."""
     before = story.steps[: story.steps.index(first)]
     readers = {line.attempt for line in before if line.job == first.job and not line.changed and not line.fault}
     return first.attempt != second.attempt and {first.attempt, second.attempt} <= readers
 
 
 def _missing(story: Story, plain: Story) -> list[str]:
-    """Return advice if the job completed although one of its effects never happened; otherwise []."""
-    made = Counter(_site(line) for line in story.steps if line.fault != ERROR)
-    lacking = Counter(map(_site, _effects(plain))) - made
+    """Return advice if the job completed although one of its effects never happened, or else an empty list."""
+    call_counts = Counter(_site(line) for line in story.steps if line.fault != ERROR)
+    lacking = Counter(map(_site, _effects(plain))) - call_counts
     missing = [line for line in _effects(plain) if _site(line) in lacking]
     if not missing:
         return []
@@ -141,7 +144,7 @@ def _missing(story: Story, plain: Story) -> list[str]:
 
 
 def _overtaken(story: Story) -> list[str]:
-    """Return advice if an older job made a call after a newer job had made it; otherwise []."""
+    """Return advice if an older job made a call after a newer job had made it, or else an empty list."""
     newest_job: dict[str, int] = {}  # by the call's name
     for line in _effects(story):
         if line.job < newest_job.get(line.name, line.job):
@@ -164,11 +167,11 @@ def _effects(story: Story) -> list[Line]:
 
 
 def _site(line: Line) -> tuple[int, str, str]:
-    """Return what identifies a call across runs, whatever its arguments: its job, its name and its line."""
+    """Return the job, name and source line of a call, which identify it across runs whatever its arguments."""
     return line.job, line.name, line.where
 
 
 def named(*steps: Line) -> str:
-    """Return steps as advice names them, such as "bank.charge (shop.py:7) and mail (shop.py:8)"."""
+    """Format the steps' names and source lines, as in "bank.charge (shop.py:7) and mail (shop.py:8)"."""
     names = [f"{step.name} ({step.where})" if step.where else step.name for step in steps]
     return " and ".join(dict.fromkeys(names))

@@ -4,14 +4,14 @@ judge.py builds a `Reference` from the runs without a fault, and asks for each l
 
 1. patterns.py makes a pattern of each expected effect, in which ids, times and tokens can vary.
 2. matching.py pairs the run's effects with those patterns.
-3. This file excuses what no job can avoid: one repeated mail for each fault, and a dead worker's leftovers.
-4. differences.py puts the rest into words.
+3. This file excuses what no job can avoid: one repeated email for each fault, and a dead worker's leftovers.
+4. differences.py describes the remaining differences.
 
-    effect   something that a job leaves behind, such as a row or a mail, with its values in `fields`
+    effect   something that a job leaves behind, such as a row or an email, with its values in `fields`
     subject  an effect's table or service; a *field* is one value of its effects, such as "orders.total"
     site     the source line that created an effect, if that could be temporary; otherwise ""
     outcome  all effects of one run; `outcome.ids` counts, for each new row's id, the tables that have it
-    token    a random value, such as a code in a mail, that differs from run to run
+    token    a random value, such as a code in an email, that differs from run to run
 """
 
 import re
@@ -63,7 +63,10 @@ class Reference:
         self._scratch_sites = self._first_run.scratch_sites - lasting_sites - {""}
 
     def with_other_ids(self, run: Outcome) -> "Reference":
-        """Return a reference where new rows can have any id. `run`, with unusual ids, shows their uses."""
+        """Return a new reference that accepts any id for a newly inserted row.
+
+        `run` is a fault-free run in which new rows got unusual ids. It shows which values contain those ids.
+        """
         runs = [run, *self._runs]
         reference = Reference(runs)
         varying_anyway = set(self._patterns.varying_fields)
@@ -71,7 +74,10 @@ class Reference:
         return reference
 
     def notes_on_limits(self) -> Iterator[str]:
-        """Yield notes for the report on what isn't compared: a timeout, a mail's token, a computed value."""
+        """Yield notes for the report about values that the test can't compare.
+
+        These are the length of a timeout, a random code in an email, and values that are computed from an id.
+        """
         if any(TIMEOUT in effect.fields for effect in self._first_run.effects):
             yield "The test compared whether each key has a timeout, but not how long the timeout is."
         if MAIL in self._shared_tokens.subjects:
@@ -87,7 +93,10 @@ class Reference:
             )
 
     def differences(self, outcome: Outcome, fault_count: int) -> list[Difference]:
-        """Return how a run's effects differ from the expected ones. Each fault excuses one duplicate mail."""
+        """Return how a run's effects differ from the expected ones.
+
+        One duplicate email is allowed for each fault.
+        """
         variants = self._variants_with_fewer_mails(outcome, fault_count)
         # The variant that fits best counts.
         extra, missing = min(map(self._unmatched, variants), key=Unmatched.size)
@@ -104,7 +113,7 @@ class Reference:
         )
 
     def repeats_mail(self, outcome: Outcome) -> bool:
-        """Return whether a run has sent more mails than a run without faults."""
+        """Return whether a run has sent more emails than a run without faults."""
         return len(_mails(outcome)) > len(_mails(self._first_run))
 
     def unrelated_tokens(self, outcome: Outcome) -> Iterator[tuple[str, str]]:
@@ -123,9 +132,9 @@ class Reference:
         return [subject for subject, size in sizes.items() if size > largest[subject] + _SLACK_BYTES]
 
     def _variants_with_fewer_mails(self, outcome: Outcome, fault_count: int) -> Iterator[Outcome]:
-        """Yield the outcome, then each variant of it with up to `fault_count` duplicate mails removed.
+        """Yield the outcome, and then each variant of it with up to `fault_count` duplicate emails removed.
 
-        No order of steps sends a mail exactly once, so that repeat can't be avoided.
+        No order of steps sends an email exactly once, so a job can't avoid such a duplicate.
         """
         yield outcome
         if not fault_count or not self.repeats_mail(outcome):
@@ -155,18 +164,21 @@ class Reference:
             if any(self._patterns.instant(value) or re.search(r"\d:\d\d", str(value)) for value in values):
                 continue
             usual = min(len(run[field]) for run in self._patterns.values_by_run)
-            # Two tables can hand out the same id, and then one value stands for two rows.
+            # Two tables can assign the same id, and then one value stands for two rows.
             distinct = sum(max(1, outcome.ids[value]) for value in values)
             if distinct < usual:
-                words = (
+                message = (
                     f"different: {field} has {usual} distinct values without a fault, but {len(values)} in "
                     "this run"
                 )
-                yield Difference("different", field.subject, words)
+                yield Difference("different", field.subject, message)
 
 
 def _learn(runs: list[Outcome], patterns: Patterns) -> list[Expected]:
-    """Return the first run's effects, with patterns that all runs fit, or raise `UnsteadyError`."""
+    """Return the first run's effects, each with a pattern that all runs fit.
+
+    Raise `UnsteadyError` if the runs differ too much for that.
+    """
     expected = [Expected(effect, patterns.pattern_for(effect)) for effect in runs[0].effects]
     leftovers = [match(expected, run, patterns) for run in runs[1:]]
     if not any(unmatched.size() for unmatched in leftovers):
@@ -202,6 +214,9 @@ def _mails(outcome: Outcome) -> list[Effect]:
     return [effect for effect in outcome.effects if effect.subject == MAIL]
 
 
-def _mail_key(mail: Effect) -> tuple[object, object]:
-    """Return what a mail and its duplicate have in common. Their bodies can hold different tokens."""
-    return mail.fields.get("to"), mail.fields.get("subject")
+def _mail_key(email: Effect) -> tuple[object, object]:
+    """Return the recipient and the subject, which an email shares with its duplicates.
+
+    The bodies aren't compared, because they can hold different random tokens.
+    """
+    return email.fields.get("to"), email.fields.get("subject")

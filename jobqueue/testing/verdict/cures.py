@@ -17,14 +17,17 @@ from jobqueue.testing.verdict.idioms import IDIOMS, idioms_of
 
 
 def advice_for(story: Story, plain: Story) -> list[str]:
-    """Return a report's advice: by this file's rules, or by advice.py's if the job uses no hooked library."""
+    """Return the advice for a failing run's report.
+
+    It comes from this file's rules, or from those of advice.py if the job uses no hooked library.
+    """
     uses_libraries = any(step.subject for step in plain.steps)  # a fake's step has no subject
-    found = cures(story, plain) if uses_libraries else advice(story, plain)
-    return [*_guessed_from_class(story), *found]
+    messages = cures(story, plain) if uses_libraries else advice(story, plain)
+    return [*_guessed_from_class(story), *messages]
 
 
 def _guessed_from_class(story: Story) -> list[str]:
-    """Return advice if the run raised one of a library's other errors; otherwise []."""
+    """Return advice if the run injected one of a library's alternative exception classes, or else []."""
     for step in story.steps:
         if step.error_class:
             when = "without any effect" if step.fault == ERROR else "after it took effect"
@@ -35,9 +38,12 @@ def _guessed_from_class(story: Story) -> list[str]:
 
 
 def cures(story: Story, plain: Story) -> list[str]:
-    """Return advice for each known cause of failure that a run shows; `plain` is the run without faults."""
+    """Return suggested fixes for the known cause of failure that a run shows.
+
+    `story` is the failing run, and `plain` is the run without faults.
+    """
     # The first rule that has advice wins.
-    found = (
+    messages = (
         _ignored_a_503(story)
         or _sub_task_too_early(story)
         or _sub_task_with_other_arguments(story, plain)
@@ -46,29 +52,29 @@ def cures(story: Story, plain: Story) -> list[str]:
         or caught(story)
         or given_up(story)
     )
-    return list(dict.fromkeys(found))
+    return list(dict.fromkeys(messages))
 
 
 def _ignored_a_503(story: Story) -> list[str]:
-    """Return advice if an attempt completed although a request got a 503; otherwise []."""
+    """Return advice if an attempt completed although a request got a 503, or else an empty list."""
     for request in story.steps:
         if UNAVAILABLE in request.tags and completed_after(story, request):
             if Tag.READ in request.tags:  # a read isn't compared, so ignoring it would change nothing
-                way_out = if_intended(story)
+                alternative = if_intended(story)
             else:
-                way_out = (
+                alternative = (
                     f'If it\'s acceptable to lose this request, pass ignore=["{endpoint_pattern(request)}"].'
                 )
-            cure = (
+            fix = (
                 "Call raise_for_status() on the response, and let the error propagate so that the job is "
                 "retried."
             )
-            return [f"The job completed although {named(request)} got a 503. {cure} {way_out}"]
+            return [f"The job completed although {named(request)} got a 503. {fix} {alternative}"]
     return []
 
 
 def _sub_task_too_early(story: Story) -> list[str]:
-    """Return advice if a sub-task started before the job that submitted it had committed; otherwise []."""
+    """Return advice if a sub-task started before the job that submitted it had committed, or else []."""
     for index, submit in enumerate(story.lines):
         if Tag.UNCOMMITTED not in submit.tags or not submit.changed:
             continue
@@ -78,13 +84,13 @@ def _sub_task_too_early(story: Story) -> list[str]:
                 break
             if line.taken_job == task_name:
                 cause = f"The sub-task is submitted at {submit.where}, inside a transaction"
-                cure = f"Submit the sub-task after the commit, using {idioms_of(submit).after_commit}."
-                return [f"{cause}, so it can start before the commit. {cure}"]
+                fix = f"Submit the sub-task after the commit, using {idioms_of(submit).after_commit}."
+                return [f"{cause}, so it can start before the commit. {fix}"]
     return []
 
 
 def _sub_task_with_other_arguments(story: Story, plain: Story) -> list[str]:
-    """Return advice if two attempts submitted a sub-task with different arguments; otherwise []."""
+    """Return advice if two attempts submitted a sub-task with different arguments, or else an empty list."""
     usual_submits = Counter(step.where for step in plain.steps if SUB_TASK in step.tags)
     submits = [step for step in story.steps if SUB_TASK in step.tags and step.changed]
     for submit in submits:
@@ -99,7 +105,7 @@ def _sub_task_with_other_arguments(story: Story, plain: Story) -> list[str]:
 
 
 def _skipped_effect(story: Story, plain: Story) -> list[str]:
-    """Return advice if no attempt made an effect that the fault-free run has; otherwise []."""
+    """Return advice if an effect of the fault-free run happened in no attempt, or else an empty list."""
     done = {(step.name, step.where) for step in story.steps if step.changed}
     skipped = next((step for step in plain.steps if step.changed and (step.name, step.where) not in done), None)
     fault = next((line for line in story.lines if line.fault in {CRASH, ERROR, LOST_REPLY}), None)
@@ -114,7 +120,7 @@ def _skipped_effect(story: Story, plain: Story) -> list[str]:
     taken_locks = [line for line in retries if Tag.FINDS_LOCK in line.tags]
 
     if taken_locks:
-        cure = (
+        message = (
             f'The retry found the lock or "done" flag at {taken_locks[0].where} still set, so it skipped '
             f"{named(skipped)}. If that is a lock, give it a timeout, and make the job retry instead of "
             "returning while the lock is held. The retries must last longer than the timeout. If it's a flag, "
@@ -122,19 +128,19 @@ def _skipped_effect(story: Story, plain: Story) -> list[str]:
         )
     elif retries and marks and retries[-1].words == COMPLETES:
         cause = f"The retry skipped {named(skipped)}, because {named(marks[-1])} had already taken effect."
-        cure = f"{cause} {_cure_for_early_mark(marks[-1], skipped)}"
+        message = f"{cause} {_cure_for_early_mark(marks[-1], skipped)}"
     elif not retries and marks and SUB_TASK in skipped.tags:
-        cure = (
+        message = (
             f"{named(marks[-1])} took effect, but {named(skipped)} never happened, and nothing runs this code "
             "again. Save the job to an outbox table in the same transaction, and have a separate process (a "
             "relay) submit it from there."
         )
     elif not retries and fault.fault != CRASH and jobs_lines[-1].words == COMPLETES:
         cause = f"The job caught the error and completed, although {named(skipped)} never happened."
-        cure = f"{cause} Re-raise the error so that the job is retried. {if_intended(story)}"
+        message = f"{cause} Re-raise the error so that the job is retried. {if_intended(story)}"
     else:
         return []
-    return [cure]
+    return [message]
 
 
 def _cure_for_early_mark(mark: Line, skipped: Line) -> str:

@@ -9,7 +9,7 @@ service say why: one took effect twice, or overwrote another job's change. The r
                 service, and `changed` says whether it had an effect. A write's SQL verb is one of its tags.
     difference  its `how` is "extra", "missing", "different" or `DISAGREES`. Its `values` has a pair for each
                 field that differs: the value in this run, and the usual one.
-    idioms      how the ORM that made a step writes each cure, such as "get_or_create" for Django
+    idioms      how the ORM that made a step writes each fix, such as "get_or_create" for Django
 """
 
 import re
@@ -25,28 +25,31 @@ from jobqueue.testing.verdict.shared_tokens import DISAGREES
 
 
 def cures_for_differences(story: Story, plain: Story) -> list[str]:
-    """Return the advice for each difference that has a known cause; `plain` is the run without faults."""
+    """Return a suggested fix for each wrong effect of a run that has a known cause.
+
+    `story` is the failing run, and `plain` is the run without faults.
+    """
     first_of = repeats(story, plain)  # for each step that took effect again, the step that it repeats
-    found = []
+    messages = []
     for difference in story.differences:
         steps = [step for step in story.steps if step.subject == difference.subject]
         repeated = [step for step in steps if step in first_of]
-        found += (
+        messages += (
             _half_done(difference)
             or _lost_update(story, difference, steps)
             or _duplicate(story, difference, repeated, first_of)
         )
-    return found
+    return messages
 
 
 def _half_done(difference: Difference) -> list[str]:
-    """Return advice if two related writes disagree, or a Redis key lacks its timeout; otherwise []."""
+    """Return advice if two related writes disagree or a Redis key lacks its timeout, or else an empty list."""
     if difference.how == DISAGREES:
-        cure = (
+        fix = (
             "Store the value first, unless a value is already stored. Then read the stored value back, and "
             "use it."
         )
-        return [f"Each attempt generated its own random value. {cure}"]
+        return [f"Each attempt generated its own random value. {fix}"]
     if difference.subject == "redis" and TIMEOUT in difference.missing_fields:
         return [
             (
@@ -58,7 +61,7 @@ def _half_done(difference: Difference) -> list[str]:
 
 
 def _lost_update(story: Story, difference: Difference, steps: list[Line]) -> list[str]:
-    """Return advice if one of a table's steps overwrote a change that another job had made; otherwise []."""
+    """Return advice if one of the steps on a table overwrote another job's change, or else an empty list."""
     had_two_workers = not {ZOMBIE, OVERLAP}.isdisjoint(faults_of(story.plan))
     if difference.how == "extra" or not had_two_workers:
         return []
@@ -68,22 +71,22 @@ def _lost_update(story: Story, difference: Difference, steps: list[Line]) -> lis
 
     idioms = idioms_of(write)
     if any(_is_number(found) and usual is not None for found, usual in difference.values):
-        cure = (
+        fix = (
             f"Make the database do the addition, with {idioms.add}, or lock the row when you read it, with "
             f"{idioms.lock}."
         )
     elif Tag.MANY_COLUMNS in write.tags:
-        cure = (
+        fix = (
             f"Write only the columns that this job changes, with {idioms.own_columns}, or lock the row when "
             f"you read it, with {idioms.lock}."
         )
     else:
-        cure = f"Lock the row when you read it, with {idioms.lock}."
-    return [f"{named(write)} overwrote another job's change with data that this job had read earlier. {cure}"]
+        fix = f"Lock the row when you read it, with {idioms.lock}."
+    return [f"{named(write)} overwrote another job's change with data that this job had read earlier. {fix}"]
 
 
 def _stale_write(steps: list[Line]) -> Line | None:
-    """Return the first UPDATE that is based on an outdated read; None if there is none.
+    """Return the first UPDATE that is based on an outdated read, or None if there is none.
 
     For example, job 1 reads a row without a lock, job 2 changes the table, and then job 1 updates the row.
     An UPDATE such as `SET stock = stock - 1` (`Tag.RELATIVE`) doesn't depend on the read, so it's skipped.
@@ -107,7 +110,7 @@ def _is_number(value: object) -> bool:
 def _duplicate(
     story: Story, difference: Difference, repeated: list[Line], first_of: dict[Line, Line]
 ) -> list[str]:
-    """Return advice if a difference comes from one of the steps that took effect twice; otherwise []."""
+    """Return advice if a difference was caused by a step that took effect twice, or else an empty list."""
     if not repeated:
         return []
     if difference.subject == MAIL and mails.is_only_overlap(story):
@@ -124,47 +127,47 @@ def _duplicate(
 
 
 def _cure_for_repeat(step: Line, first: Line, difference: Difference) -> str:
-    """Return the advice for a step that took effect again; `first` is the step that it repeats."""
+    """Return the advice for a step that repeated the effect of the earlier step `first`."""
     start = f"{named(step)} took effect again"
     has_other_arguments = step.words != first.words
-    # The words of a call to AWS don't show its token.
+    # The text of a call to AWS doesn't show its token.
     if Tag.KEYED in step.tags and (has_other_arguments or Tag.AWS in step.tags):
-        cure = f"{start}, with a different idempotency key. Derive the key from the job's arguments."
+        message = f"{start}, with a different idempotency key. Derive the key from the job's arguments."
     elif Tag.UNKEYED in step.tags:
-        cure = (
+        message = (
             f"{start}. A retry can't know whether the first request arrived. Send an idempotency key that is "
             'the same in every attempt: headers={"Idempotency-Key": ...}. If the request only reads data, '
             f'pass ignore=["{endpoint_pattern(step)}"].'
         )
     elif step.subject == MAIL:
-        cure = (
+        message = (
             f"{start}. {mails.RECORD_IT} Check the record right before you send each email, because a "
             "zombie's list of recipients is out of date. Then a fault can repeat only the email that was "
             "being sent. If two of these jobs can overlap, they also need a lock. To test that, pass both "
             "jobs to trial.run."
         )
     elif "INSERT" in step.tags and difference.how == "extra":
-        cure = (
+        message = (
             f"{start}. Only the database can reliably reject a duplicate row, so add a UniqueConstraint, and "
             f"insert with {idioms_of(step).insert_once}. If duplicates do no harm, pass "
             f'ignore=["{step.subject}"].'
         )
     elif "UPDATE" in step.tags and difference.how == "different":
-        cure = (
+        message = (
             f"{start}. In the same transaction, record that the job is done, and skip the work if that record "
             "already exists. For example, insert a row with a UniqueConstraint, or check a flag with "
             f"{idioms_of(step).lock}."
         )
     elif (step.subject == "s3" or Tag.REPLACES in step.tags) and has_other_arguments:
-        cure = f"{start}, under a different name. Derive the name from the job's arguments."
+        message = f"{start}, under a different name. Derive the name from the job's arguments."
     elif step.subject in {"redis", "cache"}:
-        cure = (
+        message = (
             f"{start}. A retry can't know how far the previous attempt got. If every attempt should count, as "
             f'in a rate limit, pass ignore=["{step.subject} KEY*"].'
         )
     else:
-        cure = f"{start}. A retry can't know how far the previous attempt got."
-    return cure
+        message = f"{start}. A retry can't know how far the previous attempt got."
+    return message
 
 
 def endpoint_pattern(line: Line) -> str:
@@ -176,5 +179,5 @@ def endpoint_pattern(line: Line) -> str:
 
 
 def _path(request: Line) -> str:
-    """Return a request's path from its words: "/charges" for "POST bank.test/charges?a=1"."""
+    """Return the URL path of a request step, such as "/charges" for "POST bank.test/charges?a=1"."""
     return re.split(r"[? ]", request.words.removeprefix(request.subject))[0]

@@ -1,4 +1,4 @@
-"""Puts the effects that matching.py has left over into words, as the `Difference`s that a report lists.
+"""Describes the effects that matching.py couldn't pair, as the `Difference`s that a report lists.
 
     extra: mail (to='ann@shop.test', subject='Receipt')
     missing: POST bank.test /charges (cents=100)
@@ -17,11 +17,11 @@ from jobqueue.testing.verdict.matching import Unmatched
 from jobqueue.testing.verdict.patterns import Patterns
 
 _LONGEST_VALUE = 60
-_MOST_CANDIDATES = 50  # among this many extra effects, a report looks for the one that a missing effect became
+_MOST_CANDIDATES = 50  # how many extra effects are compared with each missing effect
 
 
 class _Candidate(NamedTuple):
-    """An extra effect that a missing one may have become, and the fields in which the two differ."""
+    """An extra effect that may be a changed version of a missing effect, and the fields that differ."""
 
     effect: Effect
     mismatched: list[str]
@@ -64,19 +64,21 @@ def _mismatched_fields(pattern: Fields, fields: Fields, outcome: Outcome, patter
 
 
 def _extra_or_missing(how: str, effect: Effect) -> Difference:
-    words = f"{how}: {_name(effect)}"
+    message = f"{how}: {_name(effect)}"
     if effect.fields:
         values = ", ".join(f"{name}={_value(effect, name)}" for name in effect.fields)
-        words += f" ({values})"
-    return Difference(how, effect.subject, words, patterns=ignore_patterns(effect))
+        message += f" ({values})"
+    return Difference(how, effect.subject, message, patterns=ignore_patterns(effect))
 
 
 def _different(found: Effect, expected: Effect, names: list[str]) -> Difference:
     changes = "; ".join(f"{name} is {_value(found, name)}, not {_value(expected, name)}" for name in names)
     values = tuple((found.fields.get(name), expected.fields.get(name)) for name in names)
-    words = f"different: {_name(found)}: {changes}"
+    message = f"different: {_name(found)}: {changes}"
     missing_fields = tuple(name for name in names if name not in found.fields)
-    return Difference("different", found.subject, words, values, ignore_patterns(found, names), missing_fields)
+    return Difference(
+        "different", found.subject, message, values, ignore_patterns(found, names), missing_fields
+    )
 
 
 def _name(effect: Effect) -> str:

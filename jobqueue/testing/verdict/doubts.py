@@ -28,7 +28,7 @@ _SETS_TIMEOUT = re.compile(r"\b(?:P?EXPIRE(?:AT)?|P?SETEX|SET) (?P<key>\S+)")
 
 
 class _TimeoutRead(NamedTuple):
-    """An attempt at a job has read the remaining time of a Redis key."""
+    """A record that one attempt at a job read the remaining lifetime of a Redis key."""
 
     job: int
     attempt: int
@@ -102,7 +102,7 @@ def _check_error_handling(world: World) -> None:
     """Warn if a job's `except` or `finally` block raised an error of its own, although the run passed."""
     for attempt in world.delivery.failed_attempts:
         error = attempt.error
-        if isinstance(error, PermanentError | RetryAfter):  # it stands for a task's own error
+        if isinstance(error, PermanentError | RetryAfter):  # a wrapper around the task's own error
             error = error.__cause__
         if error is not None and (bug := handler_bug_in(error, attempt)) and bug.is_certain:
             world.findings.warn(

@@ -13,12 +13,18 @@ from jobqueue.testing.story import ERROR, Line
 
 
 def calls_to_fakes(world: World) -> list[Line]:
-    """Return a run's calls that reached a fake. One that got an injected error didn't."""
+    """Return a run's calls that reached one of the test's fakes.
+
+    Calls that got an injected error never reached the fake, and are left out.
+    """
     return [line for line in world.story.lines if line.fake and line.fault != ERROR]
 
 
 def effects_on_fakes(world: World, *, asserts: bool) -> list[Effect]:
-    """Return the effects of a run's calls to fakes; none if the test `asserts` something itself."""
+    """Return the effects of a run's calls to the test's fakes.
+
+    If `asserts` is true, the test has its own assertions, and the list is empty.
+    """
     first_uses = FirstUses()
     effects: dict[object, Effect] = {}  # calls with the same dict key count as one effect
     for call in _writes(calls_to_fakes(world)):
@@ -41,7 +47,10 @@ def effects_on_fakes(world: World, *, asserts: bool) -> list[Effect]:
 
 
 def _writes(calls: list[Line]) -> list[Line]:
-    """Return the calls that changed a fake. If a fake keeps nothing, its calls with a key count too."""
+    """Return the calls that changed a fake.
+
+    For a fake that no call changed, the calls with an idempotency key are included instead.
+    """
     changed_fakes = {call.fake for call in calls if call.changed}
     return [call for call in calls if call.changed or (call.key and call.fake not in changed_fakes)]
 
@@ -50,7 +59,7 @@ def _check_key_reuse(world: World, call: Line, first_uses: FirstUses, *, asserts
     """Warn, or mark the run as unsafe, if a call has the idempotency key of a different call.
 
     Returns:
-        Whether the value seems to be a credential and no key, so that the call still counts by itself.
+        Whether the value seems to be a credential rather than a key, so that the call still counts by itself.
     """
     if not call.key or matches_ignore(world.findings.ignore, call.name):
         return False

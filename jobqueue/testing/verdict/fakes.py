@@ -1,6 +1,6 @@
 """Warns if a fault changes how often a fake is called, and nothing in the test seems to check those calls.
 
-For example, a test watches a fake mailer, but asserts only on the bank. After a crash the mail is sent twice,
+For example, a test watches a fake mailer, but asserts only on the bank. After a crash the email is sent twice,
 and the test still passes.
 
 player.py calls `check` after each run that passed. A run without faults finds the calls that nothing seems to
@@ -20,7 +20,11 @@ from jobqueue.testing.workers.snapshots import state_of
 
 
 class _Unchecked(NamedTuple):
-    """A call that nothing seems to check, with its count and its fake's final state in a run without faults."""
+    """A call to a fake that nothing seems to check.
+
+    `usual_count` is how often it's made in a run without faults, and `usual_state` is the fake's final state in
+    that run.
+    """
 
     call: Line
     usual_count: int
@@ -28,7 +32,7 @@ class _Unchecked(NamedTuple):
 
 
 class UncheckedCalls:
-    """Follows the calls to a test's fakes through all runs of one search.
+    """Tracks calls to a test's fakes across runs, to warn if a fault changes calls that nothing checks.
 
     Args:
         asserts: whether the test has assertions of its own. With `auto` and none, the fakes are compared.
@@ -37,10 +41,13 @@ class UncheckedCalls:
     def __init__(self, *, asserts: bool) -> None:
         self._asserts = asserts
         self._seen_changing: set[str] = set()  # fakes such as "bank", and the calls such as "bank.charge"
-        self._unchecked: dict[str, _Unchecked] = {}  # by the call's name; each leaves with its warning
+        self._unchecked: dict[str, _Unchecked] = {}  # by the call's name; removed after a warning
 
     def check(self, world: World) -> None:
-        """Learn from a run without faults, or compare a run with faults with what was learned."""
+        """Warn if a run with faults calls an unchecked fake more or less often than usual.
+
+        For a run without faults, record the usual counts instead.
+        """
         calls = calls_to_fakes(world)
         for call in calls:
             if call.changed:
@@ -63,7 +70,7 @@ class UncheckedCalls:
         }
 
     def _is_unchecked(self, world: World, call: Line) -> bool:
-        """Return whether a call may be checked by neither an assertion nor the comparison of effects."""
+        """Return whether a call may escape both the test's assertions and the comparison of effects."""
         if call.tags & {Tag.COMPARED, Tag.TIMED} or matches_ignore(world.findings.ignore, call.name):
             return False
         if call.name in self._seen_changing:
@@ -77,12 +84,12 @@ class UncheckedCalls:
         fake_keeps_nothing = call.fake not in self._seen_changing
         if not world.auto:
             return fake_keeps_nothing and call.fake in world.fakes.patched
-        # A fake that keeps other calls only answers this one, unless it has a name such as `send`.
+        # If the fake records other calls, this call is taken to be a read, unless it's named like `send`.
         method = call.name.rpartition(".")[2]
         return fake_keeps_nothing or guesses.ACTION_VERB.match(method) is not None
 
     def _warn_if_count_differs(self, world: World, unchecked: _Unchecked, count: int) -> None:
-        """Warn once of a call that a fault made more or less frequent, unless its fake ends up the same."""
+        """Warn once if a fault changed how often a call is made, unless the fake's final state is unchanged."""
         call = unchecked.call
         if count == unchecked.usual_count:
             return
@@ -90,37 +97,41 @@ class UncheckedCalls:
             return
 
         if call.name not in self._seen_changing:
-            why = (
+            explanation = (
                 "The fake doesn't record its calls, so the test couldn't compare them. Use a fake that "
                 "records its calls"
             )
         elif state_of(world.fakes.by_name.get(call.fake)) != unchecked.usual_state:
-            why = (
+            explanation = (
                 "That changed the fake's data, but no assertion failed. Add an assertion about the fake's data"
             )
         else:
             return
 
         more_or_less = "more" if count > unchecked.usual_count else "less"
-        way_out = f'pass ignore=["{call.name}"]' if world.auto else "set up the fake with mock.patch instead"
+        alternative = (
+            f'pass ignore=["{call.name}"]' if world.auto else "set up the fake with mock.patch instead"
+        )
         world.findings.warn(
-            f"After a fault, {call.name} ({call.where}) is called {more_or_less} often. {why}. If the "
-            f"difference does no harm, {way_out}."
+            f"After a fault, {call.name} ({call.where}) is called {more_or_less} often. {explanation}. If the "
+            f"difference does no harm, {alternative}."
         )
         del self._unchecked[call.name]
 
 
 def _calls_that_no_assertion_can_see(world: World, calls: list[Line]) -> list[Line]:
-    """Without `auto`: return the calls without a key to the fakes that the rest of the test can't read."""
-    reading_the_clock = {
-        call.fake for call in calls if Tag.TIMED in call.tags
-    }  # they end differently each time
+    """Return the calls that have no idempotency key and go to fakes that the rest of the test can't read.
+
+    This is used only without `auto`.
+    """
+    # A fake that reads the clock ends in a different state in each run.
+    reading_the_clock = {call.fake for call in calls if Tag.TIMED in call.tags}
     unread = world.fakes.unread - reading_the_clock
     return [call for call in calls if call.fake in unread and not call.key]
 
 
 def _count_without_repeated_keys(calls: list[Line]) -> Counter[str]:
-    """Count the calls by name. Those with the same idempotency key count as one."""
+    """Count the calls by name, treating calls with the same idempotency key as one."""
     distinct: dict[object, str] = {}
     for call in calls:
         distinct[(call.name, call.key) if call.key else call] = call.name

@@ -1,4 +1,4 @@
-"""How Django and SQLAlchemy each write a cure, so that advice can name the call that the user needs."""
+"""The code for each fix in Django and in SQLAlchemy, so that advice can name the call that the user needs."""
 
 from typing import NamedTuple
 
@@ -7,7 +7,7 @@ from jobqueue.testing.tags import Tag
 
 
 class Idioms(NamedTuple):
-    """How one ORM writes each cure.
+    """The code snippets that advice suggests for one ORM.
 
     Attributes:
         add: lets the database add to a column.
@@ -43,5 +43,5 @@ IDIOMS = {
 
 
 def idioms_of(step: Line) -> Idioms:
-    """Return the idioms of the ORM that made a step."""
+    """Return the code snippets to suggest for the ORM, Django or SQLAlchemy, that ran a step."""
     return IDIOMS[Tag.DJANGO if Tag.DJANGO in step.tags else Tag.SQLALCHEMY]

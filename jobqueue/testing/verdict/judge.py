@@ -1,7 +1,7 @@
 """Decides whether a run's effects are right, for `crash_test(auto=True)`, which needs no assertions.
 
-An effect is what a job leaves behind, such as a row or a mail. Say a run without faults sends one request to a
-bank, and a run with a crash sends two. That is a difference, and the judge writes it into the run's `Story`.
+An effect is what a job leaves behind, such as a row or an email. Say a run without faults sends one request to
+a bank, and a run with a crash sends two. That is a difference, and the judge writes it into the run's `Story`.
 
 calibration.py creates the `Judge` from three runs without a fault, and player.py calls `judge` after each run.
 comparison.py's `Reference` does the comparing. The judge plays further runs when it needs another reference.
@@ -28,7 +28,7 @@ _FAULTS_THAT_END_A_JOB = {CRASH, ERROR, LOST_REPLY}  # a frozen worker still fin
 
 
 class Play(Protocol):
-    """How the judge gets a further run."""
+    """A callback with which the judge runs the test once more without faults."""
 
     def __call__(self, options: RunOptions, shift_seconds: int) -> Outcome:
         """Run the test without a fault, with the clock set ahead, and return its effects."""
@@ -54,7 +54,7 @@ class Judge:
         findings.notes = dict.fromkeys(self._notes()) | findings.notes  # an ordered set, with ours first
 
     def _notes(self) -> Iterator[str]:
-        """Yield the report's sentences on what is compared."""
+        """Yield the sentences that tell the report's reader which effects were compared."""
         if self.subjects:
             yield f"These effects were compared with a run without faults: {', '.join(self.subjects)}."
         if self._findings.ignore:
@@ -67,7 +67,9 @@ class Judge:
         yield from self._reference.notes_on_limits()
 
     def judge(self, story: Story, outcome: Outcome, producers: list[int]) -> None:
-        """Compare a run's effects with the reference; if they differ, set its `differences` and `failure`.
+        """Compare a run's effects with the expected ones, and record any mismatch in `story`.
+
+        A mismatch sets `story.differences`, and `story.failure` unless that is already set.
 
         Args:
             story: a run with faults.
@@ -88,7 +90,10 @@ class Judge:
             story.failure = AssertionError(_failure_message(differences))
 
     def _differences(self, outcome: Outcome, fault_count: int) -> list[Difference]:
-        """Return a run's differences. Where a new row has another id, the values that hold it must follow."""
+        """Return how a run's effects differ from the expected ones.
+
+        A new row may have a different id than usual, if the values that refer to the row have that id too.
+        """
         differences = self._reference.differences(outcome, fault_count)
         usual, *others = map(_numbered_rows, self._runs)
         # Then even a value that is as usual can be wrong: it can point to a row that a retry has replaced.
@@ -100,7 +105,7 @@ class Judge:
         if not beyond_ids:
             self._findings.notes |= dict.fromkeys(self._with_other_ids.notes_on_limits())
             return []
-        # The words of `beyond_ids` would quote the unusual ids, which the user has never seen.
+        # The messages in `beyond_ids` would quote the unusual ids, which the user has never seen.
         subjects = dict.fromkeys(difference.subject for difference in beyond_ids)
         return differences or [
             Difference(
@@ -111,10 +116,10 @@ class Judge:
 
     @cached_property
     def _with_other_ids(self) -> Reference | None:
-        """A reference in which the new rows' ids vary, if they are the same in all the usual runs.
+        """The expected effects with new rows' ids allowed to vary, or None if that isn't needed or possible.
 
-        SQLite can hand out the same ids in each run without a fault, and others when a fault reorders the jobs.
-        One run with other ids shows which values are ids.
+        SQLite can assign the same ids in each run without a fault, and other ids when a fault reorders the
+        jobs. One extra run with other ids shows which values are ids.
         """
         ids_in_all_runs = set.intersection(*(set(run.ids) for run in self._runs))
         if not any(isinstance(row_id, int) for row_id in ids_in_all_runs):
@@ -125,7 +130,7 @@ class Judge:
         return None
 
     def _warn_of_doubts(self, story: Story, outcome: Outcome) -> None:
-        """Warn if a run that passed repeats a mail, or if the values that aren't compared may hide harm."""
+        """Warn if a passing run repeats an email, or if values that aren't compared may hide a bug."""
         if self._reference.repeats_mail(outcome):
             mails.warn_if_avoidable(story, self._findings)
 
@@ -160,16 +165,22 @@ class Judge:
                 )
 
     def _without_failed_producers(self, story: Story, producers: list[int]) -> Iterator[Reference]:
-        """Yield the other acceptable results: those of runs without some of the producers that failed."""
-        struck_jobs = {line.job for line in story.lines if line.fault in _FAULTS_THAT_END_A_JOB}
-        failed_indexes = [index for index, job in enumerate(producers) if job in struck_jobs]
+        """Yield the expected effects of fault-free runs that leave out some of the failed producers.
+
+        A producer is a job that is never retried. A run that matches any of these references is also correct.
+        """
+        failed_jobs = {line.job for line in story.lines if line.fault in _FAULTS_THAT_END_A_JOB}
+        failed_indexes = [index for index, job in enumerate(producers) if job in failed_jobs]
         for size in range(1, len(failed_indexes) + 1):
             for left_out in combinations(failed_indexes, size):
                 if reference := self._reference_without(frozenset(left_out)):
                     yield reference
 
     def _reference_without(self, left_out: frozenset[int]) -> Reference | None:
-        """Return the reference for runs in which these producers do nothing; None if the others need them."""
+        """Return the expected effects of fault-free runs that skip the producer jobs in `left_out`.
+
+        Return None if the other jobs can't run without them. The result is cached.
+        """
         if left_out not in self._references_without:
             options = RunOptions(left_out_producers=left_out)
             try:

@@ -1,8 +1,8 @@
-"""Warns of a repeated mail that the job could have avoided.
+"""Warns of a repeated email that the job could have avoided.
 
-No order of steps sends a mail exactly once, so the comparison lets each fault repeat one. But two kinds of run
-have no mail in flight when their fault strikes, and a job can get through those without a duplicate. In one,
-two jobs only overlap. In the other, the worker crashes after its last step, before it reports.
+No order of steps sends an email exactly once, so the comparison allows one duplicate for each fault. But in two
+kinds of run, no email is being sent when the fault happens, so a job can avoid the duplicate. In the first, two
+jobs only overlap. In the second, the worker crashes after its last step, before it reports.
 """
 
 from collections import Counter
@@ -19,7 +19,7 @@ LOCK_IT = (
 
 
 def warn_if_avoidable(story: Story, findings: Findings) -> None:
-    """Given a run that passed with a repeated mail, warn if the job could have avoided the repeat."""
+    """Warn if the job could have avoided the duplicate email in a run that passed."""
     mails = [line for line in story.steps if line.subject == MAIL and line.changed]
     if not mails:
         return
@@ -41,5 +41,5 @@ def warn_if_avoidable(story: Story, findings: Findings) -> None:
 
 
 def is_only_overlap(story: Story) -> bool:
-    """Return whether jobs overlap in a run, and no worker or call fails."""
+    """Return whether a run's only injected fault is that jobs run at the same time."""
     return set(faults_of(story.plan)) == {OVERLAP}

@@ -1,7 +1,7 @@
 """Pairs a run's effects with the expected ones, whatever their order, and returns those that are left over.
 
 An expected effect is one from a run without faults, with a pattern in which ids, times and tokens can vary
-(patterns.py). Each can be paired only once, so a mail that is sent twice leaves one "extra".
+(patterns.py). Each can be paired only once, so an email that is sent twice leaves one "extra".
 comparison.py calls `match`.
 """
 
@@ -28,7 +28,7 @@ class Unmatched(NamedTuple):
     missing: list[Effect]
 
     def size(self) -> int:
-        """Return how many effects are left over on both sides."""
+        """Return the total number of extra and missing effects."""
         return len(self.extra) + len(self.missing)
 
 
@@ -48,7 +48,7 @@ def match(
     patterns: Patterns,
     has_matching_ids: Callable[[Expected, Effect], bool] = lambda *_: True,
 ) -> Unmatched:
-    """Pair as many of a run's effects as possible with the expected ones, and return the rest."""
+    """Pair as many of a run's effects as possible with the expected ones, and return the unpaired effects."""
     expected, found = _without_equal_pairs(all_expected, outcome.effects)
 
     def can_pair(expected_index: int, found_index: int) -> bool:
@@ -64,7 +64,10 @@ def match(
 
 
 def _without_equal_pairs(expected: list[Expected], found: list[Effect]) -> tuple[list[Expected], list[Effect]]:
-    """Return both lists without the pairs in which nothing varies. A look-up finds those quickly."""
+    """Return both lists without the effects that match exactly.
+
+    A dict lookup finds those pairs quickly.
+    """
     found_by_content: dict[object, list[Effect]] = defaultdict(list)
     for effect in found:
         found_by_content[effect.subject, frozenset(effect.labelled().items())].append(effect)
@@ -78,8 +81,12 @@ def _without_equal_pairs(expected: list[Expected], found: list[Effect]) -> tuple
     return still_expected, list(chain.from_iterable(found_by_content.values()))
 
 
-def _maximum_matching(patterns: int, effects: int, fits: Callable[[int, int], bool]) -> dict[int, int]:
-    """Pair as many patterns as possible with an effect each, by their indexes. Return each effect's pattern.
+def _maximum_matching(
+    pattern_count: int, effect_count: int, fits: Callable[[int, int], bool]
+) -> dict[int, int]:
+    """Pair as many patterns as possible with one effect each, and map each effect's index to its pattern's.
+
+    `pattern_count` and `effect_count` give the ranges of the indexes that `fits` accepts.
 
     An effect can fit several patterns, so the first fit isn't always right. This is bipartite matching: a
     pattern takes an effect from an earlier pattern if that one can find another.
@@ -87,13 +94,13 @@ def _maximum_matching(patterns: int, effects: int, fits: Callable[[int, int], bo
     pattern_of: dict[int, int] = {}
 
     def candidates(pattern: int, tried: set[int]) -> Iterator[int]:
-        free_first = sorted(range(effects), key=lambda effect: effect in pattern_of)
+        free_first = sorted(range(effect_count), key=lambda effect: effect in pattern_of)
         for effect in free_first:
             if effect not in tried and fits(pattern, effect):
                 tried.add(effect)
                 yield effect
 
-    for pattern in range(patterns):
+    for pattern in range(pattern_count):
         tried: set[int] = set()
         # Each pattern on the stack has lost its effect to the one below. A large batch is too deep to recurse.
         stack = [(pattern, candidates(pattern, tried))]

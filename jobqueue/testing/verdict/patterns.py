@@ -23,12 +23,14 @@ from jobqueue.testing.verdict.text_patterns import INSTANT, Varying, Words, seco
 _FRACTION_OF_A_SECOND = re.compile(r":\d\d\.\d*[1-9]")  # as in 09:30:00.25
 _UNSET = (None, "")
 _YEAR_SECONDS = 366 * 86_400
-_NOW_SECONDS = 60  # an instant this close to a run is a reading of the clock
+_NOW_SECONDS = 60  # a timestamp this close to a run was read from the clock
 _SLACK_SECONDS = 2  # a timestamp can be rounded to seconds
 
 
 class Patterns:
-    """Makes a pattern of each effect of the first run without a fault, and matches other effects against it.
+    """Builds and matches patterns that allow an effect's ids, times and random tokens to vary between runs.
+
+    The patterns are made from the effects of the first run without a fault.
 
     Args:
         runs: the runs without a fault. The clock must be set ahead in one of them, but not in the first.
@@ -57,7 +59,7 @@ class Patterns:
         This also adds to `varying_fields` and `partly_compared`.
 
         Raises:
-            CrashTestError: a number varies that is no id, time or token.
+            CrashTestError: a number varies that isn't an id, a time or a token.
         """
         return {
             name: self._expected(Field(effect.subject, name), value)
@@ -85,7 +87,7 @@ class Patterns:
         return all(self._is_same_moment(instant, usual, outcome) for instant, usual in pairs)
 
     def instant(self, value: object) -> float | None:
-        """Return a timestamp, given as text or a number, in seconds since 1970; None for any other value."""
+        """Convert a textual or numeric timestamp to seconds since 1970, or return None for any other value."""
         if isinstance(value, str):
             return seconds_of(value) if re.fullmatch(INSTANT, value) else None
         if isinstance(value, int | float):
@@ -96,13 +98,16 @@ class Patterns:
         return None
 
     def _is_same_moment(self, instant: float | None, usual: float, outcome: Outcome) -> bool:
-        """Return whether an instant is the first run's, or is later by as much as `outcome`'s clock can be."""
+        """Return whether a timestamp equals `usual`, or differs only by the time between the two runs.
+
+        `usual` is the timestamp from the first run without a fault.
+        """
         if instant is None:
             return False
         # Each instant was read some time during its run, which bounds how far apart the two can be.
-        least = outcome.started - self._first_run.ended - _SLACK_SECONDS
-        most = outcome.ended - self._first_run.started + _SLACK_SECONDS
-        return instant == usual or least <= instant - usual <= most
+        min_offset = outcome.started - self._first_run.ended - _SLACK_SECONDS
+        max_offset = outcome.ended - self._first_run.started + _SLACK_SECONDS
+        return instant == usual or min_offset <= instant - usual <= max_offset
 
     def _expected(self, field: Field, value: object) -> object:
         """Return the value if it's the same in every fault-free run, or else a `Varying` pattern for it."""
@@ -122,7 +127,7 @@ class Patterns:
         return self._varying(field, value, instant)
 
     def _varying(self, field: Field, value: object, instant: float | None) -> Varying:
-        """Return the pattern for a value that some run without a fault lacks."""
+        """Return the pattern for a value that isn't the same in all fault-free runs."""
         if field not in self._steady_words:
             self._steady_words[field] = set.intersection(
                 *(words_of(values[field]) for values in self.values_by_run)
@@ -157,7 +162,10 @@ class Patterns:
         )
 
     def _is_id(self, field: Field) -> bool:
-        """Return whether a field's name says that it's an id, or its varying numbers are all new rows' ids."""
+        """Return whether a field holds ids.
+
+        It does if its name says so, or if its varying numbers are all ids of new rows.
+        """
         if guesses.ID_FIELD.search(field.name):
             return True
         steady = self._steady_values(field)
@@ -169,7 +177,7 @@ class Patterns:
         return True
 
     def _is_token(self, field: Field) -> bool:
-        """Return whether a field's varying numbers also appear in another field, like a code sent by mail."""
+        """Return whether a field's varying numbers also appear in another field, like an emailed code."""
         steady = self._steady_values(field)
         for values in self.values_by_run:
             if not all(is_shared(value, field, values) for value in values[field] - steady):

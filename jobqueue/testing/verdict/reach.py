@@ -3,9 +3,10 @@
     trial.run(job)
     assert bank.total == 100    # this can read `bank`, but not `mailer`
 
-trial.py asks after `trial.run`, without `auto`, and fakes.py uses the result for a warning. This file takes the
-names in the test's remaining bytecode, and follows their values to every object that they hold. A fake is
-unread if it shares no object with those. With too many objects to follow, every fake counts as read.
+Without `auto`, trial.py calls `unread_fakes` after `trial.run`, and fakes.py uses the result for a warning.
+This file takes the names in the test's remaining bytecode, and follows their values to every object that they
+hold. A fake is unread if it shares no object with those. With too many objects to follow, every fake counts as
+read.
 """
 
 import dis
@@ -55,7 +56,9 @@ def _names_used_later(frame: FrameType) -> set[str]:
 
 
 def _reachable(start: list[object], names: set[str]) -> set[int] | None:
-    """Return the ids of the objects with data that `start` leads to; None if there are too many to follow.
+    """Return the ids of the objects with data that are reachable from `start`.
+
+    Return None if there are too many objects to follow.
 
     In a module or a class, it follows only the attributes listed in `names`.
     """
@@ -64,28 +67,28 @@ def _reachable(start: list[object], names: set[str]) -> set[int] | None:
     visited: set[int] = set()
     waiting = deque(start)
     while waiting:
-        thing: Any = waiting.popleft()
-        kind = type(thing)
-        if id(thing) in visited or thing is None or kind in {str, bytes, int, float, bool}:
+        obj: Any = waiting.popleft()
+        obj_type = type(obj)
+        if id(obj) in visited or obj is None or obj_type in {str, bytes, int, float, bool}:
             continue
-        visited.add(id(thing))
+        visited.add(id(obj))
 
-        if issubclass(kind, ModuleType | type):
-            waiting += [value for name, value in vars(thing).items() if name in names]
-        elif str(kind.__module__).startswith("jobqueue.testing"):  # the trial leads to every fake
+        if issubclass(obj_type, ModuleType | type):
+            waiting += [value for name, value in vars(obj).items() if name in names]
+        elif str(obj_type.__module__).startswith("jobqueue.testing"):  # the trial leads to every fake
             # So of our own objects, follow only a proxy, to its target (workers/proxy.py).
-            waiting.append(getattr(thing, "_proxy_target", None))
-        elif kind is FunctionType and not is_users(thing.__code__.co_filename):
+            waiting.append(getattr(obj, "_proxy_target", None))
+        elif obj_type is FunctionType and not is_users(obj.__code__.co_filename):
             # A library's function, such as a decorator's wrapper, can hold a fake in its closure.
-            waiting += thing.__closure__ or ()
-        elif kind is FunctionType:
-            found.add(id(thing))
-            names.update(thing.__code__.co_names)
-            waiting += parts_of(thing)
-        elif kind is not BuiltinFunctionType or not isinstance(thing.__self__, ModuleType):
+            waiting += obj.__closure__ or ()
+        elif obj_type is FunctionType:
+            found.add(id(obj))
+            names.update(obj.__code__.co_names)
+            waiting += parts_of(obj)
+        elif obj_type is not BuiltinFunctionType or not isinstance(obj.__self__, ModuleType):
             # Any other object, except a module's built-in function such as `len`.
-            found.add(id(thing))
-            waiting += gc.get_referents(thing)
+            found.add(id(obj))
+            waiting += gc.get_referents(obj)
 
         if len(visited) > _MOST_OBJECTS:
             return None

@@ -10,7 +10,9 @@ from jobqueue.testing.story import Line, Story
 
 
 def repeats(story: Story, plain: Story) -> dict[Line, Line]:
-    """Map each step that takes effect again to the first such step; `plain` is the run without faults.
+    """Map each step that repeats a side effect to the step that first had that effect.
+
+    `story` is the failing run, and `plain` is the run without faults.
 
     If `auto` has found differences, only the effects that differ when the run ends count. Job numbers are
     then ignored, so a sub-task that was submitted twice counts as one job.
@@ -34,7 +36,7 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
         usual = usual_by_site[site]
         is_in_loop = usual.total() > 1  # then other arguments are just the next item, and no repeat
         same_calls = earlier[site, call_of(step) if is_in_loop else None]
-        # The words can hold ids that differ between runs. Then the line's most frequent call is the measure.
+        # A call's text can hold ids that differ between runs. Then use the line's highest usual count.
         allowed = usual[call_of(step)] or max(usual.values(), default=1)
         if len(same_calls) >= allowed:
             first_of[step] = same_calls[0]
@@ -43,7 +45,11 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
 
 
 def _effects_that_matter(story: Story) -> list[Line]:
-    """Return the steps that changed something; with differences, only those on a subject that is wrong."""
+    """Return the steps of a run that changed something.
+
+    If the run has `differences`, only the steps on a table or service with an extra or changed effect are
+    returned.
+    """
     effects = [step for step in story.lines if step.changed]
     if not story.differences:
         return effects
@@ -52,5 +58,5 @@ def _effects_that_matter(story: Story) -> list[Line]:
 
 
 def _site(step: Line, *, by_job: bool) -> object:
-    """Return what identifies a call across runs, whatever its arguments."""
+    """Return a key that identifies a call across runs, whatever its arguments."""
     return (step.job, step.name, step.where) if by_job else (step.name, step.where)

@@ -24,7 +24,9 @@ MatchingIds = dict[str, frozenset[str]]
 
 
 class UnusualIds:
-    """What the run with unusual ids shows about the values that hold an id.
+    """Checks that values which contain a row's id refer to the right row, even if ids differ between runs.
+
+    It learns which values contain an id from one run in which new rows get unusual ids.
 
     Args:
         runs: that run, then the usual runs without a fault.
@@ -50,13 +52,16 @@ class UnusualIds:
         self._usual_ids = self._matching_ids(usual)
 
     def test_for(self, outcome: Outcome) -> Callable[[Expected, Effect], bool]:
-        """Return a test of whether an effect of `outcome` has the ids of the rows that the expected one has."""
+        """Return a predicate that checks that an effect refers to the same rows as the expected effect.
+
+        The predicate is for the effects of the run `outcome`.
+        """
         matching = self._matching_ids(outcome)
         has_usual_ids = matching == self._usual_ids and all(len(ids) == 1 for ids in matching.values())
         return partial(self._has_matching_ids, matching, set() if has_usual_ids else self.computed)
 
     def _computed_fields(self, usual: Outcome) -> set[Field]:
-        """Return the fields in which even a run without a fault differs by more than ids."""
+        """Return the fields whose values change with a row's id without containing that id, such as a hash."""
         any_id = self._any_id_of(usual)
         computed = set()
         for expected in self._expected:
@@ -69,7 +74,7 @@ class UnusualIds:
         return computed
 
     def _matching_ids(self, outcome: Outcome) -> MatchingIds:
-        matching = self._any_id_of(outcome)  # a row of an ignored table keeps them all
+        matching = self._any_id_of(outcome)  # a row of an ignored table can match any id
 
         # Rows can differ only in the rows that they point to, so narrow the ids down until nothing changes.
         rows = [expected for expected in self._expected if expected.effect.row_id in self._ids]

@@ -1,6 +1,6 @@
-"""Checks that effects which share a random token still agree, such as a mailed code and the stored one.
+"""Checks that effects which share a random token still agree, such as an emailed code and the stored one.
 
-A token is a word that differs between the runs without a fault. If a retry draws a new code, it can mail one
+A token is a word that differs between the runs without a fault. If a retry draws a new code, it can email one
 and leave the other stored. Each effect then fits its own pattern, so comparison.py asks here about the pairs.
 
 A `Field` is one column of a table, or one value of a service's calls. Its `subject` is that table or service.
@@ -9,7 +9,7 @@ A `Field` is one column of a table, or one value of a service's calls. Its `subj
     users.code  {"k3x9qa"}
     mail.body   {"Your code is k3x9qa"}
 
-the two fields share one token. A run in which the mail has "p7w2mz" instead shares none, which is a difference.
+the two fields share one token. A run in which the email has "p7w2mz" shares none, which is a difference.
 `outcome.ids` has the ids of the rows that a run has inserted.
 """
 
@@ -44,7 +44,7 @@ class SharedTokens:
 
     def __init__(self, outcomes: Sequence[Outcome], varying: set[Field]) -> None:
         runs = [values_by_field(outcome.effects) for outcome in outcomes]
-        self._fixed_words: dict[Field, set[str]] = {}  # those that every run has, which are no tokens
+        self._fixed_words: dict[Field, set[str]] = {}  # those that every run has, so they aren't random
         for field in varying:
             self._fixed_words[field] = set.intersection(*(_words(run[field]) for run in runs))
 
@@ -66,8 +66,8 @@ class SharedTokens:
         """Yield a `Difference` for the first pair of fields that shares fewer tokens than without a fault."""
         for (source, target), usual in self._usual_counts.items():
             if self._count_shared(run, source, target) < usual:
-                words = f"different: {source} and {target} no longer hold the same random value"
-                yield Difference(DISAGREES, source.subject, words)
+                message = f"different: {source} and {target} no longer hold the same random value"
+                yield Difference(DISAGREES, source.subject, message)
                 return
 
     def _tokens(self, run: Values, field: Field) -> set[str]:
@@ -113,7 +113,7 @@ def is_shared(value: object, field: Field, run: Values) -> bool:
 
 
 def _words(values: set[object], pattern: re.Pattern[str] = _TOKEN) -> set[str]:
-    """Return the words in these values that could be tokens."""
+    """Return the words in these values that could be random tokens."""
     words: set[str] = set()
     for value in values:
         words.update(pattern.findall(str(value)))

@@ -1,4 +1,4 @@
-"""Makes a regular expression of a text that varies between runs, in which only the varying words are free.
+"""Builds a regular expression for a text that varies between runs, with wildcards for the varying words.
 
 If two runs store "receipt 17 for Ann" and "receipt 18 for Ann", the steady words are those that both have in
 the same place, and the pattern accepts any word in place of the number: that's a gap. An instant is a
@@ -78,7 +78,10 @@ def with_gaps(text: str, steady: Words) -> Varying:
 
 
 def seconds_of(text: str) -> float | None:
-    """Return an ISO timestamp in seconds since 1970, in UTC if it has no zone; None if it's invalid."""
+    """Convert an ISO timestamp to seconds since 1970, or return None if it's invalid.
+
+    A timestamp without a time zone is taken as UTC.
+    """
     try:
         instant = datetime.datetime.fromisoformat(text)
     except ValueError:

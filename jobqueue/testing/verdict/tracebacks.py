@@ -11,7 +11,7 @@ from jobqueue.testing.workers.garbage import chain
 
 
 def keep_users_frames(error: BaseException) -> None:
-    """Leave only the user's frames in an error and in those that led to it.
+    """Remove all but the user's own frames from the tracebacks of an error and of its causes.
 
     An earlier error that never reached the user's code is dropped, such as urllib3's behind one of requests.
     """
@@ -34,7 +34,7 @@ def _led_to(error: BaseException) -> BaseException | None:
 
 
 def _users_entries(entry: TracebackType | None) -> TracebackType | None:
-    """Return a copy of a traceback with only the user's frames; None if it has none."""
+    """Return a copy of a traceback with only the user's frames, or None if it has none."""
     entries = []
     while entry is not None:
         if is_users(entry.tb_frame.f_code.co_filename):
@@ -43,6 +43,6 @@ def _users_entries(entry: TracebackType | None) -> TracebackType | None:
 
     # A traceback is a linked list from the outermost frame inwards, so build the copy from its end.
     copy = None
-    for kept in reversed(entries):
-        copy = TracebackType(copy, kept.tb_frame, kept.tb_lasti, kept.tb_lineno)
+    for user_entry in reversed(entries):
+        copy = TracebackType(copy, user_entry.tb_frame, user_entry.tb_lasti, user_entry.tb_lineno)
     return copy
